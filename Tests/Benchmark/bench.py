@@ -11,7 +11,6 @@ import dataclasses
 import json
 import os
 import pathlib
-import statistics
 import sys
 import tempfile
 import time
@@ -28,9 +27,11 @@ import limits  # noqa: E402
 import load  # noqa: E402
 import scale  # noqa: E402
 import watchers  # noqa: E402
-from load import Load  # noqa: E402
+from load import Load, medians  # noqa: E402
 
 MEDIAN, RARE, CPU, RATE = "p50", "p99", "cpu", "rate"
+# With more keys, restarts and snapshots take minutes, and are measured once.
+ROUNDS_KEYS_MAX = 10_000_000
 UNITS = {MEDIAN: "median, µs", RARE: "99 % within, µs", CPU: "CPU µs/request", RATE: "requests/s"}
 
 
@@ -46,7 +47,9 @@ class Case:
         """A follower syncs while the leader does. Each of them gets the entry, and a read has to ask them whom they follow."""
         writes = load.CALLS[self.load.call][2]
         if figure in (MEDIAN, RARE):
-            return writes * machine["sync_us"] + min(self.members, 2) * machine["trip_us"]
+            if writes:
+                return machine["trip_us"] + machine["sync_us" if self.members == 1 else "replicated_us"]
+            return min(self.members, 2) * machine["trip_us"]
         if figure == CPU:
             return (self.members if writes else 1) * (machine["send_us"] + machine["receive_us"])
         return None
@@ -97,13 +100,14 @@ def all_rows(given) -> list[Row]:
         Row(f"event to {watchers.WATCHERS:,} watchers: CPU µs each", "events", "cpu_us", "{:.2f}", lambda machine: machine["send_us"]),
         Row(f"{watches}: memory, MB", "watches", "memory_mb", "{:,.0f}", lambda machine: given.watches * key_mb),
         Row(f"{keys}: restart, s", "keys", "restart_s", "{:.2f}", lambda machine: machine["read_s"]),
+        Row(f"{keys}: restart with all files on the disk alone, s", "keys", "cold_restart_s", "{:.2f}", lambda machine: machine["cold_read_s"]),
         Row(f"{keys}: memory, MB", "keys", "memory_mb", "{:,.0f}", lambda machine: given.keys * key_mb),
         Row(f"{keys}: memory without pages of files, MB", "keys", "own_mb", "{:,.0f}", lambda machine: given.keys * key_mb),
         Row(f"{keys}: snapshot saved, s", "keys", "save_s", "{:.2f}", lambda machine: machine["copy_s"]),
         Row(f"{keys}: snapshot restored, s", "keys", "restore_s", "{:.2f}", lambda machine: machine["copy_s"]),
         Row(f"{keys}, compaction: longest range, ms", "keys", "range_wait_ms", "{:.0f}", lambda machine: None),
         Row(f"{keys}, compaction: longest put, ms", "keys", "put_wait_ms", "{:.0f}", lambda machine: None),
-        Row(f"{given.gigabytes:g} GB to a new member: puts meanwhile, 99 % within, ms", "catchup", "meanwhile_ms", "{:.0f}", lambda machine: machine["usual_ms"]),
+        Row(f"{given.gigabytes:g} GB to a new member: puts meanwhile, 99 % within, ms", "catchup", "meanwhile_ms", "{:.1f}", lambda machine: machine["usual_ms"]),
     ]
 
 
@@ -131,11 +135,6 @@ def idle(program: pathlib.Path, seconds: float) -> dict:
         return {"cpu_percent": share * 100, "memory_mb": server.rss_kib() * 1024 / 1e6}
 
 
-def medians(rounds: list[dict]) -> dict:
-    """A thread that had nothing to do has no figure."""
-    return {name: statistics.median(one.get(name, 0) for one in rounds) for name in rounds[0]}
-
-
 def table(rows: list[Row], results: dict, machine: dict) -> list[str]:
     labels = list(results)
     compared = labels[1:2]
@@ -155,8 +154,9 @@ def explanation(given, machine: dict) -> str:
     return (
         f"{os.cpu_count()} processors, which also ran the clients; each load ran {given.rounds} × {given.seconds:g} s, and the medians are shown. Full load: "
         f"{load.CONNECTIONS} connections with {load.STREAMS} requests each. Members share one disk.\n"
-        f"The limit is what the machine needs for the same: `fdatasync` ({machine['sync_us']:.0f} µs) and round trips over a socket "
-        f"({machine['trip_us']:.0f} µs); processor time to move the same messages\nthrough sockets, many at once; `cp` and `sync` of the snapshot; "
+        f"The limit is what the machine needs for the same: `fdatasync` ({machine['sync_us']:.0f} µs; {machine['replicated_us']:.0f} µs until two of three "
+        f"processes have synced the same write) and round trips\nover a socket between processes that sleep meanwhile ({machine['trip_us']:.0f} µs); "
+        "processor time to move the same messages\nthrough sockets, many at once; `cp` and `sync` of the snapshot; "
         "reading the data directory; memory for the keys alone; what puts took before the new member came.")
 
 
@@ -202,7 +202,7 @@ def main() -> int:
         "idle": lambda program: idle(program, 10 * given.seconds),
         "events": lambda program: {"cpu_us": watchers.event_cpu_us(program, puts=50 if given.quick else 200)},
         "watches": lambda program: {"memory_mb": watchers.memory_mb(program, given.watches)},
-        "keys": lambda program: scale.measure(program, given.keys),
+        "keys": lambda program: scale.measure(program, given.keys, given.rounds if given.keys <= ROUNDS_KEYS_MAX else 1),
         "catchup": lambda program: catchup.measure(program, given.gigabytes),
     }
     for name in (name for name in once if name in wanted):

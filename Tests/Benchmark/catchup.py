@@ -11,7 +11,8 @@ from etcdtest.rpc import Client
 
 import load
 
-VALUE_BYTES = 4096
+# With its key, a value takes one page of either database.
+VALUE_BYTES = 4000
 # Each second, whether answers have come or not.
 PUTS = 500
 
@@ -28,7 +29,7 @@ def measure(program: pathlib.Path, gigabytes: float) -> dict:
         with contextlib.closing(Client(leader.address)) as client:
             load.load_keys(client, keys, VALUE_BYTES)
         os.sync()
-        usual = load.put_times(leader, PUTS, 5)
+        usual = [took for _ in range(8) for took in load.put_times(leader, PUTS, 2)]
         member = running.join("measured", learner=True, wait=False)
         meanwhile, seconds = [], 0
         while not has_keys(member, keys):

@@ -1,7 +1,9 @@
 """What the machine itself needs for the parts of a request: the limits beside which `bench.py` shows every figure."""
 
+import contextlib
 import os
 import pathlib
+import select
 import socket
 import statistics
 import subprocess
@@ -14,11 +16,19 @@ MESSAGE_BYTES = 128
 # A busy server reads and writes so many in one piece.
 MESSAGES_TOGETHER = 100
 ECHO = "import socket, sys\nend = socket.socket(fileno=int(sys.argv[1]))\nwhile data := end.recv(4096): end.sendall(data)"
+FOLLOWER = """
+import os, socket, sys
+end, file = socket.socket(fileno=int(sys.argv[1])), os.open(sys.argv[2], os.O_RDWR)
+while data := end.recv(4096):
+    os.pwrite(file, b"x" * 4096, 0)
+    os.fdatasync(file)
+    end.sendall(data)
+"""
 
 
 def measure() -> dict:
     send_us, receive_us = message_us()
-    return {"sync_us": sync_us(), "trip_us": round_trip_us(), "send_us": send_us, "receive_us": receive_us}
+    return {"sync_us": sync_us(), "replicated_us": replicated_us(), "trip_us": round_trip_us(), "send_us": send_us, "receive_us": receive_us}
 
 
 def sync_us() -> float:
@@ -27,7 +37,34 @@ def sync_us() -> float:
         def write():
             os.pwrite(file.fileno(), b"x" * 4096, 0)
             os.fdatasync(file.fileno())
-        return median_us(write, 200)
+        return median_us(write, 1000)
+
+
+def replicated_us() -> float:
+    """The least that three members on this disk can do for a put: one sends it to two others, all sync, and the first waits for one answer."""
+    with contextlib.ExitStack() as stack:
+        own, *others = (stack.enter_context(tempfile.NamedTemporaryFile(prefix="etcd-bench-")) for _ in range(3))
+        unanswered = {}
+        for file in others:
+            here, there = connected()
+            with there:
+                stack.enter_context(subprocess.Popen([sys.executable, "-c", FOLLOWER, str(there.fileno()), file.name], pass_fds=[there.fileno()]))
+            unanswered[stack.enter_context(here)] = 0
+
+        def write():
+            for end in unanswered:
+                end.sendall(b"x")
+                unanswered[end] += 1
+            os.pwrite(own.fileno(), b"x" * 4096, 0)
+            os.fdatasync(own.fileno())
+            while all(unanswered.values()):
+                for end in select.select(list(unanswered), [], [])[0]:
+                    unanswered[end] -= len(end.recv(4096))
+        took = median_us(write, 2000)
+        for end, count in unanswered.items():
+            if count:
+                end.recv(count, socket.MSG_WAITALL)
+    return took
 
 
 def round_trip_us() -> float:
@@ -72,15 +109,26 @@ def copy_seconds(file: pathlib.Path) -> float:
     return took
 
 
-def read_seconds(folder: pathlib.Path) -> float:
-    """Reads all files below a folder, which the kernel still has in memory if there is room."""
+def read_seconds(place: pathlib.Path) -> float:
+    """Reads a file, or all files below a folder. After that the kernel has them in memory if there is room."""
     began, buffer = time.monotonic(), bytearray(1 << 20)
-    for path in folder.rglob("*"):
-        if path.is_file():
-            with open(path, "rb", buffering=0) as file:
-                while file.readinto(buffer):
-                    pass
+    for path in files(place):
+        with open(path, "rb", buffering=0) as file:
+            while file.readinto(buffer):
+                pass
     return time.monotonic() - began
+
+
+def forget(place: pathlib.Path) -> None:
+    """Has the kernel drop these files from its memory."""
+    os.sync()
+    for path in files(place):
+        with open(path, "rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def files(place: pathlib.Path) -> list[pathlib.Path]:
+    return [path for path in [place, *place.rglob("*")] if path.is_file()]
 
 
 def median_us(action, times: int) -> float:

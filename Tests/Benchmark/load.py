@@ -5,6 +5,7 @@ import contextlib
 import dataclasses
 import pathlib
 import re
+import statistics
 import struct
 import subprocess
 import tempfile
@@ -14,8 +15,9 @@ from etcdtest.rpc import Client, kv
 from etcdtest.waiting import until
 
 CONNECTIONS, STREAMS = 10, 100
-PUTS_PER_TXN = 16
+PUTS_PER_TXN, PUTS_PER_TXN_MAX = 16, 128
 KEY, VALUE = b"bench/0000000001", b"v" * 32
+KEY_FORM = b"registry/pods/default/%010d"
 GRPC_HEADERS = ["-H", "content-type: application/grpc", "-H", "te: trailers"]
 # Name -> path, request, whether each request makes one revision.
 CALLS = {
@@ -72,6 +74,11 @@ def measure(server, load: Load, seconds: float, members=None) -> dict:
             raise LoadFailed(f"{load}: {requests} requests made {after - before} revisions and {run.data_bytes} bytes of answers")
         threads = {f"cpu of {name}": spent for name, spent in cpu.items()}
         return {"rate": run.per_second, "cpu": sum(cpu.values())} | threads | (latencies(log) if is_timed else {})
+
+
+def medians(rounds: list[dict]) -> dict:
+    """A thread that had nothing to do has no figure."""
+    return {name: statistics.median(one.get(name, 0) for one in rounds) for name in rounds[0]}
 
 
 def latencies(log: pathlib.Path) -> dict:
@@ -158,12 +165,15 @@ def h2load(endpoint: str, path: str, body: pathlib.Path, requests: int, deadline
 
 
 def load_keys(client: Client, keys: int, value_bytes: int, window: int = 128) -> None:
-    """Puts `keys` keys of 32 bytes, several per transaction: one by one takes the reference minutes, and with the largest
-    transactions that etcd allows, the memory measured later is mostly the Raft log."""
+    """Puts `keys` keys of 32 bytes, several per transaction: one by one takes the reference minutes. With the largest transactions that etcd allows,
+    the memory measured later is mostly the Raft log. So the last million keys come in small ones."""
     call = client.channel.unary_unary("/etcdserverpb.KV/Txn")
     waiting: collections.deque = collections.deque()
-    for first in range(0, keys, PUTS_PER_TXN):
-        body = b"".join(_success_put(n, value_bytes) for n in range(first, min(first + PUTS_PER_TXN, keys)))
+    early = max(0, keys - 1_000_000) // PUTS_PER_TXN_MAX * PUTS_PER_TXN_MAX
+    starts = [*range(0, early, PUTS_PER_TXN_MAX), *range(early, keys, PUTS_PER_TXN), keys]
+    head = _success_put_head(value_bytes)
+    for first, end in zip(starts, starts[1:]):
+        body = b"".join([head % n + (b"%08d" % n) * (value_bytes // 8) for n in range(first, end)])
         waiting.append(call.future(body, timeout=60))
         if len(waiting) >= window:
             waiting.popleft().result()
@@ -173,15 +183,17 @@ def load_keys(client: Client, keys: int, value_bytes: int, window: int = 128) ->
 
 
 def key_name(n: int) -> bytes:
-    return b"registry/pods/default/" + b"%010d" % n
+    return KEY_FORM % n
 
 
-def _success_put(n: int, value_bytes: int) -> bytes:
-    """Field `success` of a TxnRequest with one put, encoded by hand, because a million protobuf objects take minutes."""
-    key = key_name(n)
-    put = b"\x0a" + bytes([len(key)]) + key + b"\x12" + _varint(value_bytes) + (b"%08d" % n) * (value_bytes // 8)
-    operation = b"\x12" + _varint(len(put)) + put
-    return b"\x12" + _varint(len(operation)) + operation
+def _success_put_head(value_bytes: int) -> bytes:
+    """Field `success` of a TxnRequest with one put up to its value, as a format for the number of the key. It is encoded by hand, because a million
+    protobuf objects take minutes."""
+    key, value = b"\x0a" + _varint(len(key_name(0))), b"\x12" + _varint(value_bytes)
+    put_bytes = len(key) + len(key_name(0)) + len(value) + value_bytes
+    put = b"\x12" + _varint(put_bytes)
+    before = b"\x12" + _varint(len(put) + put_bytes) + put + key
+    return before.replace(b"%", b"%%") + KEY_FORM + value.replace(b"%", b"%%")
 
 
 def _varint(value: int) -> bytes:

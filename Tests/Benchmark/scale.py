@@ -17,23 +17,23 @@ from etcdtest.rpc import UNARY, Client
 from etcdtest.server import Server
 
 import limits
-from load import KEY, VALUE, load_keys, key_name
+from load import KEY, VALUE, key_name, load_keys, medians
 
 VALUE_BYTES, OVERWRITTEN_BYTES = 256, 16
+OVERWRITTEN_MAX = 10_000_000
 
 
-def measure(program: pathlib.Path, keys: int) -> dict:
+def measure(program: pathlib.Path, keys: int, rounds: int) -> dict:
     # The default quota is too small for the reference's database.
     flags = ["--quota-backend-bytes", str(max(8 << 30, keys << 10))]
     with Server(program, label="keys", flags=flags) as server:
         server.start()
         with contextlib.closing(Client(server.address)) as client:
             load_keys(client, keys, VALUE_BYTES)
-            figures = snapshot(program, server)
-        figures["restart_s"] = restart(server, keys)
-        figures |= {"read_s": limits.read_seconds(server.data), "memory_mb": server.rss_kib() * 1024 / 1e6, "own_mb": server.anonymous_kib() * 1024 / 1e6}
+        figures = medians([snapshot(program, server) | restarts(server, keys) for _ in range(rounds)])
+        figures |= {"memory_mb": server.rss_kib() * 1024 / 1e6, "own_mb": server.anonymous_kib() * 1024 / 1e6}
         with contextlib.closing(Client(server.address)) as client:
-            load_keys(client, keys, OVERWRITTEN_BYTES)
+            load_keys(client, min(keys, OVERWRITTEN_MAX), OVERWRITTEN_BYTES)
             figures |= compaction(client)
         server.kill()
     return figures
@@ -43,8 +43,12 @@ def snapshot(program: pathlib.Path, server: Server) -> dict:
     """Saved and restored by the tools beside the program, or ours if there are none."""
     ctl, utl = (tool if (tool := program.with_name(own.name)).exists() else own for own in (paths.ETCDCTL, paths.OUR_UTL))
     file, restored = server.directory / "snapshot", server.directory / "restored"
+    # Each of the three begins with its source in memory, as far as there is room.
+    limits.read_seconds(server.data / "member/snap")
     figures = {"save_s": seconds(ctl, "--endpoints", server.address, "snapshot", "save", file, "--command-timeout", "1h")}
+    limits.read_seconds(file)
     figures["copy_s"] = limits.copy_seconds(file)
+    limits.read_seconds(file)
     figures["restore_s"] = seconds(utl, "snapshot", "restore", file, "--data-dir", restored)
     file.unlink()
     shutil.rmtree(restored)
@@ -59,9 +63,20 @@ def seconds(*command) -> float:
     return time.monotonic() - began
 
 
-def restart(server: Server, keys: int) -> float:
-    """Seconds from starting the program to an answered linearizable read."""
+def restarts(server: Server, keys: int) -> dict:
+    """As after a start of the machine, when the files come from the disk, and as after an upgrade, when the kernel still has them."""
     server.stop(deadline=600)
+    limits.forget(server.data)
+    figures = {"cold_restart_s": start_seconds(server, keys)}
+    server.stop(deadline=600)
+    limits.forget(server.data)
+    figures["cold_read_s"] = limits.read_seconds(server.data)
+    figures["read_s"] = limits.read_seconds(server.data)
+    return figures | {"restart_s": start_seconds(server, keys)}
+
+
+def start_seconds(server: Server, keys: int) -> float:
+    """From starting the program to an answered linearizable read."""
     began = time.monotonic()
     server.spawn()
     while True:

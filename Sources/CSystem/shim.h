@@ -12,6 +12,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -91,6 +92,22 @@ static inline int csystem_ignores_hangups(void) {
 
 /// The lowest priority for the calling thread alone: in Linux each thread has its own.
 static inline void csystem_yield_to_others(void) { setpriority(PRIO_PROCESS, 0, 19); }
+
+/// Asks for time slices of this length for the calling thread and those that it starts; 0: the usual length. Its share of the processors stays the same.
+/// Kernels before 6.12 ignore it.
+static inline void csystem_set_time_slice(uint64_t nanoseconds) {
+    // The first version of `struct sched_attr`, which glibc does not declare.
+    struct { uint32_t size, policy; uint64_t flags; int32_t nice; uint32_t priority; uint64_t runtime, deadline, period; } attributes;
+    if (syscall(SYS_sched_getattr, 0, &attributes, sizeof attributes, 0) != 0 || attributes.policy != SCHED_OTHER) return;
+    attributes.runtime = nanoseconds;
+    syscall(SYS_sched_setattr, 0, &attributes, 0);
+}
+
+/// Switches O_DIRECT on or off. Returns 0, or -1 if the file system does not have it.
+static inline int csystem_set_direct(int file, int isDirect) {
+    int flags = fcntl(file, F_GETFL);
+    return flags < 0 ? -1 : fcntl(file, F_SETFL, isDirect ? flags | __O_DIRECT : flags & ~__O_DIRECT);
+}
 
 /// Number of the process's open descriptors; -1 without /proc.
 static inline int csystem_open_descriptors(void) {

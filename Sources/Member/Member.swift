@@ -84,7 +84,8 @@ package final class Member {
         let listeners = try openListeners(flags.listenClientURLs, security.clients, "client requests", flag: "listen-client-urls")
         let httpListeners = try openListeners(flags.listenClientHTTPURLs, security.clients, "HTTP requests", flag: "listen-client-http-urls")
         let metricsListeners = try openListeners(flags.listenMetricsURLs, security.clients, "metrics", flag: "listen-metrics-urls")
-        let clientThreads = flags.clientThreads ?? ClientLoop.threads(processors: Processors.count)
+        let processors = Processors.count
+        let clientThreads = flags.clientThreads ?? ClientLoop.threads(processors: processors)
         let configuration = ReplicaConfiguration(flags)
         let found = try Bootstrap(
             flags: flags, peers: HTTPRemotePeers(dialer: security.dialer), replicaConfiguration: configuration, logger: logger
@@ -94,6 +95,8 @@ package final class Member {
         if let settings = flags.tracing { try startTracing(settings) }
         let status = SharedStatus()
         clients = try makeClientLoops(clientThreads, connections, status, found.clusterID)
+        // A process that may use one processor would take the time for polling from its own work.
+        if processors > 1 { for own in clients.map(\.loop) + [peerLoop] { own.pollTime = flags.busyPollTime } }
         let peers = try start(found, connections, status, security.dialer)
         do throws(SystemError) {
             for listener in peerListeners {

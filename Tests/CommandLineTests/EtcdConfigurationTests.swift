@@ -72,6 +72,12 @@ import Testing
         #expect(try configuration("--max-concurrent-streams=0").maxConcurrentStreams == .max)
     }
 
+    @Test func `polling can be switched off, and lasts a millisecond at most`() throws {
+        #expect(try configuration().busyPollTime == .microseconds(100))
+        #expect(try configuration("--busy-poll-time=0").busyPollTime == .zero)
+        for time in ["2ms", "-1us"] { #expect(message("--busy-poll-time=\(time)")?.contains("must be from 0 to 1ms") == true) }
+    }
+
     @Test func `retention is hours, a duration or revisions`() throws {
         #expect(try configuration("--auto-compaction-retention=2").autoCompaction == .periodic(.seconds(7200)))
         #expect(try configuration("--auto-compaction-retention=5m").autoCompaction == .periodic(.seconds(300)))
@@ -293,7 +299,7 @@ import Testing
     @Test func `warnings report settings that are probably unintended`() throws {
         guard
             case .serve(_, let warnings) = try EtcdInvocation(
-                arguments: ["--unsafe-no-fsync", "--quota-backend-bytes=9000000000", "--vv"], environment: [("ETCD_FOO", "1")])
+                arguments: ["--unsafe-no-fsync", "--quota-backend-bytes=200000000000", "--vv"], environment: [("ETCD_FOO", "1")])
         else { return }
         #expect(warnings.count == 4, "\(warnings)")
     }

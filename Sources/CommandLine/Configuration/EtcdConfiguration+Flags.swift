@@ -142,6 +142,10 @@ extension EtcdConfiguration {
             throw UsageError("\(flags.describe("client-threads")): must be at most \(EtcdConfiguration.clientThreadsMax)")
         }
         clientThreads = threads == 0 ? nil : Int(threads)
+        busyPollTime = flags.duration("busy-poll-time")
+        guard busyPollTime >= .zero, busyPollTime <= .milliseconds(1) else {
+            throw UsageError("\(flags.describe("busy-poll-time")): must be from 0 to 1ms")
+        }
         backendBatchLimit = try EtcdConfiguration.count("backend-batch-limit", flags, zeroMeans: 10_000)
         compactionBatchLimit = try EtcdConfiguration.count("compaction-batch-limit", flags, zeroMeans: 1000)
         disarmsSpaceAlarm = flags.bool("auto-disarm-nospace")

@@ -102,6 +102,8 @@ package struct EtcdConfiguration: Sendable {
     package var maxConcurrentStreams = UInt32.max
     /// Nil: by the number of processors.
     package var clientThreads: Int?
+    /// Zero: threads sleep at once.
+    package var busyPollTime = Interval.microseconds(100)
     package var keepAliveMinTime = Interval.seconds(5)
     /// Zero or less, here or in the timeout: both have no effect.
     package var keepAliveInterval = Interval.seconds(7200)

@@ -5,6 +5,8 @@ extension EtcdFlags {
         .init("max-request-bytes", .uint, "1572864", "Clients", "Largest client request, in bytes."),
         .init("max-concurrent-streams", .uint32, "4294967295", "Clients", "Calls that one client connection may have open (0: any)."),
         .init("client-threads", .uint, "0", "Clients", "Threads that serve clients (0: by the number of processors); ours alone."),
+        .init(
+            "busy-poll-time", .duration, "100µs", "Clients", "How long a thread looks for the next request before it sleeps (0: never); ours alone."),
         .init("grpc-keepalive-min-time", .duration, "5s", "Clients", "Clients that ping more often are disconnected."),
         .init("grpc-keepalive-interval", .duration, "2h0m0s", "Clients", "Time between pings to clients (0: 2h, and 20s for the answer)."),
         .init("grpc-keepalive-timeout", .duration, "20s", "Clients", "Time that a client has to answer a ping (0: 20s, and pings every 2h)."),

@@ -38,6 +38,8 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     /// Called when a peer refuses this member for its data directory.
     private let onFatal: @Sendable (String) -> Void
     private let directories: KnownDirectories
+    /// As of the last turn of the loop's own thread.
+    private var isReceivingDatabase = false
     let databaseCheck: DatabaseCheck
 
     private var arrived: [Message] = []
@@ -82,6 +84,11 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     /// Once in every turn: what other threads have posted.
     func turn(now: Instant) {
+        if !loop.isHelped, isReceivingDatabase != transport.isReceivingDatabase {
+            isReceivingDatabase.toggle()
+            // Writing the file keeps this thread busy. Requests at other members on the same machine should not wait for it.
+            Thread.setComputesLong(isReceivingDatabase)
+        }
         work.drain(into: &drainedWork)
         for item in drainedWork {
             switch item {

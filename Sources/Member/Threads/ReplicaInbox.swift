@@ -105,7 +105,10 @@ final class ReplicaInbox: Sendable {
         // A thread that finds the lock taken leaves what it has brought to the one that holds it, which looks again after its turn.
         while let isDone = driver.withLockIfAvailable({ $0?.shortTurn(self, &receivers) ?? false }) {
             turns += 1
-            if isDone, !hasWork { break }
+            if isDone, !hasWork {
+                loop?.expectEvent()
+                break
+            }
             guard isDone, turns < Self.turnsMax else {
                 inbox.waker.wake()
                 break

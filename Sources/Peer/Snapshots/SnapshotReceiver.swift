@@ -108,6 +108,7 @@ final class SnapshotReceiver {
         let (follower, stream, news) = (follower.take(), stream, news)
         do throws(SystemError) {
             let thread = try Thread.start(name: "peer-snapshot") {
+                Thread.setComputesLong(true)
                 let start = Clock.now
                 var saved = Saved(stream: stream)
                 do throws(FileError) {

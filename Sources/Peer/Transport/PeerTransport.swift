@@ -47,6 +47,7 @@ package final class PeerTransport: TimerHandler {
     /// Peers' requests that the replica has not answered.
     var requests: [StreamHandle: PeerRoute] = [:]
     var receivers: [StreamHandle: SnapshotReceiver] = [:]
+    package var isReceivingDatabase: Bool { !receivers.isEmpty }
     var receiverNumber: UInt64 = 0
     /// Databases that a thread makes durable and checks, also for senders that have gone.
     var databasesChecked = 0

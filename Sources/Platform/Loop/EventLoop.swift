@@ -79,6 +79,8 @@ package final class EventLoop {
     private var refusalsLeft = 0
     /// Work that kept somebody waiting belongs to a thread of its own. Now and then it is tried whether that is still so.
     private static let refusals = 64
+    private var busyPoll = BusyPoll()
+    private var isEventExpected = false
 
     private let epoll: Int32
     private var sources: [Source] = []
@@ -248,6 +250,15 @@ package final class EventLoop {
         if refusalsLeft == Self.refusals { refusalsLeft = 0 }
     }
 
+    /// How long the loop looks for an expected event before it sleeps; zero: not at all. To be set before the loop runs.
+    package var pollTime: Interval {
+        get { busyPoll.time }
+        set { busyPoll.time = newValue }
+    }
+
+    /// Little is going on, and somebody may answer what this turn sends at once: the wait after it begins with a poll, if that has paid off lately.
+    package func expectEvent() { if !isHelped { isEventExpected = true } }
+
     private func doLeftWork() {
         guard let work = leftWork.take() else { return }
         phase.withLock { $0 = .work }
@@ -268,10 +279,29 @@ package final class EventLoop {
             timeout = rest <= 0 ? 0 : Int32(clamping: (rest + 999_999) / 1_000_000)
         }
         let sleeps = timeout != 0 && waker.beginSleep()
+        let isExpected = isEventExpected
+        isEventExpected = false
         if sleeps { phase.withLock { $0 = .wait } }
-        let ready = poll(timeout: sleeps ? timeout : 0)
+        let ready = sleeps && isExpected ? pollBeforeSleeping(timeout: timeout) : poll(timeout: sleeps ? timeout : 0)
         waker.endSleep()
         if sleeps { phase.withLock { $0 = .turn } }
+        return ready
+    }
+
+    /// The loop is lent meanwhile, as in any wait.
+    private func pollBeforeSleeping(timeout: Int32) -> Int {
+        let start = Clock.now
+        var ready = 0
+        if let end = busyPoll.end(now: start) {
+            repeat {
+                sched_yield()
+                ready = poll(timeout: 0)
+            } while ready == 0 && Clock.now < end
+            busyPoll.polled(from: start, until: Clock.now)
+        }
+        // A timer may be due by now.
+        if ready == 0 { ready = poll(timeout: timeout < 0 ? timeout : max(0, timeout - Int32(clamping: (Clock.now - start).milliseconds))) }
+        busyPoll.waited(Clock.now - start)
         return ready
     }
 

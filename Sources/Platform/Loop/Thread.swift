@@ -48,4 +48,8 @@ package final class Thread: @unchecked Sendable {
 
     /// Gives the calling thread what processor time the others leave over.
     package static func yieldToOthers() { csystem_yield_to_others() }
+
+    /// Says whether the calling thread computes for long, so that a thread which wakes for a request should get its processor at once. Linux lets
+    /// a thread with a shorter time slice go first. Unlike a lower priority this can be undone, and the work cannot starve.
+    package static func setComputesLong(_ isLong: Bool) { csystem_set_time_slice(isLong ? 5_000_000 : 0) }
 }

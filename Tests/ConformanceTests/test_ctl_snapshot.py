@@ -126,7 +126,8 @@ def test_a_download_that_is_damaged_on_its_way_leaves_no_file(large, tmp_path):
 def test_a_download_that_is_ended_by_its_user_leaves_no_file(large, tmp_path, number):
     """The official client leaves its incomplete file; ours removes it."""
     gate = threading.Event()
-    left = [200_000]
+    # The file is written in blocks of 2 MiB.
+    left = [3 << 20]
 
     def hold(data):
         left[0] -= len(data)

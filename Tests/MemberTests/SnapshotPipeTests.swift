@@ -43,7 +43,7 @@ import Testing
 
     @Test func `what a single reader has taken goes from the disk`() throws {
         let directory = try TemporaryDirectory()
-        let pipe = SnapshotPipe(directory.path + "/tmp")
+        let pipe = SnapshotPipe(directory.path + "/tmp", budget: .init(blocks: 0))
         pipe.beginReadingOnce()
         var offset = 0
         while offset < 200 << 20 {
@@ -64,6 +64,40 @@ import Testing
         #expect(try read(pipe, Self.pieceBytes, at: 0) == bytes(from: 0, Self.pieceBytes))
         #expect(try read(pipe, Self.pieceBytes, at: 399 * Self.pieceBytes) == bytes(from: 399 * Self.pieceBytes, Self.pieceBytes))
         #expect(!pipe.isFull)
+    }
+
+    /// A file in this folder cannot be made, so that writing one is an error.
+    private static let nowhere = "/proc/nowhere/tmp"
+
+    @Test func `a reader that keeps up needs no file, whatever the lengths of writes and reads`() throws {
+        let pipe = SnapshotPipe(Self.nowhere, budget: .init(blocks: 6))
+        pipe.beginReadingOnce()
+        var (written, taken) = (0, 0)
+        for count in [8, 3 << 20, Self.pieceBytes + 8, 1 << 20, 2 << 20, 24, 3 << 20] {
+            try pipe.write(bytes(from: written, count).span)
+            written += count
+            while let piece = try read(pipe, 40_000, at: taken) {
+                try #require(piece == bytes(from: taken, 40_000))
+                taken += 40_000
+            }
+        }
+        #expect(written - taken < 40_000)
+    }
+
+    @Test func `snapshots share their memory, and go on in files when it is used up`() throws {
+        let directory = try TemporaryDirectory()
+        let budget = SnapshotBlock.Budget(blocks: 2)
+        let content = bytes(from: 0, 3 << 20)
+        do {
+            let (first, second) = (SnapshotPipe(directory.path + "/tmp", budget: budget), SnapshotPipe(Self.nowhere, budget: budget))
+            for pipe in [first, second] { pipe.beginReadingOnce() }
+            try first.write(content.span)
+            #expect(throws: (any Error).self) { try second.write(content.slice(0, count: 8).span) }
+            #expect(try read(first, content.count, at: 0) == content)
+        }
+        let later = SnapshotPipe(Self.nowhere, budget: budget)
+        later.beginReadingOnce()
+        try later.write(content.slice(0, count: 2 << 20).span)
     }
 
     @Test func `when the writer fails, the reader gets what there is, and then the reason`() throws {

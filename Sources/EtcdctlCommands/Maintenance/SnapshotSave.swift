@@ -31,38 +31,38 @@ enum SnapshotSave {
         }
     }
 
-    private struct SaveError: Error { let text: String }
+    private struct SaveError: Error {
+        let text: String
+
+        init(text: String) { self.text = text }
+
+        init(writing failure: FileError) {
+            let reason = failure.reason.prefix(1).lowercased() + failure.reason.dropFirst()
+            text = "could not write snapshot (write \(failure.path): \(reason))"
+        }
+    }
 
     /// The incomplete file.
     private final class Part {
-        let file: FileDescriptor
-        var size = 0
+        let file: DirectWriter
         var failure: FileError?
-        private let check: DownloadCheck
-        private let early: EarlySync
+        /// The checksum of everything except the last 32 bytes, which are the expected checksum.
+        var sum: SHA256? = SHA256()
+        var tail: [UInt8] = []
 
-        init(_ path: String) throws(FileError) {
-            file = try FileDescriptor(path, [.write, .create, .truncate])
-            check = DownloadCheck(path)
-            early = EarlySync(path)
-        }
+        init(_ path: String) throws(FileError) { file = try DirectWriter(path) }
+
+        var size: Int { file.byteCount }
 
         func append(_ bytes: [UInt8]) {
             guard failure == nil, !bytes.isEmpty else { return }
-            do throws(FileError) { try unsafe file.write(bytes.span.bytes, at: size) } catch { failure = error }
-            size += bytes.count
-            early.reached(size)
-            check.reached(size)
-        }
-
-        /// Whether its last 32 bytes are the checksum of those before.
-        func isIntact() throws(FileError) -> Bool { try check.isIntact(size) }
-
-        /// Makes the file durable.
-        func sync() throws(FileError) {
-            let code = early.end()
-            if code != 0 { throw FileError("sync", file.path, code: code) }
-            try file.sync()
+            do throws(FileError) { try unsafe file.append(bytes.span.bytes) } catch { failure = error }
+            let ready = max(0, tail.count + bytes.count - SHA256.byteCount)
+            let earlier = min(ready, tail.count)
+            unsafe sum?.update(tail.span.extracting(0..<earlier).bytes)
+            unsafe sum?.update(bytes.span.extracting(0..<(ready - earlier)).bytes)
+            tail.removeFirst(earlier)
+            tail += bytes[(ready - earlier)...]
         }
     }
 
@@ -101,6 +101,7 @@ enum SnapshotSave {
         var bar = ProgressBar("downloading")
         var hasBegun = false
         var total = 0
+        MemoryReturn.keepForReuse()
         do throws(ClientError) {
             try client.snapshot { bytes, remaining in
                 if !hasBegun {
@@ -115,11 +116,11 @@ enum SnapshotSave {
             }
         } catch {
             bar.interrupt()
-            if let failure = part.failure {
-                let reason = failure.reason.prefix(1).lowercased() + failure.reason.dropFirst()
-                throw SaveError(text: "could not write snapshot (write \(failure.path): \(reason))")
-            }
-            throw SaveError(text: error.description)
+            throw part.failure.map { SaveError(writing: $0) } ?? SaveError(text: error.description)
+        }
+        do throws(FileError) { try part.file.finish() } catch {
+            bar.interrupt()
+            throw SaveError(writing: error)
         }
         bar.finish(part.size, of: total) { GoText.size(UInt64($0)) }
         logger.info("completed snapshot read; closing", ["logger": "client"])
@@ -130,13 +131,11 @@ enum SnapshotSave {
         guard part.size % 512 == SHA256.byteCount else {
             throw SaveError(text: "sha256 checksum not found [bytes: \(part.size)]; the download is not complete, try again")
         }
-        let isIntact: Bool
-        do throws(FileError) { isIntact = try part.isIntact() } catch { throw SaveError(text: "could not read \(partPath) again (\(error.reason))") }
-        guard isIntact else {
+        guard let sum = part.sum.take()?.finalize(), sum == part.tail else {
             throw SaveError(text: "sha256 checksum of the download is wrong [bytes: \(part.size)]; it was damaged on its way, try again")
         }
         do throws(FileError) {
-            try part.sync()
+            try part.file.sync()
             try Files.rename(partPath, to: path)
             try Files.syncDirectory(Files.directory(of: path))
         } catch {

@@ -65,6 +65,7 @@ struct BackgroundThread: ~Copyable {
     mutating func run() {
         var work: [Work] = []
         var nextSlice = Instant(nanoseconds: 0)
+        var hasJob = false
         while true {
             inbox.wait(until: current == nil && queue.isEmpty ? nil : nextSlice)
             inbox.drain(into: &work)
@@ -93,6 +94,10 @@ struct BackgroundThread: ~Copyable {
             }
             work.removeAll(keepingCapacity: true)
             runSlice(&nextSlice)
+            if hasJob != (current != nil) {
+                hasJob.toggle()
+                Thread.setComputesLong(hasJob)
+            }
         }
     }
 
@@ -154,7 +159,7 @@ struct BackgroundThread: ~Copyable {
                 return finish(id, result)
             }
             if case .early(let result) = step { finish(id, result) }
-            if running.yieldsDisk { nextSlice = now + pause }
+            nextSlice = now + running.pause(compactionPause: pause)
             current = (id, running)
         } catch {
             running.noteFailure(in: metrics.disk)

@@ -34,12 +34,12 @@ enum RunningJob {
         }
     }
 
-    /// Whether to leave the disk to others for a moment between slices.
-    var yieldsDisk: Bool {
+    /// The least time from one slice to the next. A compaction leaves the disk to others for `compactionPause`.
+    func pause(compactionPause: Interval) -> Interval {
         switch self {
-        case .compaction: true
-        case .snapshot(let build): build.isWaiting
-        case .hashRows, .hashBuckets, .defragment, .install: false
+        case .compaction: compactionPause
+        case .snapshot(let build): build.pause
+        case .hashRows, .hashBuckets, .defragment, .install: .zero
         }
     }
 

@@ -42,8 +42,8 @@ final class SnapshotBuild {
 
     deinit { if !isComplete { pipe.fail("the member could not write all of it") } }
 
-    /// Nothing can be done for a moment.
-    var isWaiting: Bool { awaitsRoom || awaitsReaderSince != nil }
+    /// How long nothing can be done. A fast reader takes longer than 2 ms for what it has before it.
+    var pause: Interval { awaitsRoom ? .milliseconds(10) : awaitsReaderSince != nil ? .milliseconds(2) : .zero }
 
     func step(_ writer: BackendWriter) throws(BackendError) -> JobStep {
         if isOutdated { return fail("this member is getting the leader's database: ask again, or ask another member") }

@@ -5,7 +5,7 @@ import Raft
 import Replica
 
 /// Sends one database to one peer (formats.md §7.4): the message, then the file, read piece by piece as the peer takes it, at a limited pace. The
-/// file was written a moment ago and is in the page cache, so that reading it does not block the loop. Loop's thread.
+/// file was written a moment ago and is in memory, so that reading it does not block the loop. Loop's thread.
 final class SnapshotSender: HTTP1ClientHandler, TimerHandler {
     private unowned let link: PeerLink
     private let snapshot: SendSnapshotEffect

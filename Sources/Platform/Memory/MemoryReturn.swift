@@ -25,6 +25,14 @@ package final class MemoryReturn: TimerHandler {
         timer = loop.schedule(loop.now + Self.interval, self)
     }
 
+    /// For a process that frees and allocates the same buffers again and again. By itself the library returns 128 KiB that are free at the end of its
+    /// memory at once, and the system has to clear them again.
+    package static func keepForReuse() {
+        _ = mallopt(M_TRIM_THRESHOLD, 4 << 20)
+        // The library does not raise this bound by itself any more once the other is set.
+        _ = mallopt(M_MMAP_THRESHOLD, 1 << 20)
+    }
+
     package func stop() { loop.cancel(timer) }
 
     package func timerFired(_ tag: UInt64, now: Instant) {

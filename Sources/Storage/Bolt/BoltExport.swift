@@ -20,8 +20,6 @@ package struct BoltExport: ~Copyable {
     private var copies: [BucketCopy] = []
     /// Each bucket's value in the root bucket, by raw value; nil until it is written.
     private var roots: [[UInt8]?] = []
-    /// Memory for the values of a slice.
-    private var slice = ByteBuffer()
     private var hasStarted = false
     private var layout: BoltLayout?
     private var isDone = false
@@ -105,48 +103,41 @@ package struct BoltExport: ~Copyable {
 
     /// Returns true when rows are left.
     private mutating func countRows(_ writer: BackendWriter, through last: Revision, budget: Int) throws(BackendError) -> Bool {
-        var lengths: [(Revision, isTombstone: Bool, bytes: Int)] = []
-        lengths.reserveCapacity(budget)
-        var following: Revision?
+        var (count, following, failure): (Int, Revision?, BackendError?) = (0, nil, nil)
         try writer.readRowLengths(from: next, before: Revision(main: last.main, sub: last.sub + 1)) { row, isTombstone, bytes in
-            guard lengths.count < budget else {
+            guard count < budget else {
                 following = row
                 return false
             }
-            lengths.append((row, isTombstone, bytes))
-            return true
+            count += 1
+            var key = RevisionKey(row, tombstone: isTombstone)
+            do throws(BackendError) { try key.withSpan { key throws(BackendError) in try rows.count(key, valueBytes: bytes, to: &pages) } } catch {
+                failure = error
+            }
+            return failure == nil
         }
-        for (revision, isTombstone, bytes) in lengths {
-            var key = RevisionKey(revision, tombstone: isTombstone)
-            try key.withSpan { key throws(BackendError) in try rows.count(key, valueBytes: bytes, to: &pages) }
-        }
+        if let failure { throw failure }
         if let following { next = following }
         return following != nil
     }
 
-    /// Returns true when rows are left.
+    /// Returns true when rows are left. The read transaction lasts while the output is written, and holds nothing back: this thread alone commits.
     private mutating func addRows(_ writer: BackendWriter, through last: Revision, budget: Int) throws(BackendError) -> Bool {
-        // Rows are collected before they are written, so that the read transaction does not last as long as the disk takes.
-        var entries: [RowEntry] = []
-        var bytes = ByteBuffer()
-        swap(&bytes, &slice)
-        bytes.removeAll()
-        var following: Revision?
+        var (count, bytes, following, failure): (Int, Int, Revision?, BackendError?) = (0, 0, nil, nil)
         _ = try writer.readRows(from: next, before: Revision(main: last.main, sub: last.sub + 1)) { row, isTombstone, value in
-            guard entries.count < budget, bytes.count < Self.sliceBytesMax else {
+            guard count < budget, bytes < Self.sliceBytesMax else {
                 following = row
                 return false
             }
-            entries.append(RowEntry(revision: row, offset: bytes.count, length: Int32(value.byteCount), isTombstone: isTombstone))
-            bytes.append(value)
-            return true
+            count += 1
+            bytes += value.byteCount
+            var key = RevisionKey(row, tombstone: isTombstone)
+            do throws(BackendError) { try key.withSpan { key throws(BackendError) in try rows.add(key, value, to: &pages) } } catch {
+                failure = error
+            }
+            return failure == nil
         }
-        for entry in entries {
-            var key = RevisionKey(entry.revision, tombstone: entry.isTombstone)
-            let value = bytes.span._extracting(unchecked: entry.offset, count: Int(entry.length))
-            try key.withSpan { key throws(BackendError) in try rows.add(key, value, to: &pages) }
-        }
-        swap(&bytes, &slice)
+        if let failure { throw failure }
         if let following { next = following }
         return following != nil
     }

@@ -15,6 +15,8 @@ final class DigestCheck: Sendable {
     }
 
     func run() {
+        // The threads that import wait for each other again and again, and should not wait for this one too.
+        Thread.setComputesLong(true)
         do throws(ToolError) {
             let input = try SnapshotInput(path)
             try input.checkDigest { bytes in

@@ -134,7 +134,7 @@ struct SnapshotRestore {
             progress((digest?.bytesRead ?? 0) + min(work.bytesRead, input.bytes), total)
             if let fault = digest?.fault { throw fault }
         }
-        var backend = try Backend(try Engine.open(path: path, mapBytes: mapBytes))
+        var backend = try Backend(try Engine.open(imported: path, mapBytes: mapBytes))
         let writer = backend.makeWriter()
         logger.info("Trimming membership information from the backend...")
         trim(.members, &backend)

@@ -25,6 +25,11 @@ package enum Engine: Sendable {
         return .lmdb(LMDBStore(environment.hasSums ? environment : try environment.converted(report)))
     }
 
+    /// Opens a store that this process has just imported, without a look at each of its pages. A member checks it at its start.
+    package static func open(imported path: String, mapBytes: Int) throws(BackendError) -> Engine {
+        .lmdb(LMDBStore(try LMDBEnvironment(path: path, mapBytes: mapBytes, isChecked: true)))
+    }
+
     /// Opens the store at `path` to read it, while a member may be running on it.
     package static func open(reading path: String) throws(BackendError) -> Engine { .lmdb(LMDBStore(try LMDBEnvironment(reading: path))) }
 

@@ -8,8 +8,8 @@ package struct BoltCursor: ~Copyable {
     private let reader: BoltReader
     /// Until the first entry is wanted.
     private var rootPage: UInt64?
-    /// After `next` this is a leaf. Nil before the first entry and after the last one.
-    private var frame: Frame?
+    /// After `next` this is a leaf. Its page is empty before the first entry and after the last one. It is not an optional, because each access would copy it.
+    private var frame = Frame(page: .empty)
     /// The pages above, from the root down.
     private var above: [Frame] = []
     private var current: BoltPage.LeafElement?
@@ -44,45 +44,49 @@ package struct BoltCursor: ~Copyable {
             rootPage = nil
             frame = Frame(page: try load(root))
         }
-        while let index = frame?.next, let page = frame?.page {
-            if index == page.count {
-                if let current { lastKey = page.span(current.key).array }
+        while true {
+            let index = frame.next
+            if index == frame.page.count {
+                if let current { lastKey = frame.page.span(current.key).array }
                 current = nil
-                frame = above.popLast()
+                frame = above.popLast() ?? Frame(page: .empty)
+                if frame.page.count == 0 { return false }
                 continue
             }
-            frame?.next = index + 1
-            if page.isLeaf {
-                try take(page, index)
+            frame.next = index + 1
+            if frame.page.isLeaf {
+                try take(index)
                 return true
             }
-            try descend(page, index)
+            try descend(index)
         }
-        return false
     }
 
-    private mutating func take(_ page: BoltPage, _ index: Int) throws(BoltError) {
+    private mutating func take(_ index: Int) throws(BoltError) {
         do throws(BoltPage.Malformation) {
-            let element = try page.leafElement(index)
-            let key = page.span(element.key)
-            guard key.byteCount > 0 else { throw .init("element \(index) has an empty key") }
-            guard element.key.lowerBound >= (frame?.end ?? 0) else { throw .init("element \(index) overlaps the one before it") }
-            frame?.end = element.value.upperBound
-            let order = if let current { page.span(current.key).compare(key) } else { lastKey.rawSpan.compare(key) }
-            guard order < 0 else { throw .init("the key of element \(index) is not greater than the one before it") }
+            let element = try frame.page.leafElement(index)
+            guard !element.key.isEmpty else { throw .init("element \(index) has an empty key") }
+            guard element.key.lowerBound >= frame.end else { throw .init("element \(index) overlaps the one before it") }
+            frame.end = element.value.upperBound
+            guard isAfterCurrent(element.key) else { throw .init("the key of element \(index) is not greater than the one before it") }
             current = element
-        } catch { throw reader.malformed(page.id, error.reason) }
+        } catch { throw reader.malformed(frame.page.id, error.reason) }
     }
 
-    private mutating func descend(_ page: BoltPage, _ index: Int) throws(BoltError) {
+    private func isAfterCurrent(_ key: Range<Int>) -> Bool {
+        guard let current else { return lastKey.rawSpan.compare(frame.page.span(key)) < 0 }
+        return frame.page.span(current.key).compare(frame.page.span(key)) < 0
+    }
+
+    private mutating func descend(_ index: Int) throws(BoltError) {
         guard above.count < BoltReader.depthMax - 1 else {
-            throw reader.malformed(page.id, "the tree is deeper than \(BoltReader.depthMax) pages")
+            throw reader.malformed(frame.page.id, "the tree is deeper than \(BoltReader.depthMax) pages")
         }
         let element: BoltPage.BranchElement
-        do { element = try page.branchElement(index) } catch { throw reader.malformed(page.id, error.reason) }
+        do { element = try frame.page.branchElement(index) } catch { throw reader.malformed(frame.page.id, error.reason) }
         let child = try load(element.page)
         guard child.count > 0 else { throw reader.malformed(child.id, "it is an empty leaf in a tree") }
-        if let frame { above.append(frame) }
+        above.append(frame)
         frame = Frame(page: child)
     }
 
@@ -107,12 +111,12 @@ package struct BoltCursor: ~Copyable {
     package var isBucket: Bool { current?.isBucket ?? false }
 
     /// The page of the entry.
-    package var page: UInt64 { frame?.page.id ?? 0 }
+    package var page: UInt64 { frame.page.id }
 
     @_lifetime(borrow self)
     private func part(isKey: Bool) -> RawSpan {
-        guard let current, let page = frame?.page else { preconditionFailure("no entry") }
-        let span = page.span(isKey ? current.key : current.value)
+        guard let current else { preconditionFailure("no entry") }
+        let span = frame.page.span(isKey ? current.key : current.value)
         return unsafe _overrideLifetime(span, borrowing: self)
     }
 }

@@ -9,15 +9,11 @@ package struct BoltImport: ~Copyable {
     private let reader: BoltReader
     /// nil once the import is complete and the new store is closed.
     private var target: Target?
-    /// Writes rows while this thread reads the next ones.
-    private var helper: HelperThread?
     private var buckets: [BoltBucket]
     private var cursor: BoltCursor?
     private var bucket = Bucket.key
     private var nextID: UInt64 = 1
     private var lastRow: Revision?
-    /// Bytes of the rows in the last batch: as many are expected in the next one.
-    private var lastRowBytes = 0
     package private(set) var entries = 0
     /// Bytes of the entries copied so far; less than the file's size.
     package private(set) var bytesRead = 0
@@ -61,80 +57,86 @@ package struct BoltImport: ~Copyable {
     package mutating func step(budgetRows: Int = 10_000) throws(BackendError) -> JobProgress {
         guard let target else { return .done }
         precondition(budgetRows > 0)
-        let batch: CommitBatch?
-        do { batch = try nextBatch(budgetRows) } catch { throw .bolt(error) }
-        helper.take()?.wait()
-        switch target {
-        case .memory(let writer):
-            if let batch { try writer.commit(batch) }
-        case .file(let store):
-            try store.checkRows()
-            if let batch, batch.changes.allSatisfy(\.isEmpty) {
-                helper = HelperThread { store.append(batch.rows) }
-            } else if let batch {
-                store.append(batch.rows)
-                try store.commit(batch.changes)
+        var slice = Slice(startBytes: bytesRead, budget: budgetRows)
+        while !isFull(slice) {
+            if var entry = cursor.take() {
+                if try copy(&entry, into: &slice, target) { cursor = consume entry }
             } else {
-                try store.complete()
-            }
-        }
-        if batch == nil { self.target = nil }
-        return batch == nil ? .done : .more
-    }
-
-    private static let batchBytesMax = 16 << 20
-
-    /// nil at the end.
-    private mutating func nextBatch(_ budget: Int) throws(BoltError) -> CommitBatch? {
-        var rows: [RowEntry] = []
-        var bytes = ByteBuffer(capacity: lastRowBytes)
-        var changes = BucketChanges.none
-        var count = 0
-        let start = bytesRead
-        while count < budget, bytesRead - start < Self.batchBytesMax {
-            guard var entry = cursor.take() else {
                 guard let next = buckets.popLast() else { break }
                 bucket = Bucket(name: next.name) ?? .key
                 cursor = reader.cursor(over: next)
-                continue
             }
-            var isEnd = false
-            while !isEnd, count < budget, bytesRead - start < Self.batchBytesMax {
-                guard try entry.next() else {
-                    isEnd = true
-                    continue
-                }
-                count += 1
-                bytesRead += entry.key.byteCount + entry.value.byteCount
-                guard !entry.isBucket else { throw reader.malformed(entry.page, "bucket \(bucket.name) has a bucket inside") }
-                if bucket == .key {
-                    try add(entry, &rows, &bytes)
-                } else {
-                    changes[Int(bucket.rawValue)].set(entry.key.array, .put(entry.value.array))
-                }
-            }
-            if !isEnd { cursor = consume entry }
         }
-        guard count > 0 else { return nil }
-        lastRow = rows.last?.revision ?? lastRow
-        lastRowBytes = bytes.count
-        entries += count
-        defer { nextID += 1 }
-        return CommitBatch(
-            id: CommitBatch.ID(rawValue: nextID), appliedIndex: .zero, appliedTerm: .zero, operations: count,
-            rows: RowTable(entries: rows, bytes: bytes.freeze()), changes: changes)
+        entries += slice.count
+        guard slice.count > 0 else {
+            if case .file(let store) = target { try store.complete() }
+            self.target = nil
+            return .done
+        }
+        try commit(&slice, to: target)
+        return .more
     }
 
-    private func add(_ entry: borrowing BoltCursor, _ rows: inout [RowEntry], _ bytes: inout ByteBuffer) throws(BoltError) {
-        guard let (revision, isTombstone) = RevisionKey.decode(entry.key) else {
-            throw reader.malformed(entry.page, "a key of bucket key is not a revision")
+    /// What one step has read. Rows for a file are not kept here: they go there at once.
+    private struct Slice: ~Copyable {
+        let startBytes: Int
+        let budget: Int
+        var count = 0
+        var rows: [RowEntry] = []
+        var bytes = ByteBuffer()
+        var changes = BucketChanges.none
+    }
+
+    private static let sliceBytesMax = 16 << 20
+
+    private func isFull(_ slice: borrowing Slice) -> Bool { slice.count >= slice.budget || bytesRead - slice.startBytes >= Self.sliceBytesMax }
+
+    /// False at the end of the bucket.
+    private mutating func copy(_ entry: inout BoltCursor, into slice: inout Slice, _ target: Target) throws(BackendError) -> Bool {
+        while !isFull(slice) {
+            let row: (revision: Revision, isTombstone: Bool)?
+            do throws(BoltError) {
+                guard try entry.next() else { return false }
+                guard !entry.isBucket else { throw reader.malformed(entry.page, "bucket \(bucket.name) has a bucket inside") }
+                row = bucket == .key ? try nextRow(entry) : nil
+            } catch { throw .bolt(error) }
+            let value = entry.value
+            slice.count += 1
+            bytesRead += entry.key.byteCount + value.byteCount
+            guard let (revision, isTombstone) = row else {
+                slice.changes[Int(bucket.rawValue)].set(entry.key.array, .put(value.array))
+                continue
+            }
+            switch target {
+            case .file(let store): try store.append(revision, tombstone: isTombstone, value)
+            case .memory:
+                slice.rows.append(RowEntry(revision: revision, offset: slice.bytes.count, length: Int32(value.byteCount), isTombstone: isTombstone))
+                slice.bytes.append(value)
+            }
         }
+        return true
+    }
+
+    private mutating func nextRow(_ entry: borrowing BoltCursor) throws(BoltError) -> (revision: Revision, isTombstone: Bool) {
+        guard let row = RevisionKey.decode(entry.key) else { throw reader.malformed(entry.page, "a key of bucket key is not a revision") }
         // A live row and a tombstone of the same revision have different keys, which ascend.
-        guard (rows.last?.revision ?? lastRow ?? .least) < revision || (rows.isEmpty && lastRow == nil) else {
-            throw reader.malformed(entry.page, "revision \(revision.main).\(revision.sub) occurs twice")
+        if let lastRow, lastRow >= row.revision {
+            throw reader.malformed(entry.page, "revision \(row.revision.main).\(row.revision.sub) occurs twice")
         }
-        let value = entry.value
-        rows.append(RowEntry(revision: revision, offset: bytes.count, length: Int32(value.byteCount), isTombstone: isTombstone))
-        bytes.append(value)
+        lastRow = row.revision
+        return row
+    }
+
+    private mutating func commit(_ slice: inout Slice, to target: Target) throws(BackendError) {
+        switch target {
+        case .file(let store):
+            if !slice.changes.allSatisfy(\.isEmpty) { try store.commit(slice.changes) }
+        case .memory(let writer):
+            defer { nextID += 1 }
+            try writer.commit(
+                CommitBatch(
+                    id: CommitBatch.ID(rawValue: nextID), appliedIndex: .zero, appliedTerm: .zero, operations: slice.count,
+                    rows: RowTable(entries: slice.rows, bytes: slice.bytes.freeze()), changes: slice.changes))
+        }
     }
 }

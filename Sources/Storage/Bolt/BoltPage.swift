@@ -46,6 +46,11 @@ struct BoltPage {
         self.bytes = bytes
     }
 
+    /// A leaf without elements that is in no file.
+    static var empty: BoltPage { BoltPage() }
+
+    private init() { (id, isLeaf, count, bytes) = (0, true, 0, Bytes()) }
+
     var byteCount: Int { bytes.count }
 
     @_lifetime(borrow self)

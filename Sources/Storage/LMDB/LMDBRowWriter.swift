@@ -5,7 +5,7 @@ import Base
 /// Rows come in the order of their revisions, so that each page can be written when it is full, and never again. With LMDB a restore of a million keys takes
 /// a quarter longer.
 struct LMDBRowWriter: ~Copyable {
-    private var file: NewFile
+    private let file: NewFileWriter
     /// Pages that are not in the file yet.
     private var pages = ByteBuffer()
     /// Number of the first of them. The first two pages of the file are written last.
@@ -23,11 +23,11 @@ struct LMDBRowWriter: ~Copyable {
         let page: UInt64
     }
 
-    private static let pendingBytesMax = 1 << 18
+    private static let pendingBytesMax = 4 << 20
     private static let childrenMax =
         (LMDBFormat.pageBytes - LMDBFormat.headerBytes) / (2 + LMDBFormat.nodeHeaderBytes + RevisionKey.byteCount + 1)
 
-    init(_ path: String, _ pace: WritingPace = .full) throws(BackendError) { file = try NewFile(path, pace) }
+    init(_ path: String, _ pace: WritingPace = .full) throws(BackendError) { file = try NewFileWriter(path, pace) }
 
     private var nextPage: UInt64 { firstPending + UInt64(pages.count / LMDBFormat.pageBytes) }
 
@@ -107,9 +107,9 @@ struct LMDBRowWriter: ~Copyable {
     }
 
     private mutating func flush() throws(BackendError) {
-        try file.write(pages.span, at: Int(firstPending) * LMDBFormat.pageBytes)
+        let offset = Int(firstPending) * LMDBFormat.pageBytes
         firstPending = nextPage
-        try file.writeBehind(Int(firstPending) * LMDBFormat.pageBytes)
+        try file.begin(writing: &pages, at: offset)
         pages.removeAll(keepingCapacity: pages.capacity <= 4 * Self.pendingBytesMax)
     }
 

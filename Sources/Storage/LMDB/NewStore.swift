@@ -14,8 +14,6 @@ final class NewStore {
     private var rowBytes = 0
     private let early: EarlySync
     private var environment: LMDBEnvironment?
-    /// Why a row could not be written.
-    private var failure: BackendError?
 
     init(_ path: String, mapBytes: Int, _ pace: WritingPace) throws(BackendError) {
         self.path = path
@@ -28,18 +26,11 @@ final class NewStore {
 
     deinit { Self.remove(temporary) }
 
-    /// A failure shows in the next call of another function.
-    func append(_ batch: RowTable) {
-        guard failure == nil else { return }
-        do throws(BackendError) {
-            for entry in batch.entries { try rows?.append(entry.revision, tombstone: entry.isTombstone, batch.span(entry)) }
-        } catch { failure = error }
-        rowBytes += batch.bytes.count
+    /// Requires a revision above all earlier ones.
+    func append(_ revision: Revision, tombstone: Bool, _ row: RawSpan) throws(BackendError) {
+        try rows?.append(revision, tombstone: tombstone, row)
+        rowBytes += row.byteCount
         early.reached(rowBytes)
-    }
-
-    func checkRows() throws(BackendError) {
-        if let failure { throw failure }
     }
 
     /// Requires that all rows are there.
@@ -62,9 +53,8 @@ final class NewStore {
 
     private func open() throws(BackendError) -> LMDBEnvironment {
         if let environment { return environment }
-        try checkRows()
         try rows.take()?.finish()
-        // Whoever opens the store under its name checks it.
+        // A member checks the store before it uses it.
         let environment = try LMDBEnvironment(path: temporary, mapBytes: mapBytes, besideBolt: true, isChecked: true)
         environment.setSyncing(false)
         self.environment = environment

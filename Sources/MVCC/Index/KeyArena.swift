@@ -19,7 +19,10 @@ struct KeyArena: ~Copyable {
 
     /// Very many blocks are wanted. Then chunks are larger, and the system is asked for pages of 2 MiB: it takes as long to provide each small one
     /// as to fill it.
-    var isRestoring = false
+    var isRestoring = false {
+        didSet { prepared = nil }
+    }
+    private var prepared: PreparedChunk?
     private static let hugePageBytes = 2 << 20
 
     init() {
@@ -81,9 +84,15 @@ struct KeyArena: ~Copyable {
     private mutating func addChunk() {
         let isHuge = isRestoring && chunks.count >= 32
         let bytes = chunks.count < 16 ? 64 << 10 : isHuge ? 16 * KeyArena.hugePageBytes : 1 << 20
-        let chunk = unsafe KeyArena.fromSystem(bytes)
-        if isHuge { unsafe csystem_advise_huge_pages(chunk, bytes) }
+        func allocate() -> UnsafeMutableRawPointer {
+            let chunk = unsafe KeyArena.fromSystem(bytes)
+            if isHuge { unsafe csystem_advise_huge_pages(chunk, bytes) }
+            return unsafe chunk
+        }
+        let chunk = unsafe prepared?.take() ?? allocate()
         chunks.append(UInt(bitPattern: chunk))
+        // A prepared chunk takes its memory also where it stays unused. In a small index that would be a large part.
+        if isRestoring, chunks.count >= 36 { prepared = unsafe PreparedChunk(allocate(), bytes: bytes) }
         unsafe next = chunk
         left = bytes
     }

@@ -18,6 +18,7 @@ extension KeyIndex {
         let last = rows.rows.count - 1
         for index in rows.rows.indices {
             prefetch(rows.rows[min(index + KeyIndex.fetchDistance, last)].hash)
+            prefetchRecord(rows.rows[min(index + KeyIndex.fetchDistance / 2, last)].hash)
             let row = rows.rows[index]
             let ref = restore(row, rows.key(index))
             if row.lease != 0 { leases[ref.address] = row.lease }

@@ -40,6 +40,7 @@ struct KeyIndex: ~Copyable {
 
     @inline(__always) func hash(_ key: RawSpan) -> UInt64 { keyHash(key, seed: seed) }
     @inline(__always) func prefetch(_ hash: UInt64) { table.prefetch(hash) }
+    @inline(__always) func prefetchRecord(_ hash: UInt64) { table.prefetchRecord(hash) }
     @inline(__always) func find(_ key: RawSpan, _ hash: UInt64) -> KeyRef? { table.find(key, hash) }
     @inline(__always) func find(_ key: RawSpan) -> KeyRef? { table.find(key, hash(key)) }
 

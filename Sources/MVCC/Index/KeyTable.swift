@@ -68,6 +68,22 @@ struct KeyTable: ~Copyable {
         unsafe csystem_prefetch(entries + KeyTable.place(KeyTable.tag(hash), UInt64(part.pointee.capacity)))
     }
 
+    /// To be called between `prefetch` and `find`: has the processor load the first record that `find` will compare. Among 40 million keys every
+    /// third new one has the same bits of its hash as another.
+    @inline(__always)
+    func prefetchRecord(_ hash: UInt64) {
+        let part = unsafe parts + KeyTable.part(hash)
+        guard let entries = unsafe part.pointee.entries else { return }
+        let capacity = unsafe Int(part.pointee.capacity)
+        let tag = KeyTable.tag(hash)
+        let start = KeyTable.place(tag, UInt64(capacity))
+        for index in start..<min(start + 16, capacity) {
+            let entry = unsafe entries[index]
+            if entry == 0 { return }
+            if entry >> 45 == tag { return KeyTable.record(entry).prefetch() }
+        }
+    }
+
     @inline(__always)
     func find(_ key: RawSpan, _ hash: UInt64) -> KeyRef? {
         let part = unsafe parts + KeyTable.part(hash)

@@ -113,6 +113,7 @@ struct LMDBReader: ~Copyable {
         var place = unsafe UInt(bitPattern: found.mv_data)
         while code == 0 {
             if isRead { unsafe Self.prefetch(after: found, &place) }
+            unsafe Self.prefetch(pageAfter: foundKey, valueBytes: isRead ? found.mv_size : 0)
             let key = unsafe span(foundKey)
             guard unsafe isRead ? isIntact(.key, key, found) : hasRoom(.key, key, found) else { return false }
             guard let (revision, isTombstone) = RevisionKey.decode(key) else {
@@ -139,6 +140,15 @@ struct LMDBReader: ~Copyable {
         let place = unsafe UInt(bitPattern: found.mv_data)
         unsafe csystem_prefetch_all(place &+ 2 &* (place &- previous) &- 32, min(found.mv_size + 32, 1024))
         previous = place
+    }
+
+    /// Leaves that were written one after the other mostly follow each other in the file. Each row has the same part of the next page loaded, and that page's
+    /// list of nodes: the processor does not look beyond a page by itself.
+    @unsafe
+    private static func prefetch(pageAfter key: MDB_val, valueBytes: Int) {
+        let node = unsafe UInt(bitPattern: key.mv_data) &- UInt(LMDBFormat.nodeHeaderBytes) &+ UInt(LMDBFormat.pageBytes)
+        csystem_prefetch_all(node & ~UInt(LMDBFormat.pageBytes - 1), 1)
+        csystem_prefetch_all(node, LMDBFormat.nodeHeaderBytes + RevisionKey.byteCount + (valueBytes <= LMDBFormat.nodeBytesMax ? valueBytes : 8))
     }
 
     var lastRow: Revision? {

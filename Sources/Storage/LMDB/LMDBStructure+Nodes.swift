@@ -157,7 +157,7 @@ extension LMDBStructure {
         }
         for page in first + 1..<first + pages {
             try claim(inUse: page, by: tree)
-            touch(Int(page))
+            if page < first + UInt64(needed) { touch(Int(page)) }
         }
         trees[tree].found.longValuePages += pages
         return start + LMDBFormat.headerBytes

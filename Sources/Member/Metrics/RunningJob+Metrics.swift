@@ -15,7 +15,7 @@ extension RunningJob {
     func noteEnd(after time: Interval, in metrics: DiskMetrics) {
         running(in: metrics)?.set(0)
         switch self {
-        case .compaction(let compaction, _):
+        case .compaction(let compaction, _, _):
             metrics.compaction.observe(time.seconds * 1000)
             metrics.compactedRows.add(UInt64(compaction.deletedRows))
             metrics.lastCompaction.set(Double(Clock.wallNanoseconds / 1_000_000_000))

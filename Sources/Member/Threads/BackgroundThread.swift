@@ -28,7 +28,7 @@ struct BackgroundThread: ~Copyable {
     let replica: ReplicaInbox
     let logger: Logger
     let metrics: MemberMetrics
-    /// Between slices of a compaction, as etcd's `--compaction-sleep-interval`: leaves the disk to the log.
+    /// After a slice of a compaction that has removed rows, as etcd's `--compaction-sleep-interval`: leaves the disk to the log.
     let pause: Interval
     let rowsPerSlice: Int
 

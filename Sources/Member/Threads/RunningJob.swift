@@ -6,7 +6,8 @@ import Storage
 
 /// A job of the background thread under way: which one, and how far it has come.
 enum RunningJob {
-    case compaction(BackendCompaction, remembersHash: Bool)
+    /// `hasDeleted`: in its last slice.
+    case compaction(BackendCompaction, remembersHash: Bool, hasDeleted: Bool = false)
     case hashRows(HashRows)
     case hashBuckets(HashBuckets)
     case snapshot(SnapshotBuild)
@@ -34,10 +35,11 @@ enum RunningJob {
         }
     }
 
-    /// The least time from one slice to the next. A compaction leaves the disk to others for `compactionPause`.
+    /// The least time from one slice to the next. A compaction that has written leaves the disk to others for `compactionPause`. It reads all
+    /// rows for its hash, and in a large database most of its slices remove nothing.
     func pause(compactionPause: Interval) -> Interval {
         switch self {
-        case .compaction: compactionPause
+        case .compaction(_, _, let hasDeleted): hasDeleted ? compactionPause : .zero
         case .snapshot(let build): build.pause
         case .hashRows, .hashBuckets, .defragment, .install: .zero
         }
@@ -52,9 +54,10 @@ enum RunningJob {
     /// Does one slice. The result when it was the last.
     private mutating func lastResult(_ writer: BackendWriter, _ rows: Int) throws(BackendError) -> JobResult? {
         switch self {
-        case .compaction(var compaction, let remembersHash):
+        case .compaction(var compaction, let remembersHash, _):
+            let deletedBefore = compaction.deletedRows
             let progress = try compaction.step(writer, budgetRows: rows)
-            self = .compaction(compaction, remembersHash: remembersHash)
+            self = .compaction(compaction, remembersHash: remembersHash, hasDeleted: compaction.deletedRows > deletedBefore)
             return progress == .done ? .compacted(hash: remembersHash ? compaction.hash : nil) : nil
         case .hashRows(var sum):
             let progress = try sum.step(writer)

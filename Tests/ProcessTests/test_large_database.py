@@ -1,7 +1,8 @@
-"""A member with a quota of 100 GB, and a database that nearly fills it. Almost all of the file is a hole, so that it takes no room."""
+"""Large databases. That of 100 GB is nearly all a hole, so that it takes no room."""
 
 import contextlib
 import struct
+import time
 
 import grpc
 import pytest
@@ -118,3 +119,15 @@ def test_a_compaction_frees_100_gb_and_a_defragmentation_returns_them(large):
     call(large, "Defragment")
     assert state(large) == before
     assert (large.data / "member/snap/lmdb").stat().st_size < 2 * ROOM
+
+
+def test_a_compaction_does_not_pause_while_it_reads_rows_that_stay(stopped):
+    """With a pause after each thousand rows, removing one row took seven minutes among 40 million."""
+    stopped.flags = ["--compaction-batch-limit", "2", "--compaction-sleep-interval", "1s"]
+    with contextlib.closing(Client(stopped.start().address)) as client:
+        for number in [*range(400), 100, 200]:
+            revision = client.call("Put", key=b"k%d" % number).header.revision
+        began = time.monotonic()
+        client.call("Compact", revision=revision, physical=True, timeout=30)
+        # Each of the two steps that remove a row is followed by a pause.
+        assert time.monotonic() - began >= 2

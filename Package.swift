@@ -76,7 +76,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("WireTests", ["Base", "Wire"]),
     ("RaftTests", ["Base", "Wire", "Raft"]),
     ("StorageTests", ["Base", "Wire", "Storage", "Platform", "CLMDB", "CSystem", "TestSupport"]),
-    ("MVCCTests", ["Base", "Wire", "Storage", "MVCC"]),
+    ("MVCCTests", ["Base", "Wire", "Storage", "MVCC", "TestSupport"]),
     ("LeaseTests", ["Base", "Wire", "Storage", "Lease"]),
     ("AuthTests", ["Base", "Wire", "Storage", "Auth"]),
     ("ClusterTests", ["Base", "Wire", "Storage", "Cluster"]),

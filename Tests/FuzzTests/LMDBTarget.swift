@@ -31,7 +31,7 @@ extension FuzzTarget {
             let file = bytes.rawSpan
             let start = file._extracting(unchecked: 0, count: min(file.byteCount, 2 * LMDBFormat.pageBytes))
             var structure = try LMDBStructure(file, LMDBMeta.latest(in: start, fileBytes: file.byteCount, path: ""), path: "")
-            try structure.checkLeaves(pages: 10) { _ in }
+            try structure.checkLeaves(pages: 10)
             return true
         } catch { return false }
     }

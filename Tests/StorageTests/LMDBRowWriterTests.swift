@@ -22,7 +22,7 @@ import Testing
         let bytes = readFile(path)
         let meta = try LMDBMeta.latest(in: bytes.rawSpan, fileBytes: bytes.count, path: path)
         var structure = try LMDBStructure(bytes.rawSpan, meta, path: path)
-        try structure.checkLeaves(pages: 1 << 10) { _ in }
+        try structure.checkLeaves(pages: 1 << 10)
     }
 
     private func rows(in environment: LMDBEnvironment) throws -> [Row] {

@@ -12,7 +12,7 @@ import Testing
         let bytes = readFile(path)
         let meta = try LMDBMeta.latest(in: bytes.rawSpan, fileBytes: bytes.count, path: path)
         var structure = try LMDBStructure(bytes.rawSpan, meta, path: path)
-        try structure.checkLeaves(pages: 2) { _ in }
+        try structure.checkLeaves(pages: 2)
     }
 
     /// Changes in random places: pages are split, merged and used again, and values grow over a page and shrink. `keys`: how many there may be.
@@ -111,7 +111,7 @@ import Testing
         let meta = try LMDBMeta.latest(in: bytes.rawSpan, fileBytes: bytes.count, path: path)
         var structure = try LMDBStructure(bytes.rawSpan, meta, path: path)
         do throws(BackendError) {
-            try structure.checkLeaves(pages: 2) { _ in }
+            try structure.checkLeaves(pages: 2)
             Issue.record("the damage was not found")
         } catch { #expect(error == .corrupt(path: path, reason: "page \(page) is referred to twice")) }
     }

@@ -21,6 +21,11 @@ struct KeyHistory {
             bits = UInt32(truncatingIfNeeded: revision.sub) | (isTombstone ? 1 << 31 : 0)
         }
 
+        init(latestOf ref: KeyRef) { self.init(ref.latest, isTombstone: !ref.isAlive) }
+
+        /// In the order of the backend's rows.
+        func isBefore(_ other: Entry) -> Bool { revision != other.revision ? revision < other.revision : !isTombstone && other.isTombstone }
+
         var main: Int64 { Int64(mainHigh) << 32 | Int64(mainLow) }
         var isTombstone: Bool { bits >> 31 != 0 }
         var revision: Revision { Revision(main: main, sub: Int64(bits & (1 << 31 - 1))) }
@@ -70,8 +75,17 @@ struct KeyHistory {
         return self[index].revision
     }
 
-    /// Moves the record's latest revision into its history, because a newer one follows.
-    static func push(_ ref: KeyRef, _ arena: inout KeyArena) {
+    func prefetch() { unsafe csystem_prefetch(base) }
+
+    /// After a restore, which adds entries in any order.
+    func order() {
+        guard (1..<max(count, 1)).contains(where: { self[$0].isBefore(self[$0 - 1]) }) else { return }
+        var entries = unsafe UnsafeMutableBufferPointer(start: entries, count: count)
+        unsafe entries.sort { $0.isBefore($1) }
+    }
+
+    /// Adds an entry at the end of the record's history.
+    static func push(_ entry: Entry, _ ref: KeyRef, _ arena: inout KeyArena) {
         var history = KeyHistory(of: ref) ?? make(capacity: 1, &arena)
         if history.count == history.capacity {
             let bytes = bytes(for: history.capacity < 4 ? history.capacity * 2 : history.capacity * 3 / 2)
@@ -79,7 +93,7 @@ struct KeyHistory {
             history.setCapacity(bytes)
         }
         let count = history.count
-        unsafe history.entries[count] = Entry(ref.latest, isTombstone: !ref.isAlive)
+        unsafe history.entries[count] = entry
         history.setCount(count + 1)
         unsafe ref.record.pointee.history = history.base
     }

@@ -22,18 +22,24 @@ struct KeyIndex: ~Copyable {
     private(set) var keyCount = 0
     /// During a restore: records that are not in the tree yet.
     var unordered: [KeySorter.Item] = []
+    /// During a restore: a row has come after a later one of its key.
+    var hasUnorderedHistories = false
 
     init(hashSeed: UInt64) { seed = hashSeed }
 
     deinit {
+        func free(_ ref: KeyRef) {
+            KeyHistory(of: ref)?.freeIfLarge()
+            unsafe KeyArena.freeIfLarge(UnsafeMutableRawPointer(ref.record), ref.blockBytes)
+        }
         var position = tree.start
         let end = tree.end
         while position != end {
             let ref = position.ref
             position.advance()
-            KeyHistory(of: ref)?.freeIfLarge()
-            unsafe KeyArena.freeIfLarge(UnsafeMutableRawPointer(ref.record), ref.blockBytes)
+            free(ref)
         }
+        for item in unordered { free(item.ref) }
     }
 
     var liveCount: Int { tree.liveTotal }
@@ -79,8 +85,10 @@ struct KeyIndex: ~Copyable {
     mutating func countDeleted(_ count: Int, beside ref: KeyRef) { tree.adjustLive(ref, by: -count) }
 
     /// Moves the latest revision into the history.
-    mutating func supersede(_ ref: KeyRef) {
-        KeyHistory.push(ref, &arena)
+    mutating func supersede(_ ref: KeyRef) { addToHistory(KeyHistory.Entry(latestOf: ref), of: ref) }
+
+    mutating func addToHistory(_ entry: KeyHistory.Entry, of ref: KeyRef) {
+        KeyHistory.push(entry, ref, &arena)
         supersededCount += 1
         markDirty(ref)
     }
@@ -102,7 +110,7 @@ struct KeyIndex: ~Copyable {
         keyCount += 1
     }
 
-    /// Before a restore of so many keys at most. Memory that is not written costs nothing.
+    /// Before a restore of so many keys at most.
     mutating func reserve(_ keysMax: Int) {
         table.reserve(keysMax)
         unordered.reserveCapacity(keysMax)

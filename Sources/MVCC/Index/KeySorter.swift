@@ -111,19 +111,27 @@ enum KeySorter {
     private static func distribute(_ run: Run, _ items: inout MutableSpan<Item>, _ runs: inout [Run]) {
         var run = run
         if run.shift < 0 { readHeads(&run, &items) }
+        var differing: UInt64 = 0
+        for index in run.start..<run.end { differing |= items[index].head ^ items[run.start].head }
+        // The keys differ, and so do heads that begin behind all that the keys share. Heads that a longer run has read may be all the same.
+        guard differing != 0 else { return runs.append(Run(start: run.start, end: run.end, shared: run.shared + 7)) }
+        run.shift = (63 - differing.leadingZeroBitCount) & ~7
         let shift = UInt64(run.shift)
         func byte(_ item: Item) -> Int { Int(truncatingIfNeeded: item.head &>> shift & 0xFF) }
         // For each byte: where the next item with it goes, and where the last one is followed by others.
         var next = InlineArray<256, Int>(repeating: 0)
         var ends = InlineArray<256, Int>(repeating: 0)
         for index in run.start..<run.end { ends[byte(items[index])] += 1 }
+        // Keys of text use few of the 256 bytes.
+        let (sample, open) = (byte(items[run.start]), Int(truncatingIfNeeded: differing &>> shift))
+        let values = (sample & ~open)...(sample | open)
         var place = run.start
-        for value in 0..<256 {
+        for value in values {
             next[value] = place
             place += ends[value]
             ends[value] = place
         }
-        for value in 0..<256 {
+        for value in values {
             while next[value] < ends[value] {
                 var item = items[next[value]]
                 var wanted = byte(item)
@@ -140,13 +148,15 @@ enum KeySorter {
         }
         let shared = run.shift == 0 ? run.shared + 7 : run.shared
         var start = run.start
-        for value in 0..<256 where ends[value] > start {
+        for value in values where ends[value] > start {
             runs.append(Run(start: start, end: ends[value], shared: shared, shift: run.shift - 8))
             start = ends[value]
         }
     }
 
     private static func insert(_ run: Run, _ items: inout MutableSpan<Item>) {
+        var run = run
+        if run.end - run.start > 2, run.shift <= 0 { readHeads(&run, &items) }
         var index = run.start + 1
         while index < run.end {
             let item = items[index]

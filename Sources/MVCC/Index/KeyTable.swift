@@ -133,6 +133,8 @@ struct KeyTable: ~Copyable {
         let count = capacity * KeyTable.partCount
         let start = unsafe KeyTable.allocate(count)
         unsafe csystem_advise_huge_pages(start, count * 8)
+        // The first keys would ask the system for all of these pages, while other threads wait for the index.
+        for index in stride(from: 0, to: count, by: 4096 / 8) { unsafe start[index] = 0 }
         reserved = unsafe Reserved(start: start, count: count)
         for index in 0..<KeyTable.partCount {
             unsafe parts[index] = Part(entries: start + index * capacity, count: 0, capacity: UInt32(capacity))

@@ -1,4 +1,5 @@
 import Base
+import CSystem
 
 /// The keys in order: a B+tree of records.
 ///
@@ -38,13 +39,20 @@ struct KeyTree: ~Copyable {
     // MARK: building
 
     /// Makes leaves of these records, which have to be sorted. The leaves keep some free space. Nil if there are no records.
+    ///
+    /// The items are lost afterwards: their pages go back to the system, which can use them for the next leaves.
     @unsafe
     static func leaves(_ sorted: UnsafeMutableBufferPointer<KeySorter.Item>) -> Leaves? {
+        guard !sorted.isEmpty, let start = sorted.baseAddress else { return nil }
         let sorted = unsafe sorted.span
-        guard !sorted.isEmpty else { return nil }
         let first = KeyTreeNode.make(level: 0)
         var leaves = Leaves(first: first, last: first)
+        var keptFrom = (UInt(bitPattern: start) + hugePageBytes - 1) & ~(hugePageBytes - 1)
         for index in sorted.indices {
+            if unsafe UInt(bitPattern: start + index) >= keptFrom + hugePageBytes {
+                unsafe madvise(UnsafeMutableRawPointer(bitPattern: keptFrom), Int(hugePageBytes), MADV_DONTNEED)
+                keptFrom += hugePageBytes
+            }
             sorted[min(index + KeyRef.fetchDistance, sorted.count - 1)].ref.prefetch()
             let ref = sorted[index].ref
             // Later, the records would have to be fetched again.
@@ -66,6 +74,7 @@ struct KeyTree: ~Copyable {
         KeyTree.refresh(root, nil, nil)
     }
 
+    private static let hugePageBytes: UInt = 2 << 20
     private static let fill = KeyTreeNode.capacity * 7 / 8
 
     /// Builds the inner nodes above a row of nodes. Returns the first, and the others with their separators.

@@ -1,6 +1,6 @@
 import Base
 
-/// Rows of the backend as the index needs them: their keys and revisions, without the values. In ascending order.
+/// Rows of the backend as the index needs them: their keys and revisions, without the values.
 struct RestoredRows: ~Copyable {
     struct Row {
         let revision: Revision
@@ -16,12 +16,15 @@ struct RestoredRows: ~Copyable {
 
     private(set) var rows: [Row] = []
     private var keys = ByteBuffer()
+    /// The greatest main revision that was ever appended.
+    private(set) var greatest: Int64 = 0
 
     /// `hash`: of the key, as the index computes it.
     mutating func append(
         _ key: RawSpan, hash: UInt64, _ revision: Revision, isTombstone: Bool, create: Int64, version: Int64, lease: Int64
     ) {
         keys.append(key)
+        greatest = max(greatest, revision.main)
         // A live row never has version 0, which marks a tombstone in the index.
         let version = isTombstone ? 0 : max(version, 1)
         rows.append(Row(revision: revision, create: create, version: version, lease: lease, hash: hash, keyEnd: keys.count))

@@ -239,7 +239,7 @@ struct Bootstrap<Peers: RemotePeers> {
         let path = directory.database
         let mapBytes = Self.mapBytes(flags)
         do throws(BackendError) {
-            return try Engine.open(path: path, mapBytes: mapBytes, closingBy: SpaceReturn.close) { percent in
+            return try Engine.open(path: path, mapBytes: mapBytes, closingBy: SpaceReturn.close, receiver: IndexLoader.seeded) { percent in
                 logger.info("adding checksums to the database of an earlier release", ["path": .string(path), "done": .string("\(percent) %")])
             }
         } catch .foreignBoltDatabase(let bolt) {
@@ -247,7 +247,7 @@ struct Bootstrap<Peers: RemotePeers> {
             while try work.step() == .more {}
             logger.info("imported the database of a Go etcd member", ["from": .string(bolt), "to": .string(path), "entries": .int(work.entries)])
         }
-        return try Engine.open(path: path, mapBytes: mapBytes, closingBy: SpaceReturn.close)
+        return try Engine.open(path: path, mapBytes: mapBytes, closingBy: SpaceReturn.close, receiver: IndexLoader.seeded)
     }
 
     /// A `.snap` file newer than the database came from the leader with a database of its own, whose import was interrupted.

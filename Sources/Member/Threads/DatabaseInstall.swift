@@ -1,4 +1,5 @@
 import Base
+import MVCC
 import Peer
 import Platform
 import Raft
@@ -46,7 +47,8 @@ struct DatabaseInstall: ~Copyable {
                 return nil
             }
         }
-        return try Engine.open(temporary, inPlaceOf: path, reflecting: snapshot, mapBytes: mapBytes, closingBy: SpaceReturn.close)
+        return try Engine.open(
+            temporary, inPlaceOf: path, reflecting: snapshot, mapBytes: mapBytes, closingBy: SpaceReturn.close, receiver: IndexLoader.seeded)
     }
 }
 
@@ -121,7 +123,7 @@ enum ReceivedDatabase {
                 repeat {
                     if let obstacle = transfer.obstacle(toWriting: work.bytesLeft) { return obstacle }
                 } while try work.step() == .more
-                try loader.check(try Engine.open(path: transfer.store, mapBytes: mapBytes))
+                try loader.check(try Engine.open(path: transfer.store, mapBytes: mapBytes, receiver: IndexLoader.seeded))
                 return nil
             } catch { return "\(error)" }
         }
@@ -131,6 +133,11 @@ enum ReceivedDatabase {
         let digits = index.rawValue.hex16
         return "\(directory)/\(digits).snap.db"
     }
+}
+
+extension IndexLoader {
+    /// With a seed that clients cannot know, so that they cannot choose keys with the same hash.
+    static var seeded: IndexLoader { IndexLoader(hashSeed: Entropy.number()) }
 }
 
 extension UInt64 {

@@ -50,6 +50,9 @@ extension Backend {
     /// How many rows `scanRows` finds in the engine.
     package var committedRowCount: Int { reader.rowCount }
 
+    /// Whether it finds others too.
+    package var hasUncommittedRows: Bool { overlayStart != .greatest }
+
     /// A scan from the beginning loads the state at start: it reads ahead, and leaves no pages in memory afterwards.
     private func scanCommitted(from start: Revision, before end: Revision, _ body: (Revision, Bool, RawSpan) -> Bool) -> Bool {
         guard start == .least else { return reader.scanRows(from: start, before: end, body) }

@@ -12,16 +12,17 @@ extension Engine {
     /// in some releases that of no snapshot (etcd issue 13933): the next start would find a database that is older than the log.
     package static func open(
         _ temporary: String, inPlaceOf path: String, reflecting snapshot: WALSnapshot, mapBytes: Int,
-        closingBy closer: @escaping FileCloser = closeFile
+        closingBy closer: @escaping FileCloser = closeFile, receiver: (any RowReceiver)? = nil
     ) throws(BackendError) -> Engine {
-        let environment = try LMDBEnvironment(path: temporary, mapBytes: mapBytes, besideBolt: true, shownAs: path, closingBy: closer)
+        let environment = try LMDBEnvironment(
+            path: temporary, mapBytes: mapBytes, besideBolt: true, shownAs: path, closingBy: closer, receiver: receiver)
         try raisePosition(of: .lmdb(LMDBStore(environment)), to: snapshot)
         // The new file has its own reader table, which keeps the two files apart until the old one is closed.
         guard unsafe rename(temporary + "-lock", path + "-lock") == 0, unsafe rename(temporary, path) == 0 else {
             throw .system(path: path, operation: "replacing", reason: unsafe String(cString: strerror(csystem_errno())))
         }
         try environment.sync()
-        return .lmdb(LMDBStore(environment))
+        return .lmdb(LMDBStore(environment, receiver: receiver))
     }
 
     private static func raisePosition(of engine: Engine, to snapshot: WALSnapshot) throws(BackendError) {

@@ -18,11 +18,21 @@ package enum Engine: Sendable {
     /// may have replaced by then.
     ///
     /// A store of the format before is converted, which takes as much space on the disk as its data. `report` gets the percentage that is done.
+    /// `receiver` gets the rows while the file is checked, and the engine keeps it for `takeReceiver`.
     package static func open(
-        path: String, mapBytes: Int, closingBy closer: @escaping FileCloser = closeFile, converting report: (_ percent: Int) -> Void = { _ in }
+        path: String, mapBytes: Int, closingBy closer: @escaping FileCloser = closeFile, receiver: (any RowReceiver)? = nil,
+        converting report: (_ percent: Int) -> Void = { _ in }
     ) throws(BackendError) -> Engine {
-        let environment = try LMDBEnvironment(path: path, mapBytes: mapBytes, closingBy: closer)
-        return .lmdb(LMDBStore(environment.hasSums ? environment : try environment.converted(report)))
+        let environment = try LMDBEnvironment(path: path, mapBytes: mapBytes, closingBy: closer, receiver: receiver)
+        return .lmdb(environment.hasSums ? LMDBStore(environment, receiver: receiver) : LMDBStore(try environment.converted(report)))
+    }
+
+    /// The receiver with which the store was opened. Nil the second time.
+    package func takeReceiver() -> (any RowReceiver)? {
+        switch self {
+        case .lmdb(let store): store.receiver.withLock { $0.take() }
+        case .memory: nil
+        }
     }
 
     /// Opens a store that this process has just imported, without a look at each of its pages. A member checks it at its start.
@@ -71,8 +81,12 @@ package enum Engine: Sendable {
 /// The store's open LMDB file, shared by all its users. A defragmentation replaces the file.
 package final class LMDBStore: Sendable {
     private let current: Mutex<LMDBEnvironment>
+    fileprivate let receiver: Mutex<(any RowReceiver)?>
 
-    init(_ environment: LMDBEnvironment) { current = Mutex(environment) }
+    init(_ environment: LMDBEnvironment, receiver: (any RowReceiver)? = nil) {
+        current = Mutex(environment)
+        self.receiver = Mutex(receiver)
+    }
 
     var environment: LMDBEnvironment { current.withLock { $0 } }
 

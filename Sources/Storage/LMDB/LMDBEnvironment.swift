@@ -53,10 +53,11 @@ final class LMDBEnvironment: Sendable {
 
     /// Opens the store at `path` or creates one. `mapBytes` limits its size while it is open: the quota plus a reserve. The
     /// directory must exist. `besideBolt`: creates a new store even if etcd's own database is there. `name`: the path to show in
-    /// errors, when the file is about to be renamed. `isChecked`: this process has just written the file itself.
+    /// errors, when the file is about to be renamed. `isChecked`: this process has just written the file itself. `receiver`: gets the rows
+    /// during the check.
     convenience init(
         path: String, mapBytes: Int, besideBolt: Bool = false, shownAs name: String? = nil, isChecked: Bool = false,
-        closingBy closer: @escaping FileCloser = closeFile
+        closingBy closer: @escaping FileCloser = closeFile, receiver: (any RowReceiver)? = nil
     ) throws(BackendError) {
         precondition(mapBytes > 0)
         var file = try LMDBFile(path)
@@ -64,7 +65,7 @@ final class LMDBEnvironment: Sendable {
             _ = unsafe unlink(path)
             throw .foreignBoltDatabase(path: bolt)
         }
-        if file.byteCount == 0 { try file.writeEmptyStore() } else if !isChecked { try file.checkStructure(file.latestMeta()) }
+        if file.byteCount == 0 { try file.writeEmptyStore() } else if !isChecked { try file.checkStructure(file.latestMeta(), receiver: receiver) }
         // A store larger than the given map (after a lowered quota) must still be able to delete, which first needs more pages.
         let mapBytes = Swift.max(mapBytes, file.byteCount + file.byteCount / 2)
         let environment = try unsafe Self.openEnvironment(path, mapBytes: mapBytes)

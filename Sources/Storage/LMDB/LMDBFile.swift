@@ -85,8 +85,9 @@ struct LMDBFile: ~Copyable {
     }
 
     /// Checks all that LMDB relies on, so that it neither ends the process nor writes over pages that are in use. `meta`: a state that nothing
-    /// changes meanwhile. Costs about 60 ns of processor time for each row, and what is long in a value is not read (`Tests/StoreBench`).
-    func checkStructure(_ meta: LMDBMeta) throws(BackendError) {
+    /// changes meanwhile. Costs about 60 ns of processor time for each row, and what is long in a value is read only for a `receiver`
+    /// (`Tests/StoreBench`).
+    func checkStructure(_ meta: LMDBMeta, receiver: (any RowReceiver)? = nil, directBytesMin: Int = LMDBMap.directBytesMin) throws(BackendError) {
         // In a store that another process writes, the latest pages are behind the end that it had when it was opened.
         let byteCount = Int(lseek(descriptor, 0, SEEK_END))
         guard let map = unsafe csystem_map_for_reading(descriptor, byteCount) else { throw Self.failure(path, "mapping") }
@@ -97,12 +98,14 @@ struct LMDBFile: ~Copyable {
         func unreadable() -> BackendError? {
             mapped?.unreadable.map { .corrupt(path: path, reason: "page \($0 / LMDBFormat.pageBytes) cannot be read from the disk") }
         }
+        // A file system that cannot do this reads through its cache.
+        csystem_set_direct(descriptor, 1)
+        defer { csystem_set_direct(descriptor, 0) }
         do throws(BackendError) {
-            var structure = try LMDBStructure(unsafe RawSpan(_unsafeStart: map, byteCount: byteCount), meta, path: path)
-            // What has been checked does not stay in this process's resident memory.
-            try structure.checkLeaves(pages: 1 << 14) { pages in
-                unsafe madvise(map + pages.lowerBound * LMDBFormat.pageBytes, pages.count * LMDBFormat.pageBytes, MADV_DONTNEED)
-            }
+            let pages = unsafe LMDBMap(map, descriptor: descriptor, directBytesMin: directBytesMin)
+            var structure = try LMDBStructure(
+                unsafe RawSpan(_unsafeStart: map, byteCount: byteCount), meta, path: path, of: pages, receiver: receiver)
+            try structure.checkLeaves(pages: 1 << 10)
         } catch { throw unreadable() ?? error }
         if let error = unreadable() { throw error }
     }

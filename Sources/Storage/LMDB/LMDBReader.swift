@@ -269,10 +269,7 @@ extension LMDBReader {
     @unsafe
     private func isIntact(_ bucket: Bucket, _ key: RawSpan, _ found: MDB_val) -> Bool {
         guard unsafe hasRoom(bucket, key, found) else { return false }
-        guard sumBytes > 0 else { return true }
-        let stored = unsafe span(found)
-        let count = stored.byteCount - LMDBSum.byteCount
-        if LMDBSum.of(bucket, key, stored._extracting(unchecked: 0, count: count)) == stored.loadBigEndian32(at: count) { return true }
+        if unsafe sumBytes == 0 || LMDBSum.isRight(bucket, key, stored: span(found)) { return true }
         note("the checksum of \(Self.text(key, bucket)) in bucket \(bucket.name) is wrong")
         return false
     }

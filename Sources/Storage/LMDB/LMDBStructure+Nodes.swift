@@ -1,5 +1,4 @@
 import Base
-import CSystem
 
 /// The content of single pages. These functions see every key of the store, so that they allocate nothing.
 extension LMDBStructure {
@@ -15,87 +14,60 @@ extension LMDBStructure {
         var end: KeyPlace?
     }
 
-    private func half(_ place: Int) -> Int { Int(unsafe file.unsafeLoadUnaligned(fromUncheckedByteOffset: place, as: UInt16.self)) }
-
     private func word(_ place: Int) -> UInt64 { unsafe file.unsafeLoadUnaligned(fromUncheckedByteOffset: place, as: UInt64.self) }
 
     @_lifetime(copy self)
     func bytes(_ key: KeyPlace) -> RawSpan { file._extracting(unchecked: key.place, count: key.count) }
 
-    /// The place of a node in the file. Requires that the page's nodes were checked, as do the two functions below.
-    private func node(of page: Int, _ index: Int) -> Int {
-        let start = page * LMDBFormat.pageBytes
-        return start + half(start + LMDBFormat.headerBytes + 2 * index)
-    }
-
-    func key(of page: Int, _ index: Int) -> KeyPlace {
-        let node = node(of: page, index)
-        return KeyPlace(place: node + LMDBFormat.nodeHeaderBytes, count: half(node + 6))
-    }
-
-    func child(of page: Int, _ index: Int) -> UInt64 { word(node(of: page, index)) & 0xFFFF_FFFF_FFFF }
-
     /// Checks a page of a tree, and returns the number of its nodes. Their keys must ascend within `range`, and the nodes must fill the page's
     /// end without gaps: LMDB moves them when it writes.
-    mutating func checkNodes(of page: Int, _ kind: LMDBFormat.PageKind, _ tree: Int, _ range: KeyRange) throws(BackendError) -> Int {
-        let start = page * LMDBFormat.pageBytes
-        let (listEnd, nodesStart) = (half(start + 12), half(start + 14))
-        guard word(start) == UInt64(page), half(start + 10) == Int(kind.rawValue) else {
-            throw damage(page, "is in \(name(tree)) as a \(kind), and says that it is page \(word(start)) of kind \(half(start + 10))")
+    mutating func checkNodes(of page: LMDBPage, _ kind: LMDBFormat.PageKind, _ tree: Int, _ range: KeyRange) throws(BackendError) -> Int {
+        let (number, listEnd, nodesStart) = (page.number, page.half(12), page.half(14))
+        guard page.word(0) == UInt64(number), page.half(10) == Int(kind.rawValue) else {
+            throw damage(number, "is in \(name(tree)) as a \(kind), and says that it is page \(page.word(0)) of kind \(page.half(10))")
         }
         let count = (listEnd - LMDBFormat.headerBytes) / 2
         guard listEnd & 1 == 0, listEnd <= nodesStart, nodesStart <= LMDBFormat.pageBytes, count >= (kind == .leaf ? 1 : 2) else {
-            throw damage(page, "has a list of nodes up to byte \(listEnd), and nodes from byte \(nodesStart)")
+            throw damage(number, "has a list of nodes up to byte \(listEnd), and nodes from byte \(nodesStart)")
         }
-        prefetch(page, count)
-        var previous = range.start
+        // The processor loads the keys of all nodes at once, instead of one after the other. The next page is usually the next one to be checked.
+        for index in 0..<count { page.prefetch(page.node(index), count: 25) }
+        page.prefetch(LMDBFormat.pageBytes, count: 1)
         // Nodes that were added in the order of their keys lie behind each other, from the page's end backwards.
         var (isInOrder, lastStart, sum) = (true, LMDBFormat.pageBytes, 0)
+        let firstKey = kind == .leaf ? 0 : 1
         for index in 0..<count {
-            let place = half(start + LMDBFormat.headerBytes + 2 * index)
+            let place = page.node(index)
             guard place >= nodesStart, place & 1 == 0, place <= LMDBFormat.pageBytes - LMDBFormat.nodeHeaderBytes else {
-                throw damage(page, "has node \(index) at byte \(place)")
+                throw damage(number, "has node \(index) at byte \(place)")
             }
-            let header = word(start + place)
-            let key = KeyPlace(place: start + place + LMDBFormat.nodeHeaderBytes, count: Int(header >> 48))
-            let size = nodeBytes(header, kind)
-            guard key.count <= LMDBFormat.keyBytesMax, size <= LMDBFormat.nodeBytesMax, place + size <= LMDBFormat.pageBytes else {
-                throw damage(page, "has node \(index) at byte \(place) with \(size) bytes, \(key.count) of them for the key")
+            let header = page.word(place)
+            let (keyBytes, size) = (Int(header >> 48), nodeBytes(header, kind))
+            guard keyBytes <= LMDBFormat.keyBytesMax, size <= LMDBFormat.nodeBytesMax, place + size <= LMDBFormat.pageBytes else {
+                throw damage(number, "has node \(index) at byte \(place) with \(size) bytes, \(keyBytes) of them for the key")
             }
-            if index > 0 || kind == .leaf {
-                guard key.count > 0 else { throw damage(page, "has node \(index) without a key") }
-                if let previous {
-                    let order = try compare(previous, key, page, tree)
-                    guard order < 0 || (order == 0 && index == 0) else { throw damage(page, "has node \(index) out of order") }
+            if index >= firstKey {
+                guard keyBytes > 0 else { throw damage(number, "has node \(index) without a key") }
+                var order = -1
+                if index > firstKey {
+                    order = try compare(page.key(at: lastStart), page.key(at: place), number, tree)
+                } else if let start = range.start {
+                    order = try compare(bytes(start), page.key(at: place), number, tree)
                 }
-                previous = key
+                guard order < 0 || (order == 0 && index == 0) else { throw damage(number, "has node \(index) out of order") }
             }
-            if kind == .leaf, header & 0xFFFF_0000_0000 != 0 || tree == Self.freeList { try checkData(of: page, index, key, header, tree) }
+            if kind == .leaf, header & 0xFFFF_0000_0000 != 0 || tree == Self.freeList { try checkData(of: page, index, header, tree) }
             if place + size != lastStart { isInOrder = false }
             lastStart = place
             sum += size
         }
         guard sum == LMDBFormat.pageBytes - nodesStart, isInOrder || isFilled(page, kind, count) else {
-            throw damage(page, "has nodes that overlap")
+            throw damage(number, "has nodes that overlap")
         }
-        if let end = range.end, let previous, try compare(previous, end, page, tree) >= 0 {
-            throw damage(page, "has keys that belong into the next page")
+        if let end = range.end, try compare(page.key(at: lastStart), bytes(end), number, tree) >= 0 {
+            throw damage(number, "has keys that belong into the next page")
         }
         return count
-    }
-
-    /// Has the processor load the keys of all nodes at once, instead of one after the other.
-    private func prefetch(_ page: Int, _ count: Int) {
-        unsafe file.withUnsafeBytes { bytes in
-            let start = unsafe bytes.baseAddress! + page * LMDBFormat.pageBytes
-            for index in 0..<count {
-                let node = unsafe start + half(page * LMDBFormat.pageBytes + LMDBFormat.headerBytes + 2 * index)
-                unsafe csystem_prefetch(node)
-                unsafe csystem_prefetch(node + 24)
-            }
-            // The next page is usually the next one to be checked.
-            unsafe csystem_prefetch(start + LMDBFormat.pageBytes)
-        }
     }
 
     /// With its header and key, rounded up to an even number.
@@ -106,24 +78,23 @@ extension LMDBStructure {
     }
 
     /// The free list has numbers as keys.
-    private func compare(_ a: KeyPlace, _ b: KeyPlace, _ page: Int, _ tree: Int) throws(BackendError) -> Int {
-        guard tree == Self.freeList else { return bytes(a).compare(bytes(b)) }
-        guard a.count == 8, b.count == 8 else { throw damage(page, "of the free list has keys of \(a.count) and \(b.count) bytes") }
-        let (a, b) = (word(a.place), word(b.place))
+    private func compare(_ a: RawSpan, _ b: RawSpan, _ page: Int, _ tree: Int) throws(BackendError) -> Int {
+        guard tree == Self.freeList else { return a.compare(b) }
+        guard a.byteCount == 8, b.byteCount == 8 else { throw damage(page, "of the free list has keys of \(a.byteCount) and \(b.byteCount) bytes") }
+        let (a, b) = (a.loadLittleEndian64(at: 0), b.loadLittleEndian64(at: 0))
         return a < b ? -1 : a == b ? 0 : 1
     }
 
     /// Whether each node ends where another one begins, or with the page. Together with the sum of their sizes this means that none overlap.
-    private mutating func isFilled(_ page: Int, _ kind: LMDBFormat.PageKind, _ count: Int) -> Bool {
-        let start = page * LMDBFormat.pageBytes
+    private mutating func isFilled(_ page: LMDBPage, _ kind: LMDBFormat.PageKind, _ count: Int) -> Bool {
         for index in nodeStarts.indices { nodeStarts[index] = 0 }
         for index in 0..<count {
-            let half = (node(of: page, index) - start) / 2
+            let half = page.node(index) / 2
             nodeStarts[half >> 6] |= 1 << UInt64(half & 63)
         }
         for index in 0..<count {
-            let place = node(of: page, index)
-            let half = (place - start + nodeBytes(word(place), kind)) / 2
+            let place = page.node(index)
+            let half = (place + nodeBytes(page.word(place), kind)) / 2
             guard half == LMDBFormat.pageBytes / 2 || nodeStarts[half >> 6] & (1 << UInt64(half & 63)) != 0 else { return false }
         }
         return true
@@ -132,14 +103,16 @@ extension LMDBStructure {
     // MARK: Data
 
     /// Data that refers to other pages.
-    private mutating func checkData(of page: Int, _ index: Int, _ key: KeyPlace, _ header: UInt64, _ tree: Int) throws(BackendError) {
+    private mutating func checkData(of page: LMDBPage, _ index: Int, _ header: UInt64, _ tree: Int) throws(BackendError) {
+        let node = page.node(index)
+        let key = page.keyPlace(at: node)
         var place = key.place + key.count
         let byteCount = Int(header & 0xFFFF_FFFF)
         switch LMDBFormat.DataKind(rawValue: UInt16(truncatingIfNeeded: header >> 32)) {
         case .inNode: break
-        case .longValue: place = try checkLongValue(word(place), byteCount, tree)
+        case .longValue: place = try checkLongValue(page.word(page.data(at: node)), byteCount, tree)
         case .treeRecord where tree == Self.main && byteCount == LMDBTreeRecord.byteCount: try addBucket(key, recordAt: place)
-        case .treeRecord, nil: throw damage(page, "has node \(index) with data of kind \(header >> 32 & 0xFFFF) and \(byteCount) bytes")
+        case .treeRecord, nil: throw damage(page.number, "has node \(index) with data of kind \(header >> 32 & 0xFFFF) and \(byteCount) bytes")
         }
         if tree == Self.freeList { try checkFreePages(key, at: place, byteCount) }
     }

@@ -4,13 +4,15 @@ import CSystem
 /// Checks a store's file before LMDB uses it. LMDB trusts every number in the file: with a wrong one it ends the process, reads outside of the
 /// file, never comes to an end, or writes over pages that are in use.
 ///
-/// Every page of every tree is looked at once, and every number is checked before it is followed. What the values say is not checked here.
+/// Every page of every tree is looked at once, and every number is checked before it is followed. What the values say does not decide anything here.
 /// Branch pages come first, about one in a hundred; they tell the places of the leaves, which `checkLeaves` then takes in the order of the
 /// file. Pages that are neither in use nor free only waste space until the next defragmentation, and are accepted.
 struct LMDBStructure: ~Escapable {
     let file: RawSpan
     let path: String
     let meta: LMDBMeta
+    let map: LMDBMap?
+    let receiver: (any RowReceiver)?
     /// Pages of the file up to the last one that LMDB has used.
     let pageCount: Int
 
@@ -28,39 +30,43 @@ struct LMDBStructure: ~Escapable {
     static let main = 1
     private static let treesMax = 1 << 16
 
-    /// Where a tree refers to a leaf that is still to be checked.
-    private struct LeafReference {
-        let parent: Int
-        let index: Int
+    /// A branch page whose children are leaves that are still to be checked.
+    private struct Parent {
+        /// Nil: the leaf is the root.
+        let page: Int?
+        let childCount: Int
         let tree: Int
-
-        /// More than `value`, since no parent is one of the first two pages.
-        var state: UInt64 { UInt64(parent) << 28 | UInt64(index) << 16 | UInt64(tree) }
-
-        init(parent: Int, index: Int, tree: Int) { (self.parent, self.index, self.tree) = (parent, index, tree) }
-
-        init(_ state: UInt64) { self.init(parent: Int(state >> 28), index: Int(state >> 16 & 0xFFF), tree: Int(state & 0xFFFF)) }
+        let range: KeyRange
     }
 
-    /// What is known of each page: 0, `free`, `inUse`, `value` or the state of a `LeafReference`.
-    private var states: [UInt64]
+    private var parents: [Parent] = []
+    /// How many leaves they have.
+    private(set) var leafCount = 0
+
+    /// What is known of each page: 0, `free`, `inUse`, `value`, or more than that for a leaf that is still to be checked (`claim(leaf:)`).
+    var states: [UInt64]
     private static let free: UInt64 = 1
-    private static let inUse: UInt64 = 2
+    static let inUse: UInt64 = 2
     /// In use by a long value of a leaf that `checkLeaves` has found.
-    private static let value: UInt64 = 3
-    private var isCheckingLeaves = false
+    static let value: UInt64 = 3
+    var isCheckingLeaves = false
     /// Free pages that the file is too short for.
     var freeBeyondEnd: [UInt64] = []
     /// One bit for each place in a page where a node can begin.
     var nodeStarts = [UInt64](repeating: 0, count: LMDBFormat.pageBytes / 2 / 64)
 
-    /// `meta`: the state to check. `hasTrees`: false for the free list alone.
+    /// `meta`: the state to check. `hasTrees`: false for the free list alone. `map`: what `file` is of; nil if it is in memory. `receiver`: gets
+    /// the rows from `checkLeaves`.
     @_lifetime(copy file)
-    init(_ file: RawSpan, _ meta: LMDBMeta, path: String, hasTrees: Bool = true) throws(BackendError) {
+    init(
+        _ file: RawSpan, _ meta: LMDBMeta, path: String, hasTrees: Bool = true, of map: LMDBMap? = nil, receiver: (any RowReceiver)? = nil
+    ) throws(BackendError) {
         try meta.checkLastPage(fileBytes: file.byteCount, path: path)
         self.file = file
         self.path = path
         self.meta = meta
+        self.map = map
+        self.receiver = receiver
         pageCount = min(file.byteCount / LMDBFormat.pageBytes, Int(meta.lastPage) + 1)
         trees = [Tree(record: meta.freeList, name: nil), Tree(record: meta.main, name: nil)]
         states = [UInt64](repeating: 0, count: pageCount)
@@ -68,11 +74,23 @@ struct LMDBStructure: ~Escapable {
         guard hasTrees else { return }
         try checkFreeBeyondEnd()
         // The main tree adds the buckets.
-        var tree = Self.main
-        while tree < trees.count {
-            try walk(tree)
-            tree += 1
-        }
+        try walk(Self.main)
+        var fault: BackendError?
+        let rowCount = rowTree.map { Int(min(trees[$0].record.counts.entries, UInt64(pageCount * Self.rowsInLeafMax))) } ?? 0
+        HelperThread.run({ fault = walkBuckets() }, beside: { receiver?.expect(rowCount: rowCount) }, isLong: receiver != nil && rowCount > 1 << 16)
+        if let fault { throw fault }
+    }
+
+    /// A node has its place in the list of nodes, a header, a key and a checksum.
+    private static let rowsInLeafMax = LMDBFormat.pageBytes / (2 + LMDBFormat.nodeHeaderBytes + RevisionKey.byteCount + LMDBSum.byteCount)
+
+    /// The tree of bucket `key`.
+    var rowTree: Int? { trees.indices.first { trees[$0].name.map { bytes($0).array.elementsEqual(Bucket.key.name.utf8) } == true } }
+
+    /// Returns what is wrong.
+    private mutating func walkBuckets() -> BackendError? {
+        do throws(BackendError) { for tree in Self.main + 1..<trees.count { try walk(tree) } } catch { return error }
+        return nil
     }
 
     /// For each page whether it is free, or belongs to the free list itself. Looks at nothing else.
@@ -131,87 +149,64 @@ struct LMDBStructure: ~Escapable {
         guard record.depth <= LMDBFormat.depthMax, (record.depth == 0) == (record.root == nil) else {
             throw damage("\(name(tree)) has a depth of \(record.depth) and \(record.root == nil ? "no pages" : "pages")")
         }
-        if let root = record.root { try walk(root, levels: record.depth, tree, KeyRange()) }
+        guard let root = record.root else { return }
+        guard record.depth == 1, tree > Self.main else { return try walk(root, levels: record.depth, tree, KeyRange()) }
+        parents.append(Parent(page: nil, childCount: 1, tree: tree, range: KeyRange()))
+        try claim(leaf: root, 0, by: tree)
     }
 
     /// `levels`: so many levels begin with this page, the last of them with leaves.
-    private mutating func walk(_ page: UInt64, levels: Int, _ tree: Int, _ range: KeyRange) throws(BackendError) {
-        try claim(page, as: Self.inUse, by: tree)
-        let page = Int(page)
-        guard levels > 1 else { return try checkLeaf(page, tree, range) }
+    private mutating func walk(_ number: UInt64, levels: Int, _ tree: Int, _ range: KeyRange) throws(BackendError) {
+        try claim(number, as: Self.inUse, by: tree)
+        let file = file
+        let page = LMDBPage(Int(number), in: file)
+        guard levels > 1 else {
+            _ = try checkLeaf(page, tree, range)
+            return
+        }
         let count = try checkNodes(of: page, .branch, tree, range)
         trees[tree].found.branchPages += 1
-        for index in 0..<count {
-            let child = self.child(of: page, index)
-            // The first and the last child have bounds that are in pages above. The main tree and the free list are needed at once.
-            if levels == 2, index > 0, index < count - 1, tree > Self.main {
-                try claim(child, as: LeafReference(parent: page, index: index, tree: tree).state, by: tree)
-            } else {
-                try walk(child, levels: levels - 1, tree, self.range(of: page, index, count, in: range))
-            }
+        // The leaves of the main tree and of the free list are needed at once.
+        if levels == 2, tree > Self.main {
+            parents.append(Parent(page: page.number, childCount: count, tree: tree, range: range))
+            for index in 0..<count { try claim(leaf: page.child(index), index, by: tree) }
+            return
         }
+        for index in 0..<count where page.child(index) < UInt64(pageCount) { map?.expect(Int(page.child(index))) }
+        for index in 0..<count { try walk(page.child(index), levels: levels - 1, tree, self.range(of: page, index, count, in: range)) }
+    }
+
+    /// Notes a child of the last parent. A page has fewer than 4,096 nodes.
+    private mutating func claim(leaf page: UInt64, _ index: Int, by tree: Int) throws(BackendError) {
+        try claim(page, as: UInt64(parents.count) << 12 | UInt64(index), by: tree)
+        leafCount += 1
+    }
+
+    /// The tree of a leaf that is still to be checked, and the keys that belong into it.
+    func place(ofLeaf page: Int) -> (tree: Int, range: KeyRange) {
+        let (parent, index) = (parents[Int(states[page] >> 12) - 1], Int(states[page] & 0xFFF))
+        guard let number = parent.page else { return (parent.tree, parent.range) }
+        return (parent.tree, range(of: LMDBPage(number, in: file), index, parent.childCount, in: parent.range))
     }
 
     /// The keys that belong below a child. The key of the first child means nothing.
-    private func range(of page: Int, _ index: Int, _ count: Int, in range: KeyRange) -> KeyRange {
+    private func range(of page: LMDBPage, _ index: Int, _ count: Int, in range: KeyRange) -> KeyRange {
         KeyRange(
-            start: index == 0 ? range.start : key(of: page, index),
-            end: index == count - 1 ? range.end : key(of: page, index + 1))
+            start: index == 0 ? range.start : page.keyPlace(at: page.node(index)),
+            end: index == count - 1 ? range.end : page.keyPlace(at: page.node(index + 1)))
     }
 
-    private mutating func checkLeaf(_ page: Int, _ tree: Int, _ range: KeyRange) throws(BackendError) {
+    /// Returns the number of its nodes.
+    mutating func checkLeaf(_ page: LMDBPage, _ tree: Int, _ range: KeyRange) throws(BackendError) -> Int {
         let count = try checkNodes(of: page, .leaf, tree, range)
         trees[tree].found.leafPages += 1
         trees[tree].found.entries += UInt64(count)
+        return count
     }
 
     /// Adds the tree of a bucket, whose record is in the main tree.
     mutating func addBucket(_ name: KeyPlace, recordAt place: Int) throws(BackendError) {
         guard trees.count < Self.treesMax else { throw damage("it has more than \(Self.treesMax - 2) buckets") }
         trees.append(Tree(record: LMDBTreeRecord(file, at: place), name: name))
-    }
-
-    // MARK: Leaves
-
-    /// Checks all leaves, and with that completes the check. Two threads share a long file, each with its own copy of what is known.
-    ///
-    /// `release` is called for every so many `pages`, by both threads, when they are not needed any more.
-    mutating func checkLeaves(pages: Int, _ release: (Range<Int>) -> Void) throws(BackendError) {
-        isCheckingLeaves = true
-        var second = self
-        for tree in trees.indices { second.trees[tree].found = LMDBTreeRecord.Counts() }
-        let middle = pageCount / 2 / pages * pages
-        var (fault, secondFault): (BackendError?, BackendError?)
-        HelperThread.run(
-            { fault = checkLeaves(0..<middle, pages, release) },
-            beside: { secondFault = second.checkLeaves(middle..<pageCount, pages, release) }, isLong: middle > 0)
-        if let fault = fault ?? secondFault { throw fault }
-        for page in 0..<pageCount where states[page] == Self.value && second.states[page] == Self.value {
-            throw damage(page, "is referred to twice")
-        }
-        for tree in trees.indices {
-            trees[tree].found.add(second.trees[tree].found)
-            guard trees[tree].found == trees[tree].record.counts else {
-                throw damage("\(name(tree)) has \(trees[tree].found), and its record says \(trees[tree].record.counts)")
-            }
-        }
-    }
-
-    /// Checks the leaves among these pages, and returns what is wrong.
-    private mutating func checkLeaves(_ range: Range<Int>, _ pages: Int, _ release: (Range<Int>) -> Void) -> BackendError? {
-        for start in stride(from: range.lowerBound, to: range.upperBound, by: pages) {
-            let part = start..<min(start + pages, range.upperBound)
-            do throws(BackendError) { for page in part { try checkLeaf(page) } } catch { return error }
-            release(part)
-        }
-        return nil
-    }
-
-    private mutating func checkLeaf(_ page: Int) throws(BackendError) {
-        let state = states[page]
-        guard state > Self.value else { return }
-        let leaf = LeafReference(state)
-        states[page] = Self.inUse
-        try checkLeaf(page, leaf.tree, KeyRange(start: key(of: leaf.parent, leaf.index), end: key(of: leaf.parent, leaf.index + 1)))
     }
 }

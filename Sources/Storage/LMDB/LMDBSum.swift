@@ -11,4 +11,10 @@ enum LMDBSum {
     static func of(_ bucket: Bucket, _ key: RawSpan, _ value: RawSpan) -> UInt32 {
         CRC32C.checksum(continuing: CRC32C.checksum(continuing: UInt32(bucket.rawValue), key), value)
     }
+
+    /// `stored`: a value with its checksum.
+    static func isRight(_ bucket: Bucket, _ key: RawSpan, stored: RawSpan) -> Bool {
+        let count = stored.byteCount - byteCount
+        return count >= 0 && of(bucket, key, stored._extracting(unchecked: 0, count: count)) == stored.loadBigEndian32(at: count)
+    }
 }

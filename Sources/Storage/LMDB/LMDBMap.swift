@@ -1,0 +1,54 @@
+import Base
+import CSystem
+import Glibc
+
+/// The map of a store's file while it is checked: which pages the system should load, and which this process needs no more. Any thread. The
+/// caller keeps the map and the descriptor until the check is over.
+@safe
+struct LMDBMap {
+    private let start: UnsafeMutableRawPointer
+    private let descriptor: Int32
+    private let directBytesMin: Int
+
+    /// A file with so many bytes of leaves is read past the system's cache, as far as it is not there yet. Filling the cache can take several times
+    /// as long as the disk needs, and such a store has some ten million keys, of which few are read soon. A smaller one stays in the cache for
+    /// the first requests.
+    static let directBytesMin = 4 << 30
+
+    init(_ start: UnsafeMutableRawPointer, descriptor: Int32, directBytesMin: Int = LMDBMap.directBytesMin) {
+        unsafe self.start = start
+        self.descriptor = descriptor
+        self.directBytesMin = directBytesMin
+    }
+
+    /// Has the system load one page, and does not wait. Without this, the first use of the page would load all that lies behind it.
+    func expect(_ page: Int) { advise(page..<page + 1, MADV_WILLNEED) }
+
+    /// The pages leave this process's resident memory.
+    func release(_ pages: Range<Int>) { advise(pages, MADV_DONTNEED) }
+
+    /// The kernel's pages may be larger than ours.
+    private func bytes(_ pages: Range<Int>) -> Range<Int> {
+        let first = pages.lowerBound * LMDBFormat.pageBytes
+        return first - first % Int(getpagesize())..<pages.upperBound * LMDBFormat.pageBytes
+    }
+
+    private func advise(_ pages: Range<Int>, _ advice: Int32) {
+        let bytes = bytes(pages)
+        unsafe madvise(start + bytes.lowerBound, bytes.count, advice)
+    }
+
+    /// Whether the system's cache lacks more than a quarter of these pages.
+    func isOnDisk(_ pages: Range<Int>) -> Bool {
+        let bytes = bytes(pages)
+        var cached = [UInt8](repeating: 0, count: (bytes.count + Int(getpagesize()) - 1) / Int(getpagesize()))
+        guard unsafe mincore(start + bytes.lowerBound, bytes.count, &cached) == 0 else { return false }
+        return cached.count { $0 & 1 == 0 } * 4 > cached.count
+    }
+
+    /// Nil: everything is to be read through the map.
+    func makeReader(leafCount: Int, partPages: Int) -> LMDBDirectReader? {
+        guard leafCount * LMDBFormat.pageBytes >= directBytesMin, partPages > 0 else { return nil }
+        return LMDBDirectReader(self, descriptor: descriptor, partPages: partPages)
+    }
+}

@@ -8,7 +8,8 @@ import grpc
 import pytest
 
 from etcdtest import paths, utl
-from etcdtest.rpc import Client
+from etcdtest.cluster import Cluster
+from etcdtest.rpc import UNARY, Client
 from etcdtest.server import Server
 from etcdtest.waiting import until
 
@@ -131,3 +132,28 @@ def test_a_compaction_does_not_pause_while_it_reads_rows_that_stay(stopped):
         client.call("Compact", revision=revision, physical=True, timeout=30)
         # Each of the two steps that remove a row is followed by a pause.
         assert time.monotonic() - began >= 2
+
+
+def test_writes_reach_the_database_while_it_is_defragmented():
+    """Otherwise they wait in memory, for a quarter of an hour with 100 GB."""
+    with Cluster(["ours"], flags=["--backend-batch-limit", "1"]) as running:
+        running.start()
+        member = running.leader()
+        with contextlib.closing(Client(member.address)) as client:
+            for number in range(200):
+                client.call("Put", key=b"large/%d" % number, value=MEGABYTE)
+            done = client.unary("Defragment").future(UNARY["Defragment"][1](), timeout=120)
+            commits, puts = set(), 0
+            while not done.done():
+                client.call("Put", key=b"meanwhile/%d" % puts)
+                puts += 1
+                was_running = member.metric("etcd_disk_defrag_inflight")
+                count = member.metric("etcd_disk_backend_commit_duration_seconds_count")
+                if was_running and member.metric("etcd_disk_defrag_inflight"):
+                    commits.add(count)
+            done.result()
+        assert len(commits) > 1
+        before = state(member)
+        member.kill()
+        assert state(member.start()) == before
+        assert call(member, "Range", key=b"meanwhile/", range_end=b"meanwhile0", count_only=True).count == puts

@@ -27,8 +27,8 @@ import Testing
             var export = try BoltExport(to: fixture.path + ".export")
             while try export.step(writer) == .more {}
         }
-        // A defragmentation copies pages as they are, and the reader that follows the store into its new file knows of the fault.
-        try writer.defragment()
+        // The damaged row must not get a new checksum.
+        #expect(throws: fault) { try writer.defragment() }
         backend.renew()
         expectEqual(backend.fault, fault)
         expectEqual(backend.text(77), nil)

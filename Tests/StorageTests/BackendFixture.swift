@@ -105,3 +105,11 @@ extension Backend {
         return pairs
     }
 }
+
+extension LMDBEnvironment {
+    func defragmented() throws(BackendError) -> LMDBEnvironment {
+        let store = LMDBStore(self)
+        try BackendWriter(.lmdb(store)).defragment()
+        return store.environment
+    }
+}

@@ -60,7 +60,7 @@ import Testing
         try change.put(.lease, key: [1], value: [2])
         try change.commit()
         try check()
-        environment = try environment.compacted()
+        environment = try environment.defragmented()
         #expect(try self.rows(in: environment) == kept + added)
     }
 

@@ -68,7 +68,7 @@ import Testing
             case 1, 2: reader = nil
             case 3 where round % 4 == 0:
                 reader = nil
-                environment = try environment.compacted()
+                environment = try environment.defragmented()
                 try check(path)
             default: break
             }

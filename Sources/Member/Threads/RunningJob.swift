@@ -11,7 +11,7 @@ enum RunningJob {
     case hashRows(HashRows)
     case hashBuckets(HashBuckets)
     case snapshot(SnapshotBuild)
-    case defragment
+    case defragment(Defragmentation)
     case install(InstallJob)
 
     init(_ job: BackgroundWork.Job, directory: String, version: String, mapBytes: Int, logger: Logger) throws(BackendError) {
@@ -27,7 +27,7 @@ enum RunningJob {
         case .hashKV(let inputs): self = .hashRows(HashRows(revision: inputs.revision, skipped: inputs.sortedSkipped()))
         case .hash: self = .hashBuckets(HashBuckets(leavingOutLogPosition: true))
         case .snapshot: self = .snapshot(SnapshotBuild(in: directory, version: version, isForClients: true))
-        case .defragment: self = .defragment
+        case .defragment: self = .defragment(Defragmentation(.polite))
         case .exportForPeer(_, let hasV2Keys):
             self = .snapshot(SnapshotBuild(in: directory, version: version, hasV2Keys: hasV2Keys))
         case .install(let file, _, let loader):
@@ -68,9 +68,8 @@ enum RunningJob {
             self = .hashBuckets(sum)
             return progress == .done ? .hash(sum.hash) : nil
         case .snapshot: preconditionFailure("a snapshot has a result before its last slice")
-        case .defragment:
-            try writer.defragment()
-            return .defragmented
+        case .defragment(let defragmentation):
+            return try defragmentation.step(writer) == .done ? .defragmented : nil
         case .install(let install):
             return try install.step()
         }

@@ -31,6 +31,9 @@ struct LMDBRowWriter: ~Copyable {
 
     private var nextPage: UInt64 { firstPending + UInt64(pages.count / LMDBFormat.pageBytes) }
 
+    /// Of the file so far.
+    var byteCount: Int { Int(nextPage) * LMDBFormat.pageBytes }
+
     /// Requires a revision above all earlier ones.
     mutating func append(_ revision: Revision, tombstone: Bool, _ row: RawSpan) throws(BackendError) {
         var key = RevisionKey(revision, tombstone: tombstone)

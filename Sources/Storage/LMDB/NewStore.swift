@@ -19,12 +19,12 @@ final class NewStore {
         self.path = path
         self.mapBytes = mapBytes
         temporary = path + ".importing"
-        Self.remove(temporary)
+        LMDBEnvironment.remove(temporary)
         rows = try LMDBRowWriter(temporary, pace)
         early = EarlySync(temporary)
     }
 
-    deinit { Self.remove(temporary) }
+    deinit { LMDBEnvironment.remove(temporary) }
 
     /// Requires a revision above all earlier ones.
     func append(_ revision: Revision, tombstone: Bool, _ row: RawSpan) throws(BackendError) {
@@ -59,10 +59,5 @@ final class NewStore {
         environment.setSyncing(false)
         self.environment = environment
         return environment
-    }
-
-    private static func remove(_ temporary: String) {
-        _ = unsafe unlink(temporary)
-        _ = unsafe unlink(temporary + "-lock")
     }
 }

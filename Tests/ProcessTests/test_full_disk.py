@@ -176,6 +176,22 @@ def test_a_client_that_reads_its_snapshot_slowly_does_not_keep_others_from_writi
         until(takes_a_write, "room for writes", pause=2)
 
 
+def test_a_defragmentation_leaves_room_for_the_commits_beside_it(stopped):
+    with client_of_member_on_small_disk(stopped, 300) as client:
+        for number in range(40):
+            client.call("Put", key=b"%d" % number, value=os.urandom(1_000_000))
+        # Waits until the database has everything.
+        before = client.call("HashKV").hash
+        ballast = stopped.directory / "disk/ballast"
+        ballast.write_bytes(bytes(shutil.disk_usage(stopped.data).free - client.call("Status").dbSizeInUse - (2 << 20)))
+        with pytest.raises(grpc.RpcError, match="the new file needs .* free some space"):
+            client.call("Defragment")
+        assert not list(stopped.data.rglob("tmp-lmdb*"))
+        ballast.unlink()
+        client.call("Defragment")
+        assert client.call("HashKV").hash == before
+
+
 def rows_of_a_living_member(server) -> dict[bytes, bytes]:
     """The rows of the member. A member whose disk was full may stop for that reason until it has noticed the free space."""
     if not server.running():

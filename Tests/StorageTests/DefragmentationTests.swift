@@ -64,12 +64,27 @@ import Testing
             try #require(main < 4000)
             for _ in 0..<100 {
                 main += 1
-                backend.append(main: main, "new")
+                backend.append(main: main, String(repeating: "n", count: 300))
             }
             try commit(&backend)
         }
         backend.renew()
         expectEqual(backend.allRows().count, 500 + Int(main - 3000))
+    }
+
+    @Test func `many short rows that are added do not make a slice copy as many long ones`() throws {
+        let fixture = try BackendFixture(.lmdb)
+        var backend = try fixture.open()
+        for main in 2...51 as ClosedRange<Int64> { backend.append(main: main, String(repeating: "v", count: 100_000)) }
+        try commit(&backend)
+        let job = Defragmentation(.full)
+        var slices: Int64 = 0
+        while try job.step(backend.makeWriter(), budgetBytes: 100_000) == .more {
+            slices += 1
+            for sub in 0..<100 as Range<Int64> { backend.append(main: 100 + slices, sub: sub, "new") }
+            try commit(&backend)
+        }
+        #expect(slices >= 50)
     }
 
     @Test func `one that is given up leaves no file, and the store as it was`() throws {

@@ -12,47 +12,56 @@ package final class Defragmentation {
     private var copy: Copy?
     /// First row of the next slice.
     private var next = Revision.least
-    /// Rows in the old file at the last slice.
-    private var rowCount: Int?
+    /// What the old file had in use at the last slice.
+    private var lastInUse: Int64?
+    /// Stays free on the disk for the commits that go on meanwhile. Up to 8 MiB of it are taken by pages that are still on their way to the file.
+    private static let reserveBytes: Int64 = 24 << 20
 
     private final class Copy {
         let path: String
         var rows: LMDBRowWriter?
         let early: EarlySync
+        private let closer: FileCloser
 
-        init(_ path: String, _ pace: WritingPace) throws(BackendError) {
+        init(of old: LMDBEnvironment, _ pace: WritingPace) throws(BackendError) {
+            (path, closer) = (old.temporaryPath, old.closer)
             LMDBEnvironment.remove(path)
-            self.path = path
             rows = try LMDBRowWriter(path, pace)
             early = EarlySync(path)
         }
 
-        deinit { LMDBEnvironment.remove(path) }
+        deinit {
+            rows = nil
+            // To free a long file at one go would hold up the commits.
+            let descriptor = unsafe open(path, O_WRONLY | O_CLOEXEC)
+            LMDBEnvironment.remove(path)
+            if descriptor >= 0 { closer(descriptor) }
+        }
 
         var byteCount: Int { rows?.byteCount ?? 0 }
     }
 
     package init(_ pace: WritingPace) { self.pace = pace }
 
-    /// Copies about `budgetBytes`, and at least twice as many rows as were added since the last slice: so it ends, however much clients write. Not to be
+    /// Copies about `budgetBytes`, and at least twice as much as was added since the last slice: so it ends, however much clients write. Not to be
     /// called again after an error.
     package func step(_ writer: BackendWriter, budgetBytes: Int = 2 << 20) throws(BackendError) -> JobProgress {
         guard case .lmdb(let store) = writer.engine else { return .done }
         let old = store.environment
-        let (inUse, rowsNow) = try old.sizes(of: [.key])
-        // The rest must fit, also when clients have used some of the disk meanwhile.
-        try LMDBEnvironment.checkSpace(for: inUse - Int64(copy?.byteCount ?? 0), beside: old.path)
-        let copy = if let copy { copy } else { try Copy(old.temporaryPath, pace) }
+        let inUse = try old.sizes(of: []).inUse
+        // The rest must fit, also when clients have used some of the disk meanwhile. A store that was emptied because the disk is full needs little.
+        let reserve = pace == .polite ? min(inUse, Self.reserveBytes) : 0
+        try LMDBEnvironment.checkSpace(for: max(0, inUse - Int64(copy?.byteCount ?? 0)) + reserve, beside: old.path)
+        let copy = if let copy { copy } else { try Copy(of: old, pace) }
         self.copy = copy
-        var (rowsLeft, bytesLeft) = (2 * (rowsNow - (rowCount ?? rowsNow)), budgetBytes)
-        rowCount = rowsNow
+        var bytesLeft = max(budgetBytes, 2 * Int(inUse - (lastInUse ?? inUse)))
+        lastInUse = inUse
         var failure: BackendError?
         let isLast = try writer.readRows(from: next, before: .greatest) { revision, isTombstone, row in
-            guard rowsLeft > 0 || bytesLeft > 0 else {
+            guard bytesLeft > 0 else {
                 next = revision
                 return false
             }
-            rowsLeft -= 1
             bytesLeft -= row.byteCount + RevisionKey.byteCount
             do throws(BackendError) { try copy.rows?.append(revision, tombstone: isTombstone, row) } catch { failure = error }
             return failure == nil

@@ -69,8 +69,14 @@ extension LMDBStructure {
             let page = LMDBPage(number, in: pages, first: first)
             let count = try checkLeaf(page, tree, range)
             if tree == rowTree, !handOver(count, rowsOf: page, take) { rowTree = nil }
+            // Long values may lie in parts that were released before.
+            guard residentValues.count > Self.residentValuePagesMax else { continue }
+            map?.release(residentValues.start..<residentValues.end)
+            residentValues = (0, .max, 0)
         }
     }
+
+    private static let residentValuePagesMax = 1 << 14
 
     /// Requires that the page was checked. False at the first row that is damaged or not wanted.
     private func handOver(_ count: Int, rowsOf page: LMDBPage, _ take: RowReceiver.Take) -> Bool {

@@ -50,6 +50,8 @@ struct LMDBStructure: ~Escapable {
     /// In use by a long value of a leaf that `checkLeaves` has found.
     static let value: UInt64 = 3
     var isCheckingLeaves = false
+    /// Pages of long values that are in this process's memory: how many, and between which numbers.
+    var residentValues = (count: 0, start: Int.max, end: 0)
     /// Free pages that the file is too short for.
     var freeBeyondEnd: [UInt64] = []
     /// One bit for each place in a page where a node can begin.
@@ -76,13 +78,19 @@ struct LMDBStructure: ~Escapable {
         // The main tree adds the buckets.
         try walk(Self.main)
         var fault: BackendError?
-        let rowCount = rowTree.map { Int(min(trees[$0].record.counts.entries, UInt64(pageCount * Self.rowsInLeafMax))) } ?? 0
+        let rowCount = statedRowCount
         HelperThread.run({ fault = walkBuckets() }, beside: { receiver?.expect(rowCount: rowCount) }, isLong: receiver != nil && rowCount > 1 << 16)
         if let fault { throw fault }
     }
 
     /// A node has its place in the list of nodes, a header, a key and a checksum.
     private static let rowsInLeafMax = LMDBFormat.pageBytes / (2 + LMDBFormat.nodeHeaderBytes + RevisionKey.byteCount + LMDBSum.byteCount)
+
+    /// What the record of bucket `key` says, before the leaves have confirmed it. 0 if that cannot be true: a receiver takes memory for so many.
+    private var statedRowCount: Int {
+        guard let counts = rowTree.map({ trees[$0].record.counts }) else { return 0 }
+        return counts.entries <= min(counts.leafPages, UInt64(pageCount)) * UInt64(Self.rowsInLeafMax) ? Int(counts.entries) : 0
+    }
 
     /// The tree of bucket `key`.
     var rowTree: Int? { trees.indices.first { trees[$0].name.map { bytes($0).array.elementsEqual(Bucket.key.name.utf8) } == true } }

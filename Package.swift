@@ -95,7 +95,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("EtcdctlTests", ["Base", "Wire", "CommandLine", "EtcdctlCommands"]),
     (
         "MemberTests",
-        ["Base", "Wire", "Storage", "Raft", "Replica", "Cluster", "Platform", "CommandLine", "Discovery", "Member", "CSystem", "TestSupport"]
+        ["Base", "Wire", "Storage", "Raft", "Replica", "Cluster", "Platform", "CommandLine", "Discovery", "Peer", "Member", "CSystem", "TestSupport"]
     ),
     ("ProxyTests", ["Base", "Wire", "Platform", "HTTP", "Client", "CommandLine", "Member", "Proxy", "CSystem", "TestSupport"]),
     ("SimulationTests", ["Base", "Wire", "Raft", "Storage", "MVCC", "StoreV2", "Replica", "Simulation"]),

@@ -1,8 +1,13 @@
 import Base
+import Cluster
+import Peer
 import Platform
+import Raft
+import Replica
 import Storage
 import TestSupport
 import Testing
+import Wire
 
 @testable import Member
 @testable import Storage
@@ -47,6 +52,39 @@ import Testing
         let names = try Files.list(directory.path)
         #expect(names.filter { $0.hasPrefix("tmp-") }.isEmpty, "\(names)")
         #expect(names.contains("0000000000000007.snap.db"), "the received file is kept until a newer snapshot")
+    }
+
+    /// What a member says against a database that has this row between two good ones.
+    private func objection(toRow row: [UInt8], receiver: MemberID = MemberID(1)) throws -> String? {
+        let directory = try TemporaryDirectory()
+        var backend = try Backend.open(path: directory.path + "/source", mapBytes: Self.mapBytes)
+        let member = ClusterMember(id: MemberID(1), name: "one", peerURLs: ["http://localhost:2380"])
+        backend.put(.members, key: Bytes(member.id.hex).span, value: Bytes(member.json).span)
+        for (index, row) in [Self.goodRow, row, Self.goodRow].enumerated() {
+            backend.append(Revision(main: Int64(2 + index), sub: 0), tombstone: false, Bytes(row).span)
+        }
+        let batch = backend.seal()
+        try backend.makeWriter().commit(try #require(batch))
+        let transfer = try DatabaseTransfer(directory.path + "/tmp-received-1", reserveBytes: 0)
+        var export = try BoltExport(to: transfer.path)
+        while try export.step(backend.makeWriter()) == .more {}
+        var configuration = ReplicaConfiguration()
+        configuration.memberID = receiver
+        let metadata = SnapshotMetadata(index: Self.snapshot.index, term: Self.snapshot.term, confState: ConfState(voters: [member.id]))
+        let message = Message(.snapshot, from: MemberID(2), to: receiver, term: Self.snapshot.term, snapshot: Snapshot(metadata: metadata))
+        return ReceivedDatabase.objection(to: transfer, message, mapBytes: Self.mapBytes, configuration)
+    }
+
+    /// A KeyValue with the key `k`.
+    private static let goodRow: [UInt8] = [0x0A, 1, 0x6B]
+
+    @Test func `a database with a row that is no KeyValue is refused before the member gives up its own`() throws {
+        #expect(try objection(toRow: Self.goodRow) == nil)
+        #expect(try objection(toRow: [0x0A, 9, 0x6B])?.contains("the row of revision 3.0 is no KeyValue") == true)
+    }
+
+    @Test func `a database without this member is refused`() throws {
+        #expect(try objection(toRow: Self.goodRow, receiver: MemberID(7)) == "member 7 is not in it")
     }
 
     @Test func `an install that was cut short leaves the old database`() throws {

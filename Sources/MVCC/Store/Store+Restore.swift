@@ -8,11 +8,12 @@ extension Store {
     ///
     /// The current revision is the greatest of all rows and of the last compactions, finished or scheduled (formats.md §4.3): the newest
     /// rows may have been tombstones that a compaction deleted (etcd #17780). An unfinished compaction starts again. `hashSeed` should be
-    /// different for each process.
+    /// different for each process. Without `loadsKeys` no row is read, and the store seems to have no keys: that serves to check the other buckets.
     package init(
-        backend: consuming Backend, hashSeed: UInt64 = Store.fixedHashSeed, attach: (LeaseID, RawSpan) -> Void = { _, _ in }
+        backend: consuming Backend, hashSeed: UInt64 = Store.fixedHashSeed, loadsKeys: Bool = true,
+        attach: (LeaseID, RawSpan) -> Void = { _, _ in }
     ) throws(StoreError) {
-        let loader = Store.loader(of: backend, hashSeed: hashSeed)
+        let loader = loadsKeys ? Store.loader(of: backend, hashSeed: hashSeed) : IndexLoader()
         if let damaged = loader.damaged { throw .damaged(damaged) }
         let finished = Store.revision(backend.value(.meta, key: Bytes("finishedCompactRev").span))
         let scheduled = Store.revision(backend.value(.meta, key: Bytes("scheduledCompactRev").span))

@@ -105,11 +105,11 @@ enum ReceivedDatabase {
         }
     }
 
-    /// One at a time, since each needs memory for an index of all keys.
+    /// One at a time, since each takes half of the disk's time.
     private static let checking = Mutex(())
 
-    /// Imports the file and reads everything in it, as the installation does, but before this member gives up what it has. Nil if the database can
-    /// take the present one's place.
+    /// Imports the file and decodes everything in it, before this member gives up what it has. Nil if the database can take the present one's
+    /// place.
     static func objection(
         to transfer: DatabaseTransfer, _ message: Message, mapBytes: Int, _ configuration: ReplicaConfiguration
     ) -> String? {
@@ -119,11 +119,11 @@ enum ReceivedDatabase {
         return checking.withLock { _ in
             defer { try? Files.remove(transfer.store + "-lock") }
             do {
-                var work = try BoltImport(transfer.path, to: transfer.store, mapBytes: mapBytes, pace: .polite)
+                var work = try BoltImport(transfer.path, to: transfer.store, mapBytes: mapBytes, pace: .polite, decodesRows: true)
                 repeat {
                     if let obstacle = transfer.obstacle(toWriting: work.bytesLeft) { return obstacle }
                 } while try work.step() == .more
-                try loader.check(try Engine.open(path: transfer.store, mapBytes: mapBytes, receiver: IndexLoader.seeded))
+                try loader.check(try Engine.open(imported: transfer.store, mapBytes: mapBytes))
                 return nil
             } catch { return "\(error)" }
         }

@@ -43,14 +43,15 @@ package struct DatabaseLoader: Sendable {
         self.init(configuration: configuration, snapshot: RaftSnapshot(snapshot), hashSeed: 0, now: now)
     }
 
-    /// Reads everything that a start reads, and throws if this member could not go on from it.
+    /// Reads everything that a start reads except the rows of the keys, and throws if this member could not go on from it. The import has to decode
+    /// the rows: that spares reading them once more, and a second index in memory.
     package func check(_ engine: Engine) throws(RecoveryError) {
         let backend = try explained { () throws(BackendError) in try Backend(engine) }
         let index = backend.appliedIndex
         guard index <= snapshot.index else {
             throw RecoveryError("it holds the effect of log entry \(index), and was sent as that of entry \(snapshot.index)")
         }
-        let state = try ReplicatedState(configuration, consuming: backend, after: snapshot, hashSeed: hashSeed, now: now)
+        let state = try ReplicatedState(configuration, consuming: backend, after: snapshot, hashSeed: hashSeed, now: now, loadsKeys: false)
         guard state.membership[configuration.memberID] != nil else { throw RecoveryError("member \(configuration.memberID.hex) is not in it") }
         try state.checkVersion()
     }

@@ -63,10 +63,10 @@ struct ReplicatedState: ~Copyable {
     var isDiskLow = false
 
     /// Reads the database that belongs to the log after `snapshot` (nil: the log begins at index 0). Loaded in the order of
-    /// formats.md §7.4: leases, keys, alarms, users, members.
+    /// formats.md §7.4: leases, keys, alarms, users, members. A state without `loadsKeys` only shows that the rest can be read.
     init(
         _ configuration: ReplicaConfiguration, consuming backend: consuming Backend, after snapshot: RaftSnapshot?, hashSeed: UInt64,
-        now: Instant
+        now: Instant, loadsKeys: Bool = true
     ) throws(RecoveryError) {
         let found = backend.appliedIndex
         var lessor = Lessor(minimumTTL: configuration.minimumLeaseTTL, checkpointInterval: configuration.leaseCheckpointInterval)
@@ -75,7 +75,7 @@ struct ReplicatedState: ~Copyable {
         let auth = try explained { () throws(DamagedRow) in try AuthStore(from: backend) }
         let membership = try explained { () throws(DamagedRow) in try Membership(clusterID: configuration.clusterID, from: backend) }
         let v2 = try explained { () throws(DamagedRow) in try V2Store(from: backend) }
-        let store = try Self.load(backend, &lessor, hashSeed)
+        let store = try Self.load(backend, &lessor, hashSeed, loadsKeys)
         if let fault = store.backend.fault { throw RecoveryError(fault) }
         self.init(configuration, store, lessor, alarms, auth, v2, membership, after: snapshot, consistentIndex: found)
         completeRows()
@@ -136,9 +136,11 @@ struct ReplicatedState: ~Copyable {
         if let failure { throw RecoveryError(failure.message) }
     }
 
-    private static func load(_ backend: consuming Backend, _ lessor: inout Lessor, _ hashSeed: UInt64) throws(RecoveryError) -> Store {
+    private static func load(
+        _ backend: consuming Backend, _ lessor: inout Lessor, _ hashSeed: UInt64, _ loadsKeys: Bool
+    ) throws(RecoveryError) -> Store {
         do throws(StoreError) {
-            return try Store(backend: backend, hashSeed: hashSeed) { lease, key in
+            return try Store(backend: backend, hashSeed: hashSeed, loadsKeys: loadsKeys) { lease, key in
                 #if PLANTED_BUGS
                     if PlantedBug.isActive(.leaseAttachLost) { return }
                 #endif

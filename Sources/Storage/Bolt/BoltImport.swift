@@ -1,4 +1,5 @@
 import Base
+import Wire
 
 /// Copies etcd's bbolt database (a Go member's `db`, a snapshot file, the database part of a leader's snapshot) into a new store,
 /// in slices. Runs on the background thread, or at start.
@@ -14,6 +15,7 @@ package struct BoltImport: ~Copyable {
     private var bucket = Bucket.key
     private var nextID: UInt64 = 1
     private var lastRow: Revision?
+    private var decodesRows = false
     package private(set) var entries = 0
     /// Bytes of the entries copied so far; less than the file's size.
     package private(set) var bytesRead = 0
@@ -29,10 +31,12 @@ package struct BoltImport: ~Copyable {
     /// snapshot's sha256, which is not checked here.
     ///
     /// `isGoMembers`: a Go member has written the file lately. If there are v2 keys in it, they are left from before, and are not taken.
+    /// `decodesRows`: a row that is no KeyValue is an error. Otherwise that shows when the keys of the store are loaded.
     package init(
-        _ bolt: String, to path: String, mapBytes: Int, isGoMembers: Bool = false, pace: WritingPace = .full
+        _ bolt: String, to path: String, mapBytes: Int, isGoMembers: Bool = false, pace: WritingPace = .full, decodesRows: Bool = false
     ) throws(BackendError) {
         try self.init(bolt, .file(try NewStore(path, mapBytes: mapBytes, pace)))
+        self.decodesRows = decodesRows
         if isGoMembers { buckets.removeAll { Bucket(name: $0.name) == .v2 } }
     }
 
@@ -122,6 +126,11 @@ package struct BoltImport: ~Copyable {
         // A live row and a tombstone of the same revision have different keys, which ascend.
         if let lastRow, lastRow >= row.revision {
             throw reader.malformed(entry.page, "revision \(row.revision.main).\(row.revision.sub) occurs twice")
+        }
+        if decodesRows {
+            do throws(WireError) { _ = try Mvccpb.KeyValue.View(decoding: entry.value) } catch {
+                throw reader.malformed(entry.page, "the row of revision \(row.revision.main).\(row.revision.sub) is no KeyValue: \(error)")
+            }
         }
         lastRow = row.revision
         return row

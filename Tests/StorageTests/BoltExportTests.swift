@@ -139,6 +139,27 @@ import Testing
         #expect(Double(readFile(path).count) < 1.1 * Double(content))
     }
 
+    /// Pages are read ahead, and leaves of many pages begin inside of what was read and end behind it.
+    @Test(arguments: [6000, 20_000, 200_000])
+    func `an exported file is read back whole, however long its leaves are`(valueBytesMax: Int) throws {
+        let fixture = try BackendFixture(.memory)
+        var backend = try fixture.open()
+        var random = RandomSource(seed: 5)
+        let values = (0..<300).map { [UInt8](repeating: UInt8($0 % 256), count: 1 + Int(random.next() % UInt64(valueBytesMax))) }
+        let rows = values.enumerated().map {
+            BackendModel.Row(revision: Revision(main: Int64(2 + $0), sub: 0), isTombstone: false, key: "key", bytes: $1)
+        }
+        try commit(rows[...], &backend)
+        let path = fixture.directory.path + "/snapshot"
+        var export = try BoltExport(to: path)
+        while try export.step(backend.makeWriter()) == .more {}
+        let reader = try BoltReader(path)
+        var cursor = reader.cursor(over: try #require(try reader.buckets().first { $0.text == "key" }))
+        var found: [[UInt8]] = []
+        while try cursor.next() { found.append(cursor.value.array) }
+        #expect(found.count == values.count && zip(found, values).count { $0 != $1 } == 0)
+    }
+
     @Test func `an export that is dropped leaves no file`() throws {
         let fixture = try BackendFixture(.memory)
         let path = fixture.directory.path + "/snapshot"

@@ -17,7 +17,10 @@ package final class BoltReader {
     private let descriptor: Int32
     /// Pages that were read together, and the number of the first one.
     private var ahead: (first: UInt64, pages: ByteBlock) = (0, .empty)
-    private static let aheadBytes = 1 << 18
+    /// The page behind the last ones that were read by themselves.
+    private var pageAfterSingle: UInt64 = 0
+    /// The C library would return a larger block to the system after each use, and the system would have to clear it again.
+    private static let aheadBytes = 64 << 10
 
     static let depthMax = 32
     /// The largest run of overflow pages accepted as valid; etcd's requests are far smaller.
@@ -56,37 +59,45 @@ package final class BoltReader {
 
     func page(_ id: UInt64) throws(BoltError) -> BoltPage {
         guard id >= 2, id < pageEnd else { throw malformed(id, "a tree refers to it, but the file's pages in use are 2 to \(pageEnd - 1)") }
-        var bytes = try firstPage(id)
+        var bytes = try pages(id, count: 1)
         let overflow = UInt64(bytes.span.loadLittleEndian32(at: 12))
         guard overflow < pageEnd - id, (overflow + 1) * UInt64(pageBytes) <= Self.runBytesMax else {
             throw malformed(id, "it claims \(overflow) overflow pages")
         }
-        if overflow > 0 {
-            var run = ByteBuffer()
-            try read(id, (Int(overflow) + 1) * pageBytes, into: &run)
-            bytes = Bytes(run.freeze())
-        }
+        if overflow > 0 { bytes = try pages(id, count: overflow + 1) }
         do { return try BoltPage(bytes, id: id, isInline: false) } catch { throw malformed(id, error.reason) }
     }
 
-    /// The page without those that it overflows into.
-    private func firstPage(_ id: UInt64) throws(BoltError) -> Bytes {
-        let aheadCount = UInt64(ahead.pages.count / pageBytes)
-        if id >= ahead.first, id - ahead.first < aheadCount {
-            return Bytes(ahead.pages, offset: Int(id - ahead.first) * pageBytes, count: pageBytes)
+    /// A snapshot has its leaves in the order in which they are wanted. In other files much would be read for nothing: so the longer the pages have
+    /// followed each other, the more is read at once. A page that lies elsewhere, as a branch does, is read by itself and changes nothing of that.
+    private func pages(_ id: UInt64, count: UInt64) throws(BoltError) -> Bytes {
+        if let found = pagesAhead(id, count: count) { return found }
+        let (aheadCount, aheadCountMax) = (UInt64(ahead.pages.count / pageBytes), UInt64(Self.aheadBytes / pageBytes))
+        let continues = (ahead.first...ahead.first + aheadCount).contains(id)
+        // The beginning of a long run would often be read twice.
+        if continues || id == pageAfterSingle, count <= aheadCountMax / 4 {
+            readAhead(id, count: min(2 * max(count, continues ? aheadCount : 0), aheadCountMax))
+            if let found = pagesAhead(id, count: count) { return found }
         }
         var bytes = ByteBuffer()
-        // A snapshot has its pages in the order in which they are wanted. In other files much would be read for nothing: the longer the run, the more
-        // is read at once.
-        if id == ahead.first + aheadCount {
-            let end = min(id + min(2 * aheadCount, UInt64(Self.aheadBytes / pageBytes)), pageEnd, UInt64(byteCount) / UInt64(pageBytes))
-            // The pages after this one may never be wanted. So it does not matter yet if they cannot be read.
-            if end > id { try? read(id, Int(end - id) * pageBytes, into: &bytes) }
-            bytes.truncate(to: bytes.count / pageBytes * pageBytes)
-        }
-        if bytes.isEmpty { try read(id, pageBytes, into: &bytes) }
+        try read(id, Int(count) * pageBytes, into: &bytes)
+        pageAfterSingle = id + count
+        return Bytes(bytes.freeze())
+    }
+
+    private func pagesAhead(_ id: UInt64, count: UInt64) -> Bytes? {
+        guard id >= ahead.first, id + count - ahead.first <= UInt64(ahead.pages.count / pageBytes) else { return nil }
+        return Bytes(ahead.pages, offset: Int(id - ahead.first) * pageBytes, count: Int(count) * pageBytes)
+    }
+
+    /// Most of these pages may never be wanted. So it does not matter yet if they cannot be read.
+    private func readAhead(_ id: UInt64, count: UInt64) {
+        let end = min(id + count, pageEnd, UInt64(byteCount) / UInt64(pageBytes))
+        guard end > id else { return }
+        var bytes = ByteBuffer()
+        try? read(id, Int(end - id) * pageBytes, into: &bytes)
+        bytes.truncate(to: bytes.count / pageBytes * pageBytes)
         ahead = (id, bytes.freeze())
-        return Bytes(ahead.pages, offset: 0, count: pageBytes)
     }
 
     private func read(_ id: UInt64, _ count: Int, into bytes: inout ByteBuffer) throws(BoltError) {

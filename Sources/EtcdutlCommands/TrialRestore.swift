@@ -23,7 +23,8 @@ package struct TrialRestore: ~Copyable {
     }
 
     private static func load(_ path: String) throws -> Store {
-        let store = try Store(backend: Backend(Engine.open(reading: path)))
+        // Nothing is written, so that any map is large enough.
+        let store = try Store(backend: Backend(Engine.open(path: path, mapBytes: 1 << 20, receiver: IndexLoader(hashSeed: Entropy.number()))))
         if let fault = store.backend.fault { throw fault }
         return store
     }

@@ -86,7 +86,7 @@ private func load(_ count: Int, _ path: String) throws {
 private func restart(_ path: String) throws {
     let memory = allocated()
     let start = wallClock()
-    let backend = try Backend.open(path: path, mapBytes: mapBytes)
+    let backend = try Backend(Engine.open(path: path, mapBytes: mapBytes, receiver: IndexLoader()))
     let opened = wallClock()
     let store = try Store(backend: backend)
     let end = wallClock()
@@ -94,8 +94,8 @@ private func restart(_ path: String) throws {
     let count = Double(store.keyCount)
     var usage = rusage()
     unsafe getrusage(RUSAGE_SELF.rawValue, &usage)
-    print("restart: \(store.keyCount) keys, \(rounded(end - start, 100)) s, \(rounded(opened - start, 100)) s of that to open the file")
-    print("  \(rounded((end - opened) / count * 1e9, 1)) ns for each key")
+    print("restart: \(store.keyCount) keys, \(rounded(end - start, 100)) s, \(rounded(opened - start, 100)) s of that to read the file")
+    print("  \(rounded((end - start) / count * 1e9, 1)) ns for each key")
     let bytes = Double(allocated() - memory) / count - Double(keyByteCount)
     print("  \(rounded(bytes)) B for each key beyond its own, \(usage.ru_maxrss >> 10) MiB at most in all")
 }

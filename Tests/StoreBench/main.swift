@@ -272,9 +272,11 @@ if CommandLine.arguments.count > 2 {
         if let batch = backend.seal() { try measure("commit to LMDB", keyCount) { try writer.commit(batch) } }
     }
     var opened: Backend?
-    try measure("restart: opening LMDB's file, all of which is checked", keyCount) { opened = try Backend.open(path: path, mapBytes: 8 << 30) }
+    try measure("restart: LMDB's file is checked, and its keys are read", keyCount) {
+        opened = try Backend(Engine.open(path: path, mapBytes: 8 << 30, receiver: IndexLoader()))
+    }
     if let bytes = opened?.sizeBytes { print("  \(bytes >> 20) MiB") }
-    try measure("restart: index from LMDB's rows", keyCount) { restored = try Store(backend: opened.take() ?? Backend.inMemory()) }
+    try measure("restart: the keys are sorted", keyCount) { restored = try Store(backend: opened.take() ?? Backend.inMemory()) }
     if let loaded = restored.take() { store = loaded }
     print("  \(store.keyCount) keys")
     out.removeAll()

@@ -45,7 +45,10 @@ static inline void csystem_prefetch_all(uintptr_t address, size_t count) {
     for (uintptr_t line = address & ~(uintptr_t)63; line < address + count; line += 64) __builtin_prefetch((const void *)line);
 }
 
-/// Lets the kernel use pages of 2 MiB for all that lies inside of this memory.
+/// The size of a huge page on x86-64, and on ARM with pages of 4 KiB.
+#define CSYSTEM_HUGE_PAGE_BYTES (2 << 20)
+
+/// Lets the kernel use huge pages for all that lies inside of this memory.
 static inline void csystem_advise_huge_pages(void *memory, size_t count) {
     uintptr_t page = (uintptr_t)getpagesize(), start = ((uintptr_t)memory + page - 1) & ~(page - 1);
     uintptr_t end = ((uintptr_t)memory + count) & ~(page - 1);

@@ -23,7 +23,6 @@ struct KeyArena: ~Copyable {
         didSet { prepared = nil }
     }
     private var prepared: PreparedChunk?
-    private static let hugePageBytes = 2 << 20
 
     init() {
         unsafe next = nil
@@ -83,7 +82,7 @@ struct KeyArena: ~Copyable {
     /// Chunks grow with the arena, so that a small store stays small and a large one has few chunks.
     private mutating func addChunk() {
         let isHuge = isRestoring && chunks.count >= 32
-        let bytes = chunks.count < 16 ? 64 << 10 : isHuge ? 16 * KeyArena.hugePageBytes : 1 << 20
+        let bytes = chunks.count < 16 ? 64 << 10 : isHuge ? 16 * Int(CSYSTEM_HUGE_PAGE_BYTES) : 1 << 20
         func allocate() -> UnsafeMutableRawPointer {
             let chunk = unsafe KeyArena.fromSystem(bytes)
             if isHuge { unsafe csystem_advise_huge_pages(chunk, bytes) }

@@ -47,6 +47,7 @@ struct KeyTree: ~Copyable {
         let sorted = unsafe sorted.span
         let first = KeyTreeNode.make(level: 0)
         var leaves = Leaves(first: first, last: first)
+        let hugePageBytes = UInt(CSYSTEM_HUGE_PAGE_BYTES)
         var keptFrom = (UInt(bitPattern: start) + hugePageBytes - 1) & ~(hugePageBytes - 1)
         for index in sorted.indices {
             if unsafe UInt(bitPattern: start + index) >= keptFrom + hugePageBytes {
@@ -74,7 +75,6 @@ struct KeyTree: ~Copyable {
         KeyTree.refresh(root, nil, nil)
     }
 
-    private static let hugePageBytes: UInt = 2 << 20
     private static let fill = KeyTreeNode.capacity * 7 / 8
 
     /// Builds the inner nodes above a row of nodes. Returns the first, and the others with their separators.

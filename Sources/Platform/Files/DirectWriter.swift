@@ -17,7 +17,7 @@ package final class DirectWriter {
     package private(set) var byteCount = 0
 
     /// A multiple of every disk's sector, and one huge page.
-    static let blockBytes = 2 << 20
+    static let blockBytes = Int(CSYSTEM_HUGE_PAGE_BYTES)
 
     /// Belongs to the second thread while there is one.
     private final class Target {

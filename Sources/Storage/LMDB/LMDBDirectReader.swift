@@ -17,8 +17,6 @@ final class LMDBDirectReader {
     private var coming: Read?
     private var readCount = 0
 
-    private static let hugePageBytes = 2 << 20
-
     /// Belongs to the second thread while there is one.
     @safe
     private final class Read {
@@ -43,7 +41,7 @@ final class LMDBDirectReader {
         self.map = map
         self.descriptor = descriptor
         partBytes = partPages * LMDBFormat.pageBytes
-        unsafe memory = .allocate(byteCount: 2 * partBytes, alignment: Self.hugePageBytes)
+        unsafe memory = .allocate(byteCount: 2 * partBytes, alignment: Int(CSYSTEM_HUGE_PAGE_BYTES))
         unsafe csystem_advise_huge_pages(memory, 2 * partBytes)
     }
 

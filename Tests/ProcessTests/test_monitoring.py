@@ -36,6 +36,14 @@ def monitored(clusters, tmp_path):
         yield leader
 
 
+def test_the_metrics_of_a_leader_show_at_once_that_it_has_handed_over(clusters):
+    running = clusters("ours", "ours")
+    for _ in range(10):
+        leader = running.leader()
+        leader.call("MoveLeader", targetID=running.others(leader)[0].id)
+        assert leader.metric("etcd_server_is_leader") == 0
+
+
 def test_promtool_accepts_the_metrics(monitored):
     """It has nothing to say but about names that etcd has chosen."""
     result = promtool("check", "metrics", input=scrape(monitored))

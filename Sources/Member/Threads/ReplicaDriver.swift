@@ -171,8 +171,11 @@ struct ReplicaDriver: ~Copyable {
 
     private mutating func publish(_ status: ReplicaStatus) {
         let wasLeaderless = self.status.isLeaderless
-        for news in StatusNews.between(self.status.value, status, me: memberID) { news.write(to: logger) }
+        let old = self.status.value
+        for news in StatusNews.between(old, status, me: memberID) { news.write(to: logger) }
         self.status.update(status)
+        // A script that looks for the leader in the metrics must not find the one before.
+        if old.leader != status.leader { metrics.update(replica.counters, status) }
         // Who has streams that need a leader has to look.
         if status.isLeaderless, !wasLeaderless { for loop in loops { loop.waker.wake() } }
         if status.isReady, !isReady {

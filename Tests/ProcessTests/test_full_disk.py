@@ -11,7 +11,7 @@ import grpc
 import pytest
 
 from etcdtest.pair import http
-from etcdtest.rpc import Client
+from etcdtest.rpc import UNARY, Client
 from etcdtest.waiting import until
 
 
@@ -189,6 +189,35 @@ def test_a_defragmentation_leaves_room_for_the_commits_beside_it(stopped):
         assert not list(stopped.data.rglob("tmp-lmdb*"))
         ballast.unlink()
         client.call("Defragment")
+        assert client.call("HashKV").hash == before
+
+
+def test_a_defragmentation_gives_up_when_the_disk_fills_meanwhile(stopped):
+    with client_of_member_on_small_disk(stopped, 600) as client:
+        for number in range(100):
+            client.call("Put", key=b"%d" % number, value=os.urandom(1_000_000))
+        before = client.call("HashKV").hash
+        copy = stopped.data / "member/snap/tmp-lmdb"
+
+        def halted_in_the_first_half():
+            done = client.unary("Defragment").future(UNARY["Defragment"][1](), timeout=60)
+            while not copy.exists() and not done.done():
+                os.sched_yield()
+            stopped.process.send_signal(signal.SIGSTOP)
+            os.waitid(os.P_PID, stopped.process.pid, os.WSTOPPED)
+            if copy.exists() and copy.stat().st_size < 50_000_000:
+                return done
+            stopped.process.send_signal(signal.SIGCONT)
+            done.result()
+            return None
+
+        done = until(halted_in_the_first_half, "a defragmentation that is under way")
+        # The slice that has begun still fits.
+        (stopped.directory / "disk/ballast").write_bytes(bytes(shutil.disk_usage(stopped.data).free - (20 << 20)))
+        stopped.process.send_signal(signal.SIGCONT)
+        with pytest.raises(grpc.RpcError, match="the new file needs .* free some space"):
+            done.result()
+        until(lambda: not copy.exists(), "the removal of the copy")
         assert client.call("HashKV").hash == before
 
 

@@ -48,7 +48,7 @@ class Case:
         writes = load.CALLS[self.load.call][2]
         if figure in (MEDIAN, RARE):
             if writes:
-                return machine["trip_us"] + machine["sync_us" if self.members == 1 else "replicated_us"]
+                return machine[f"put_{self.members}_us"]
             return min(self.members, 2) * machine["trip_us"]
         if figure == CPU:
             return (self.members if writes else 1) * (machine["send_us"] + machine["receive_us"])
@@ -151,12 +151,13 @@ def table(rows: list[Row], results: dict, machine: dict) -> list[str]:
 
 
 def explanation(given, machine: dict) -> str:
+    digest = f" (its SHA-256 alone takes {machine['digest_s']:.2f} s)" if "digest_s" in machine else ""
     return (
         f"{os.cpu_count()} processors, which also ran the clients; each load ran {given.rounds} × {given.seconds:g} s, and the medians are shown. Full load: "
         f"{load.CONNECTIONS} connections with {load.STREAMS} requests each. Members share one disk.\n"
-        f"The limit is what the machine needs for the same: `fdatasync` ({machine['sync_us']:.0f} µs; {machine['replicated_us']:.0f} µs until two of three "
-        f"processes have synced the same write) and round trips\nover a socket between processes that sleep meanwhile ({machine['trip_us']:.0f} µs); "
-        "processor time to move the same messages\nthrough sockets, many at once; `cp` and `sync` of the snapshot; "
+        f"The limit is what the machine needs for the same: a put to programs that only sync (`fdatasync` alone takes {machine['sync_us']:.0f} µs); "
+        f"round trips\nover a socket between processes that sleep meanwhile ({machine['trip_us']:.0f} µs); "
+        f"processor time to move the same messages\nthrough sockets, many at once; `cp` and `sync` of the snapshot{digest}; "
         "reading the data directory; memory for the keys alone; what puts took before the new member came.")
 
 

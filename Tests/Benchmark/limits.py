@@ -1,9 +1,9 @@
 """What the machine itself needs for the parts of a request: the limits beside which `bench.py` shows every figure."""
 
 import contextlib
+import hashlib
 import os
 import pathlib
-import select
 import socket
 import statistics
 import subprocess
@@ -16,19 +16,13 @@ MESSAGE_BYTES = 128
 # A busy server reads and writes so many in one piece.
 MESSAGES_TOGETHER = 100
 ECHO = "import socket, sys\nend = socket.socket(fileno=int(sys.argv[1]))\nwhile data := end.recv(4096): end.sendall(data)"
-FOLLOWER = """
-import os, socket, sys
-end, file = socket.socket(fileno=int(sys.argv[1])), os.open(sys.argv[2], os.O_RDWR)
-while data := end.recv(4096):
-    os.pwrite(file, b"x" * 4096, 0)
-    os.fdatasync(file)
-    end.sendall(data)
-"""
+BARE_MEMBER = pathlib.Path(__file__).with_name("bare_member.py")
 
 
 def measure() -> dict:
     send_us, receive_us = message_us()
-    return {"sync_us": sync_us(), "replicated_us": replicated_us(), "trip_us": round_trip_us(), "send_us": send_us, "receive_us": receive_us}
+    puts = {f"put_{members}_us": min(bare_put_us(members, manner) for manner in ("polls", "sleeps")) for members in (1, 3)}
+    return puts | {"sync_us": sync_us(), "trip_us": round_trip_us(), "send_us": send_us, "receive_us": receive_us}
 
 
 def sync_us() -> float:
@@ -40,31 +34,19 @@ def sync_us() -> float:
         return median_us(write, 1000)
 
 
-def replicated_us() -> float:
-    """The least that three members on this disk can do for a put: one sends it to two others, all sync, and the first waits for one answer."""
+def bare_put_us(members: int, manner: str) -> float:
+    """What a client waits for members that do nothing but sync. That is more than a sync and a round trip together: processors fall asleep while
+    the disk works, and the syncs of several members queue up on one disk."""
     with contextlib.ExitStack() as stack:
-        own, *others = (stack.enter_context(tempfile.NamedTemporaryFile(prefix="etcd-bench-")) for _ in range(3))
-        unanswered = {}
-        for file in others:
+        def start(followers: list[socket.socket]) -> socket.socket:
+            file = stack.enter_context(tempfile.NamedTemporaryFile(prefix="etcd-bench-"))
             here, there = connected()
-            with there:
-                stack.enter_context(subprocess.Popen([sys.executable, "-c", FOLLOWER, str(there.fileno()), file.name], pass_fds=[there.fileno()]))
-            unanswered[stack.enter_context(here)] = 0
-
-        def write():
-            for end in unanswered:
-                end.sendall(b"x")
-                unanswered[end] += 1
-            os.pwrite(own.fileno(), b"x" * 4096, 0)
-            os.fdatasync(own.fileno())
-            while all(unanswered.values()):
-                for end in select.select(list(unanswered), [], [])[0]:
-                    unanswered[end] -= len(end.recv(4096))
-        took = median_us(write, 2000)
-        for end, count in unanswered.items():
-            if count:
-                end.recv(count, socket.MSG_WAITALL)
-    return took
+            ends = [end.fileno() for end in (there, *followers)]
+            stack.enter_context(subprocess.Popen([sys.executable, BARE_MEMBER, file.name, manner, *map(str, ends)], pass_fds=ends))
+            for end in (there, *followers):
+                end.close()
+            return stack.enter_context(here)
+        return asking_us(start([start([]) for _ in range(members - 1)]), 2000)
 
 
 def round_trip_us() -> float:
@@ -72,15 +54,20 @@ def round_trip_us() -> float:
     here, there = connected()
     with here, there, subprocess.Popen([sys.executable, "-c", ECHO, str(there.fileno())], pass_fds=[there.fileno()]) as echo:
         there.close()
-
-        def ask():
-            here.sendall(b"x" * MESSAGE_BYTES)
-            here.recv(4096)
-        ask()
-        took = median_us(ask, 5000)
+        took = asking_us(here, 5000)
         here.close()
         echo.wait()
     return took
+
+
+def asking_us(end: socket.socket, times: int) -> float:
+    def ask():
+        end.sendall(b"x" * MESSAGE_BYTES)
+        if not end.recv(4096):
+            raise ConnectionError("the process that was to answer has ended")
+    # The first answer waits for the start of the process.
+    ask()
+    return median_us(ask, times)
 
 
 def message_us() -> tuple[float, float]:
@@ -107,6 +94,14 @@ def copy_seconds(file: pathlib.Path) -> float:
     took = time.monotonic() - began
     copy.unlink()
     return took
+
+
+def digest_seconds(file: pathlib.Path) -> float:
+    """The SHA-256 of a file that is in memory. A snapshot ends with it, and processors cannot share that work."""
+    began = time.monotonic()
+    with open(file, "rb", buffering=0) as stream:
+        hashlib.file_digest(stream, "sha256")
+    return time.monotonic() - began
 
 
 def read_seconds(place: pathlib.Path) -> float:

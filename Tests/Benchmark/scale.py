@@ -47,6 +47,7 @@ def snapshot(program: pathlib.Path, server: Server) -> dict:
     limits.read_seconds(server.data / "member/snap")
     figures = {"save_s": seconds(ctl, "--endpoints", server.address, "snapshot", "save", file, "--command-timeout", "1h")}
     limits.read_seconds(file)
+    figures["digest_s"] = limits.digest_seconds(file)
     figures["copy_s"] = limits.copy_seconds(file)
     limits.read_seconds(file)
     figures["restore_s"] = seconds(utl, "snapshot", "restore", file, "--data-dir", restored)

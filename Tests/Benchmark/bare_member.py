@@ -1,4 +1,4 @@
-"""The least that a member can do for a put: it passes the request on to its followers, syncs, and answers when one of them has answered too.
+"""A member that does nothing else for a put: it passes the request on to its followers, syncs, and answers when one of them has answered too.
 
     bare_member.py FILE polls|sleeps CLIENT [FOLLOWER…]
 
@@ -18,6 +18,12 @@ def readable(ends: list[int], polls: bool) -> list[int]:
     return ready
 
 
+def answer_bytes(follower: int) -> int:
+    if not (answers := os.read(follower, 4096)):
+        raise ConnectionError("a follower has ended")
+    return len(answers)
+
+
 def serve(file: int, polls: bool, client: int, followers: list[int]) -> None:
     unanswered = dict.fromkeys(followers, 0)
     while readable([client], polls) and (request := os.read(client, 4096)):
@@ -27,12 +33,12 @@ def serve(file: int, polls: bool, client: int, followers: list[int]) -> None:
         os.fdatasync(file)
         while followers and all(unanswered.values()):
             for end in readable(followers, polls):
-                unanswered[end] -= len(os.read(end, 4096))
+                unanswered[end] -= answer_bytes(end)
         os.write(client, request)
     # A socket that is closed with unread bytes would give its follower an error.
     for end, count in unanswered.items():
         while count:
-            count -= len(os.read(end, count))
+            count -= answer_bytes(end)
 
 
 if __name__ == "__main__":

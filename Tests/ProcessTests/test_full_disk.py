@@ -176,12 +176,16 @@ def test_a_client_that_reads_its_snapshot_slowly_does_not_keep_others_from_writi
         until(takes_a_write, "room for writes", pause=2)
 
 
+def hash_after_storing(client, megabytes: int) -> int:
+    for number in range(megabytes):
+        client.call("Put", key=b"%d" % number, value=os.urandom(1_000_000))
+    # Waits until the database has everything.
+    return client.call("HashKV").hash
+
+
 def test_a_defragmentation_leaves_room_for_the_commits_beside_it(stopped):
     with client_of_member_on_small_disk(stopped, 300) as client:
-        for number in range(40):
-            client.call("Put", key=b"%d" % number, value=os.urandom(1_000_000))
-        # Waits until the database has everything.
-        before = client.call("HashKV").hash
+        before = hash_after_storing(client, megabytes=40)
         ballast = stopped.directory / "disk/ballast"
         ballast.write_bytes(bytes(shutil.disk_usage(stopped.data).free - client.call("Status").dbSizeInUse - (2 << 20)))
         with pytest.raises(grpc.RpcError, match="the new file needs .* free some space"):
@@ -194,9 +198,7 @@ def test_a_defragmentation_leaves_room_for_the_commits_beside_it(stopped):
 
 def test_a_defragmentation_gives_up_when_the_disk_fills_meanwhile(stopped):
     with client_of_member_on_small_disk(stopped, 600) as client:
-        for number in range(100):
-            client.call("Put", key=b"%d" % number, value=os.urandom(1_000_000))
-        before = client.call("HashKV").hash
+        before = hash_after_storing(client, megabytes=100)
         copy = stopped.data / "member/snap/tmp-lmdb"
 
         def halted_in_the_first_half():

@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 
+import grpc
 import pytest
 
 from etcdtest import paths
@@ -38,10 +39,16 @@ def monitored(clusters, tmp_path):
 
 def test_the_metrics_of_a_leader_show_at_once_that_it_has_handed_over(clusters):
     running = clusters("ours", "ours")
-    for _ in range(10):
+
+    def after_handing_over():
         leader = running.leader()
-        leader.call("MoveLeader", targetID=running.others(leader)[0].id)
-        assert leader.metric("etcd_server_is_leader") == 0
+        # A slow machine may let the transfer fail.
+        with contextlib.suppress(grpc.RpcError):
+            leader.call("MoveLeader", targetID=running.others(leader)[0].id)
+            return leader
+
+    for _ in range(10):
+        assert until(after_handing_over, "another leader").metric("etcd_server_is_leader") == 0
 
 
 def test_promtool_accepts_the_metrics(monitored):

@@ -32,7 +32,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (6, "APIV2", ["Base", "Wire", "Cluster", "Auth", "StoreV2", "HTTP"]),
     (6, "CommandLine", ["Base", "Platform", "CSystem", "CYAML"]),
     (6, "Discovery", ["Base", "Wire", "Platform", "Client", "CommandLine", "CSystem"]),
-    (7, "Simulation", ["Base", "Wire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "StoreV2", "Replica"]),
+    (7, "Simulation", ["Base", "Wire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica"]),
     (7, "EtcdutlCommands", ["Base", "Wire", "Storage", "MVCC", "Cluster", "StoreV2", "Replica", "Platform", "CommandLine", "CSystem"]),
     (
         7, "EtcdctlCommands",

@@ -6,7 +6,7 @@ import Wire
 /// etcd sorts them by their first keys, and those with the same first key may change places. A later grant changes the first permission that
 /// begins with its key if both are for the same range, and otherwise adds one. So the order decides what a role permits, and members of both
 /// kinds need the same. It comes from pattern-defeating quicksort (Peters, arXiv:2106.05123) with the parameters of Go's `sort.Sort`.
-struct PermissionSort {
+package struct PermissionSort {
     private var rows: [Authpb.Permission]
 
     /// Shorter parts are sorted by insertion, which keeps the order of equal keys.
@@ -14,7 +14,7 @@ struct PermissionSort {
     /// From this length on, the pivot is the median of nine instead of three, and single misplaced rows are moved.
     private static let longMin = 50
 
-    static func sorted(_ rows: [Authpb.Permission]) -> [Authpb.Permission] {
+    package static func sorted(_ rows: [Authpb.Permission]) -> [Authpb.Permission] {
         var work = PermissionSort(rows: rows)
         work.sort(0, rows.count)
         return work.rows

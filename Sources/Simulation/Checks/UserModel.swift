@@ -1,3 +1,4 @@
+import Auth
 import Base
 import Wire
 
@@ -87,6 +88,11 @@ package struct UserModel: Sendable, Equatable {
             roles[add.name] = .with { $0.name = Array(add.name.utf8) }
         } else if let grant = change.authRoleGrantPermission, let permission = grant.perm {
             guard let role = roles[grant.name] else { return .roleNotFound }
+            // In a longer list, etcd's sort may exchange those that begin with the same key. `Tests/AuthTests` checks that order.
+            guard role.keyPermission.count < 12 else {
+                roles[grant.name]?.keyPermission = PermissionSort.sorted(role.keyPermission + [permission])
+                return nil
+            }
             // Behind those that begin with the same key. `Workload` grants no range twice.
             let next = role.keyPermission.firstIndex { permission.key.lexicographicallyPrecedes($0.key) }
             roles[grant.name]?.keyPermission.insert(permission, at: next ?? role.keyPermission.count)

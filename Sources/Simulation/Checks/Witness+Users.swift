@@ -79,19 +79,7 @@ package struct HeldUsers: Sendable, Equatable {
     package var roles: [Authpb.Role]
 
     package init(isEnabled: Bool, revision: UInt64, users: [Authpb.User], roles: [Authpb.Role]) {
-        (self.isEnabled, self.revision, self.users, self.roles) = (isEnabled, revision, users, roles.map(Self.withTiesInOrder))
-    }
-
-    /// Once a role has had more than twelve permissions, those with the same first key may have changed places, as in etcd (`PermissionSort`). The
-    /// model does not follow that, so that their order is not compared.
-    private static func withTiesInOrder(_ role: Authpb.Role) -> Authpb.Role {
-        var ordered = role
-        ordered.keyPermission = []
-        for permission in role.keyPermission {
-            let before = ordered.keyPermission.lastIndex { $0.key != permission.key || $0.rangeEnd.lexicographicallyPrecedes(permission.rangeEnd) }
-            ordered.keyPermission.insert(permission, at: before.map { $0 + 1 } ?? 0)
-        }
-        return ordered
+        (self.isEnabled, self.revision, self.users, self.roles) = (isEnabled, revision, users, roles)
     }
 
     init(_ model: UserModel) {

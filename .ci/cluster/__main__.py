@@ -18,6 +18,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "Tests/Support"))
 
+import images  # noqa: E402
 from certificates import Certificates  # noqa: E402
 from console import output, quietly, run, say, show, wait  # noqa: E402
 from containers import Containers, compose_file, has_engine  # noqa: E402
@@ -445,7 +446,7 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
     def image(self) -> None:
         if not isinstance(self.engine, Containers):
             sys.exit("no Docker engine answers: start one (.ci/setup.sh docker installs it), or use local processes (make up)")
-        self.engine.build_image()
+        images.build_all(self.topology.image)
 
 
 def is_local(asked: str, begun: str) -> bool:

@@ -7,14 +7,11 @@ import subprocess
 import sys
 import tarfile
 
+import images
 from certificates import Certificates
 from console import output, quietly, run, say, show
-from etcdtest.topology import ROOT, Place, Topology
+from etcdtest.topology import Place, Topology
 from past import Past
-
-TREE = ROOT / ".build/image"
-# Of the server with the members' records, with BOOTSTRAP=dns.
-DNS_IMAGE, DNS_TREE = "etcd-dns:latest", ROOT / ".build/image-dns"
 
 
 def has_engine() -> bool:
@@ -67,7 +64,7 @@ class Containers:
         return [] if place.founder else ["--profile", "learner"]
 
     def has_image(self) -> bool:
-        return output(["docker", "image", "inspect", self.topology.image]) is not None
+        return images.exists(self.topology.image)
 
     def program(self, name: str) -> pathlib.Path:
         """The image's, for a machine on which nothing was built."""
@@ -84,26 +81,9 @@ class Containers:
         if output(["docker", "compose", "version"]) is None:
             quietly([".ci/setup.sh", "docker"], check=True)
         shutil.rmtree(self.directory / "programs", ignore_errors=True)
-        image, built, inside = self.topology.image, self.programs / "etcd-suite", TREE / "usr/local/bin/etcd"
-        if not self.has_image():
-            self.build_image()
-        elif image == "etcd-swift:latest" and inside.exists() and built.exists() and built.stat().st_mtime > inside.stat().st_mtime:
-            say("the executables are newer than the image")
-            self.build_image()
-        if self.topology.bootstrap == "dns" and output(["docker", "image", "inspect", DNS_IMAGE]) is None:
-            self._build("docker/dns.sh", DNS_TREE, "docker/Dockerfile.dns.local", DNS_IMAGE)
-
-    def _build(self, script: str, tree: pathlib.Path, recipe: str, image: str) -> None:
-        quietly([script, tree], check=True)
-        done = run(["docker", "build", "--file", recipe, "--tag", image, str(tree.relative_to(ROOT))], check=False, capture_output=True)
-        if done.returncode != 0:
-            sys.exit(f"{done.stdout}{done.stderr}".strip())
-
-    def build_image(self) -> None:
-        image = self.topology.image
-        self._build("docker/tree.sh", TREE, "docker/Dockerfile.local", image)
-        size = int(output(["docker", "image", "inspect", "--format", "{{.Size}}", image]) or 0)
-        say(f"{image}: {size / 1e6:.1f} MB")
+        images.refresh(self.topology.image, self.programs)
+        if self.topology.bootstrap == "dns":
+            images.ensure_dns_server()
 
     # Looking
 

@@ -1,0 +1,50 @@
+"""Builds the container images from the files of this machine. No registry is needed."""
+
+import pathlib
+import sys
+
+from console import output, quietly, run, say
+from etcdtest.topology import ROOT
+
+IMAGE, TREE = "etcd-swift:latest", ROOT / ".build/image"
+# Of the server with the members' records, with BOOTSTRAP=dns.
+DNS_IMAGE, DNS_TREE = "etcd-dns:latest", ROOT / ".build/image-dns"
+
+
+def exists(image: str) -> bool:
+    return output(["docker", "image", "inspect", image]) is not None
+
+
+def build_all(image: str) -> None:
+    """What `make image` builds. `image` is the name that the compose files use."""
+    build(image)
+
+
+def build(image: str) -> None:
+    """Builds the suite's image from .build/dist, with the name `image`."""
+    _build("docker/tree.sh", TREE, "docker/Dockerfile.local", image)
+    size = int(output(["docker", "image", "inspect", "--format", "{{.Size}}", image]) or 0)
+    say(f"{image}: {size / 1e6:.1f} MB")
+
+
+def refresh(image: str, programs: pathlib.Path) -> None:
+    """Builds the image if there is none, or if it is ours and older than the executables in the folder `programs`."""
+    built, inside = programs / "etcd-suite", TREE / "usr/local/bin/etcd"
+    if not exists(image):
+        build(image)
+    elif image == IMAGE and inside.exists() and built.exists() and built.stat().st_mtime > inside.stat().st_mtime:
+        say("the executables are newer than the image")
+        build(image)
+
+
+def ensure_dns_server() -> None:
+    """Builds the image of the DNS server if there is none."""
+    if not exists(DNS_IMAGE):
+        _build("docker/dns.sh", DNS_TREE, "docker/Dockerfile.dns.local", DNS_IMAGE)
+
+
+def _build(script: str, tree: pathlib.Path, recipe: str, image: str) -> None:
+    quietly([script, tree], check=True)
+    done = run(["docker", "build", "--file", recipe, "--tag", image, str(tree.relative_to(ROOT))], check=False, capture_output=True)
+    if done.returncode != 0:
+        sys.exit(f"{done.stdout}{done.stderr}".strip())

@@ -13,9 +13,12 @@ enum DefragmentCommand {
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
             _ = try ReportFormat(input)
-            let member = try StoppedMember(input.flags.text("data-dir"), input.flags)
-            do { try defragment(member) } catch let error as ToolError { throw error } catch { throw ToolError("\(error)") }
+            try run(StoppedMember(input.flags.text("data-dir"), input.flags))
         }
+    }
+
+    static func run(_ member: borrowing StoppedMember) throws(ToolError) {
+        do { try defragment(member) } catch let error as ToolError { throw error } catch { throw ToolError("\(error)") }
     }
 
     private static func defragment(_ member: borrowing StoppedMember) throws {

@@ -5,33 +5,38 @@ import Platform
 
 /// `etcdutl snapshot restore`: its flags, and the new cluster that they describe.
 enum RestoreCommand {
-    static let command = Command(
-        "restore", arguments: "<filename> --data-dir <directory> [options]", "Make a new member's data directory from a snapshot",
-        text: """
-            The members that it starts form a new cluster with the old data. Run it once for each of them, with the same snapshot and the
-            same --initial-cluster, then start them all. If it is interrupted, run it again: a directory appears complete or not at all.
-            """,
-        examples: """
-            etcdutl snapshot restore backup.db --data-dir /var/lib/etcd --name m1 --initial-advertise-peer-urls http://10.0.0.1:2380 \\
-                --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380
-            """,
-        flags: [
-            CommandFlag("data-dir", nil, .string, "", "directory to make; may exist, but only empty", isRequired: true),
-            CommandFlag("wal-dir", nil, .string, "", "directory for the log alone, if it is not to be in --data-dir"),
-            CommandFlag("initial-cluster", nil, .string, "default=http://localhost:2380", "all members of the new cluster: name=URL,..."),
-            CommandFlag("initial-cluster-token", nil, .string, "etcd-cluster", "name of the new cluster, to keep it apart from others"),
-            CommandFlag("initial-advertise-peer-urls", nil, .string, "http://localhost:2380", "this member's URLs in --initial-cluster"),
-            CommandFlag("name", nil, .string, "default", "this member's name in --initial-cluster"),
-            CommandFlag("skip-hash-check", nil, .bool, "false", "take a file without a checksum, such as a Go member's copied database"),
-            CommandFlag("initial-memory-map-size", nil, .uint, "10737418240", "has no effect here"),
-            CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision, so that clients never see one again that they have seen"),
-            CommandFlag("mark-compacted", nil, .bool, "false", "have all watches begin anew; always together with --bump-revision"),
-        ]
-    ) { input in
-        EtcdutlProgram.reporting { () throws(ToolError) in
-            _ = try ReportFormat(input)
-            guard input.arguments.count == 1 else { throw ToolError("snapshot restore requires exactly one argument", status: 128) }
-            try restore(input.arguments[0], input.flags)
+    static let command = command(mapSize: "10737418240")
+
+    /// `mapSize` is the default of a flag without effect, in which etcdctl and etcdutl differ.
+    static func command(mapSize: String) -> Command {
+        Command(
+            "restore", arguments: "<filename> [options]", "Make a new member's data directory from a snapshot",
+            text: """
+                The members that it starts form a new cluster with the old data. Run it once for each of them, with the same snapshot and the
+                same --initial-cluster, then start them all. If it is interrupted, run it again: a directory appears complete or not at all.
+                """,
+            examples: """
+                etcdutl snapshot restore backup.db --data-dir /var/lib/etcd --name m1 --initial-advertise-peer-urls http://10.0.0.1:2380 \\
+                    --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380
+                """,
+            flags: [
+                CommandFlag("data-dir", nil, .string, "", "directory to make; may exist, but only empty; without it, NAME.etcd"),
+                CommandFlag("wal-dir", nil, .string, "", "directory for the log alone, if it is not to be in --data-dir"),
+                CommandFlag("initial-cluster", nil, .string, "default=http://localhost:2380", "all members of the new cluster: name=URL,..."),
+                CommandFlag("initial-cluster-token", nil, .string, "etcd-cluster", "name of the new cluster, to keep it apart from others"),
+                CommandFlag("initial-advertise-peer-urls", nil, .string, "http://localhost:2380", "this member's URLs in --initial-cluster"),
+                CommandFlag("name", nil, .string, "default", "this member's name in --initial-cluster"),
+                CommandFlag("skip-hash-check", nil, .bool, "false", "take a file without a checksum, such as a Go member's copied database"),
+                CommandFlag("initial-memory-map-size", nil, .uint, mapSize, "has no effect here"),
+                CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision, so that clients never see one again that they have seen"),
+                CommandFlag("mark-compacted", nil, .bool, "false", "have all watches begin anew; always together with --bump-revision"),
+            ]
+        ) { input in
+            EtcdutlProgram.reporting { () throws(ToolError) in
+                _ = try ReportFormat(input)
+                guard input.arguments.count == 1 else { throw ToolError("snapshot restore requires exactly one argument", status: 128) }
+                try restore(input.arguments[0], input.flags)
+            }
         }
     }
 
@@ -69,9 +74,10 @@ enum RestoreCommand {
         guard let own = listed.first(where: { $0.name == name }) else {
             throw ToolError("couldn't find local name \"\(name)\" in the initial cluster configuration")
         }
-        let advertised = Set(try parse(flags.text("initial-advertise-peer-urls")).map(\.text))
+        let ownURLs = try parse(flags.text("initial-advertise-peer-urls"))
+        let advertised = Set(ownURLs.map(\.text))
         let named = Set(own.peerURLs.map(\.text))
-        guard advertised == named else {
+        guard advertised == named || PeerURLComparison.asking(limit: .seconds(1)).difference(ownURLs, own.peerURLs) == nil else {
             let missing = named.subtracting(advertised).sorted().map { "\(name)=\($0)" }
             let texts = advertised.sorted().joined(separator: ",")
             guard missing.isEmpty else {

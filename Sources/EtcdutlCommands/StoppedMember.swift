@@ -12,7 +12,9 @@ struct StoppedMember {
     static let timeout = CommandFlag(
         "timeout", nil, .duration, "10s", "longest wait for a member that is still stopping to unlock its data directory (0s: for ever)")
 
-    init(_ path: String, _ flags: CommandFlags) throws(ToolError) {
+    init(_ path: String, _ flags: CommandFlags) throws(ToolError) { try self.init(path, timeout: flags.duration("timeout")) }
+
+    init(_ path: String, timeout: Interval) throws(ToolError) {
         database = "\(path)/member/snap/lmdb"
         guard try Self.isFile(database) else {
             if try Self.isFile("\(path)/member/snap/db") {
@@ -20,7 +22,7 @@ struct StoppedMember {
             }
             throw ToolError("there is no database \(database): \(path) is not the data directory of a member")
         }
-        directory = try Self.lock(path, timeout: flags.duration("timeout"))
+        directory = try Self.lock(path, timeout: timeout)
     }
 
     private static func isFile(_ path: String) throws(ToolError) -> Bool {

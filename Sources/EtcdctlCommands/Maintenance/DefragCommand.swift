@@ -1,5 +1,7 @@
+import Base
 import Client
 import CommandLine
+import EtcdutlCommands
 import Wire
 
 enum DefragCommand {
@@ -8,14 +10,16 @@ enum DefragCommand {
             "defrag", "Give unused room in the members' databases back to the disk",
             text: """
                 One endpoint after the other. A Go member serves nothing meanwhile; ours do.
-                A stopped member's data directory is for `etcdutl defrag`.
+                With --data-dir it works on the files of a stopped member, as `etcdutl defrag` does.
                 """,
-            examples: "etcdctl defrag --cluster", flags: [.string("data-dir", "not here: use `etcdutl defrag --data-dir`")],
+            examples: "etcdctl defrag --cluster", flags: [.string("data-dir", "data directory of a member that does not run")],
             persistentFlags: [.bool("cluster", "all members of the cluster")]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             guard context.text("data-dir").isEmpty else {
-                throw .feature("defrag --data-dir: a data directory not in use is defragmented by `etcdutl defrag --data-dir`")
+                do throws(ToolError) { return try OfflineCommands.defragment(context.text("data-dir")) } catch {
+                    throw ExitError(error.status, error.description)
+                }
             }
             let client = try context.client()
             var failures = 0

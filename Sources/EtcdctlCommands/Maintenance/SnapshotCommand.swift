@@ -1,9 +1,10 @@
 import Client
 import CommandLine
+import EtcdutlCommands
 
 enum SnapshotCommand {
     static var command: Command {
         Command(
-            "snapshot <subcommand>", "Backups", children: [SnapshotSave.command])
+            "snapshot <subcommand>", "Backups", children: [OfflineCommands.snapshotRestore, SnapshotSave.command, OfflineCommands.snapshotStatus])
     }
 }

@@ -30,7 +30,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (6, "Client", ["Base", "Wire", "Coordination", "Platform", "HTTP"]),
     (6, "Gateway", ["Base", "Wire", "HTTP"]),
     (6, "APIV2", ["Base", "Wire", "Cluster", "Auth", "StoreV2", "HTTP"]),
-    (6, "CommandLine", ["Base", "Platform", "CSystem", "CYAML"]),
+    (6, "CommandLine", ["Base", "Wire", "Platform", "CSystem", "CYAML"]),
     (6, "Discovery", ["Base", "Wire", "Platform", "Client", "CommandLine", "CSystem"]),
     (7, "Simulation", ["Base", "Wire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica"]),
     (7, "EtcdutlCommands", ["Base", "Wire", "Storage", "MVCC", "Cluster", "StoreV2", "Replica", "Platform", "CommandLine", "CSystem"]),

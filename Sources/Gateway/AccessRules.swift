@@ -7,11 +7,13 @@ struct AccessRules {
     private let origins: [(name: String, fields: ResponseFields)]
     private let forAll: ResponseFields?
     private let hosts: [String]
+    private let accessV2: PageAccessV2
 
     init(_ settings: GatewaySettings) {
         origins = settings.corsOrigins.map { ($0, AccessRules.fields($0)) }
         forAll = settings.corsOrigins.isEmpty ? AccessRules.fields("*") : nil
         hosts = settings.hostWhitelist.map { $0.lowercased() }
+        accessV2 = settings.pageAccessV2
     }
 
     private static func fields(_ origin: String) -> ResponseFields {
@@ -27,8 +29,11 @@ struct AccessRules {
         return namedFields(for: head)
     }
 
+    /// The same for the v2 API.
+    func fieldsV2(for head: borrowing RequestHead) -> ResponseFields? { accessV2 == .denied ? namedFields(for: head) : fields(for: head) }
+
     /// The same for pages that `--cors` names.
-    func namedFields(for head: borrowing RequestHead) -> ResponseFields? {
+    private func namedFields(for head: borrowing RequestHead) -> ResponseFields? {
         guard !origins.isEmpty, let origin = head.text(of: "origin") else { return nil }
         return origins.first { $0.name == origin }?.fields
     }
@@ -72,11 +77,11 @@ struct AccessRules {
         return Failure.answer(7, "\(AccessRules.name(ofPage: origin)) \(deed)name the page's origin in --cors")
     }
 
-    /// For the v2 API, whose every write can be a form: a page writes only if `--cors` names its origin. Members serve no pages that would
-    /// use it, so one that claims to come from here has changed what its name stands for. What a page reads, the browser keeps from it
-    /// without `namedFields`.
+    /// For the v2 API, whose every write can be a form: a page writes only if `--cors` names its origin or `*`. Members serve no pages that
+    /// would use it, so one that claims to come from here has changed what its name stands for. What a page reads, the browser keeps from it
+    /// without `fieldsV2`.
     func refusal(ofWritingPage head: borrowing RequestHead) -> PlainAnswer? {
-        guard !head.methodText.equals("GET"), !head.methodText.equals("HEAD") else { return nil }
+        guard accessV2 != .readAndWrite, !head.methodText.equals("GET"), !head.methodText.equals("HEAD") else { return nil }
         let origin = head.text(of: "origin")
         guard origin != nil || AccessRules.isForeign(nil, to: "", site: head.text(of: "sec-fetch-site")) else { return nil }
         if let origin, origins.contains(where: { $0.name == origin }) { return nil }

@@ -12,13 +12,29 @@ package struct GatewaySettings: Sendable {
     package var hostWhitelist: [String]
     /// Of requests under `/v2/`.
     package var bodyLimitV2: BodyLimit?
+    package var pageAccessV2: PageAccessV2
 
-    package init(isEnabled: Bool = true, corsOrigins: [String] = [], hostWhitelist: [String] = [], bodyLimitV2: BodyLimit? = nil) {
+    package init(
+        isEnabled: Bool = true, corsOrigins: [String] = [], hostWhitelist: [String] = [], bodyLimitV2: BodyLimit? = nil,
+        pageAccessV2: PageAccessV2 = .denied
+    ) {
         self.isEnabled = isEnabled
         self.corsOrigins = corsOrigins
         self.hostWhitelist = hostWhitelist
         self.bodyLimitV2 = bodyLimitV2
+        self.pageAccessV2 = pageAccessV2
     }
+}
+
+/// What web pages may do by the v2 API when `--cors` names no single origins. Origins that it names may read and write.
+package enum PageAccessV2: Sendable {
+    /// The API is on by default here, and not in etcd: that alone opens nothing to pages.
+    case denied
+    case read
+    case readAndWrite
+
+    /// `namesAllOrigins`: `--cors '*'` is given. `isV2Requested`: a flag asks for the v2 API.
+    package init(namesAllOrigins: Bool, isV2Requested: Bool) { self = namesAllOrigins ? .readAndWrite : isV2Requested ? .read : .denied }
 }
 
 /// The JSON gateway: requests under `/v3/` stand for gRPC calls, as etcd's grpc-gateway maps them (gateway.tsv).
@@ -61,7 +77,7 @@ package final class Gateway: RequestGate {
 
     /// The v2 API takes forms, which a browser sends for any page without asking.
     private func admitV2(_ head: borrowing RequestHead) -> Admission {
-        let fields = rules.namedFields(for: head)
+        let fields = rules.fieldsV2(for: head)
         if head.methodText.equals("OPTIONS") { return Admission(fields: fields, answer: PlainAnswer(status: 200)) }
         return Admission(fields: fields, answer: rules.refusal(ofWritingPage: head), bodyLimit: bodyLimitV2)
     }

@@ -121,7 +121,8 @@ package final class Member {
         let control = control
         let gateway = GatewaySettings(
             isEnabled: flags.enableGRPCGateway, corsOrigins: flags.corsOrigins, hostWhitelist: flags.hostWhitelist,
-            bodyLimitV2: flags.enableV2 ? KeysRequest.bodyLimit : nil)
+            bodyLimitV2: flags.enableV2 ? KeysRequest.bodyLimit : nil,
+            pageAccessV2: PageAccessV2(namesAllOrigins: flags.namesAllOrigins, isV2Requested: flags.isV2Open))
         var clients: [ClientLoop] = []
         // Each turn of a loop asks all its servers whether there is something to do: none is made without a listener.
         for index in 0..<count + (flags.listenMetricsURLs.isEmpty ? 0 : 1) {
@@ -206,7 +207,8 @@ package final class Member {
         let loops = (clients.map(\.loop) + [peerLoop]).map(EventLoop.StandIn.init)
         let directory = found.directory
         let passwords = PasswordService(
-            cost: flags.bcryptCost, lengthMin: flags.minPasswordLength, signedTokens: signedTokens, replica: replicaInbox, logger: logger)
+            cost: flags.bcryptCost, lengthMin: flags.minPasswordLength, acceptsPasswords: flags.acceptsPasswords, signedTokens: signedTokens,
+            replica: replicaInbox, logger: logger)
         let (parts, memberID) = (found.parts, found.memberID)
         try openAuditLog()
         let audit = audit

@@ -27,7 +27,9 @@ extension ProxySettings {
         dataDirectory = flags.dataDirectory
         relay.isReadOnly = role.isReadOnly
         relay.sharesWork = false
-        gateway = GatewaySettings(isEnabled: flags.enableGRPCGateway, corsOrigins: flags.corsOrigins, hostWhitelist: flags.hostWhitelist)
+        gateway = GatewaySettings(
+            isEnabled: flags.enableGRPCGateway, corsOrigins: flags.corsOrigins, hostWhitelist: flags.hostWhitelist,
+            pageAccessV2: PageAccessV2(namesAllOrigins: flags.namesAllOrigins, isV2Requested: true))
         limits.messageBytesMax = flags.maxRequestBytes + 524_288
         times.dial = role.dialTimeout
         times.read = role.readTimeout > .zero ? role.readTimeout : nil

@@ -133,17 +133,54 @@ private func refusal(_ text: String) -> String? {
         ("name: a\nsnapshot-count: many\n", "invalid value \"many\" for snapshot-count (FILE, line 2): expected a whole number that is not negative"),
         ("listen-client-urls: localhost:2379", "(FILE, line 1)"),
         ("name: [a, b]", "FILE, line 1: name: one value is expected, not a list"),
-        ("name: a\nname: b\n", "the configuration file FILE cannot be read: line 2: \"name\" is given already on line 1"),
+        ("snapshot-count: 1.5", "expected a whole number"),
+        ("snapshot-count: 1e30", "expected a whole number"),
+        ("socket-options:\n\treuse-port: true", "indent with spaces"),
+        ("<<: 3", "<< needs a map"),
+        ("a: &a [*a]", "no value before the alias *a"),
         ("name: a\n- b\n", "the configuration file FILE cannot be read: line 2:"),
-        ("a: &x 1\nname: *x\n", "line 2: aliases are not supported in a configuration; write the value out"),
+        ("a: 1\nname: *x\n", "line 2: no value before the alias *x"),
         ("- a\n", "holds no keys"),
         ("socket-options: 3\n", "FILE, line 1: socket-options: expected keys below it"),
-        ("client-transport-security:\n  cert-file: x.pem\n", "without --key-file"),
+        ("peer-transport-security:\n  cert-file: x.pem\n", "without --peer-key-file"),
         ("name: \"\\xff\\xfe", "the configuration file FILE cannot be read"),
     ])
     func `an invalid file is refused with the position`(_ text: String, _ expected: String) throws {
         let message = try #require(refusal(text))
         #expect(message.contains(expected), "\(message)")
+    }
+
+    @Test func `what is overridden gets a warning, unless it came from a merge`() throws {
+        let loaded = try load("<<: {max-wals: 1}\nmax-wals: 2\nname: a\nname: b\nNAME: c\n---\nname: d\n")
+        #expect(loaded.configuration.maxWALs == 2 && loaded.configuration.name == "b")
+        #expect(
+            loaded.warnings == [
+                "FILE, line 3: name is ignored: it is given again on line 4",
+                "FILE, line 6: the first document ends here, and what follows is ignored",
+                "FILE, line 5: NAME is ignored: name on line 4 sets the same",
+            ])
+        #expect(try load("name: a\n---\n").warnings.isEmpty)
+    }
+
+    @Test func `a text stays as it is written, and so does a name with a comma in a list`() throws {
+        let it = try load("name: 010\ninitial-cluster-token: yes\nproxy: off\npeer-transport-security: {allowed-cn: ['a, b']}").configuration
+        #expect(it.name == "010" && it.initialClusterToken == "yes" && it.proxy == nil && it.peerSecurity.allowedNames == ["a, b"])
+    }
+
+    @Test func `folded lists may have spaces after their commas`() throws {
+        let it = try load("name: b\ninitial-cluster: >\n  a=http://a:1,\n  b=http://b:1\nfeature-gates: >\n  LeaseCheckpoint=true,\n").configuration
+        #expect(it.initialClusterText == "a=http://a:1,b=http://b:1" && it.featureGates[.leaseCheckpoint])
+    }
+
+    @Test func `an older key beside its new name is refused only if their values differ`() {
+        #expect(refusal("experimental-compaction-batch-limit: 5\ncompaction-batch-limit: 5") == nil)
+        #expect(refusal("experimental-compaction-batch-limit: 5\ncompaction-batch-limit: 6")?.contains("at the same time") == true)
+    }
+
+    @Test(arguments: ["[*, *, *, *, *, *, *, *, *]", "{<<: [*, *, *, *, *, *, *, *, *]}"])
+    func `aliases that expand to more than 1 MiB are refused`(level: String) {
+        let levels = (1...12).map { "a\($0): &a\($0) " + level.split(separator: "*").joined(separator: "*a\($0 - 1)") }
+        #expect(refusal("a0: &a0 {a: b}\n" + levels.joined(separator: "\n"))?.contains("aliases expand to more than 1 MiB") == true)
     }
 
     @Test func `a missing file is named`() {

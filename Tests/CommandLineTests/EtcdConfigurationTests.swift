@@ -16,6 +16,34 @@ import Testing
         return nil
     }
 
+    private func warnings(_ arguments: String..., environment: [(name: String, value: String)] = []) throws(UsageError) -> [String] {
+        if case .serve(_, let warnings) = try EtcdInvocation(arguments: arguments, environment: environment) { warnings } else { [] }
+    }
+
+    @Test(arguments: [
+        "--max-request-bytes=99999999999", "--max-request-bytes=0", "--backend-batch-limit=-1", "--grpc-keepalive-min-time=-1s", "--metrics=all",
+        "--auth-token=", "--cert-file=none", "--experimental-enable-v2v3=/v2", "--auth-token=jwt,sign-method=RS256,x=y",
+    ])
+    func `a value without sense that etcd starts on gets a warning`(flag: String) throws {
+        let found = try warnings(flag)
+        #expect(found.count == 1 && found[0].hasPrefix(String(flag.prefix { $0 != "=" })), "\(found)")
+    }
+
+    @Test func `the variables that Kubernetes sets for services get no warning`() throws {
+        let variables = [
+            ("ETCD_PORT", "tcp://10.0.0.1:2379"), ("ETCD_SERVICE_HOST", "10.0.0.1"), ("ETCD_CLIENT_SERVICE_PORT_CLIENT", "2379"),
+            ("ETCD_PORT_2379_TCP_PROTO", "tcp"),
+        ]
+        #expect(try warnings(environment: variables).isEmpty)
+    }
+
+    @Test func `the gates of release 3 7 are accepted, and repeated flags add up`() throws {
+        let flags = ("--feature-gates=FastLeaseKeepAlive=false,PriorityRequest=true", "--feature-gates=InitialCorruptCheck=true")
+        let gates = try configuration(flags.0, flags.1).featureGates
+        #expect(!gates[.fastLeaseKeepAlive] && gates[.priorityRequest] && gates[.initialCorruptCheck])
+        #expect(try warnings(flags.0, flags.1).count { $0.contains("has no effect here") } == 2)
+    }
+
     @Test func `without arguments every setting is the default of release 3 6`() throws {
         let it = try configuration()
         #expect(it.name == "default" && it.dataDirectory == "default.etcd" && it.walDirectory == nil)
@@ -83,10 +111,12 @@ import Testing
         #expect(try configuration("--auto-compaction-retention=5m").autoCompaction == .periodic(.seconds(300)))
         #expect(try configuration("--auto-compaction-mode=revision", "--auto-compaction-retention=1000").autoCompaction == .revision(1000))
         #expect(message("--auto-compaction-retention=x")!.contains("30m"))
-        #expect(message("--auto-compaction-mode=revision", "--auto-compaction-retention=5m")!.contains("number of revisions"))
+        #expect(message("--auto-compaction-mode=revision", "--auto-compaction-retention=5m") == nil)
+        #expect(try configuration("--auto-compaction-mode=", "--auto-compaction-retention=1").autoCompaction == .off)
+        #expect(try configuration("--auto-compaction-retention=010").autoCompaction == .periodic(.seconds(36_000)))
         #expect(message("--auto-compaction-retention=-1")!.contains("negative"))
         #expect(try configuration("--auto-compaction-retention=").autoCompaction == .off)
-        let both = message("--auto-compaction-mode=revision", "--auto-compaction-retention=5m")!
+        let both = try warnings("--auto-compaction-mode=revision", "--auto-compaction-retention=5m").joined()
         #expect(both.contains("--auto-compaction-retention \"5m\"") && both.contains("--auto-compaction-mode \"revision\""))
     }
 
@@ -96,7 +126,7 @@ import Testing
         #expect(both.listenClientURLs.count == 2)
         #expect(message("--listen-peer-urls=http://example.com:2380")!.contains("expected IP in URL for binding (http://example.com:2380)"))
         #expect(message("--initial-advertise-peer-urls=http://:2380")!.contains("unexpected empty host"))
-        #expect(message("--listen-peer-urls=")!.contains("no valid URLs given"))
+        #expect(message("--listen-peer-urls=,")!.contains("no valid URLs given") && message("--listen-peer-urls=") == nil)
         #expect(message("--listen-peer-urls=localhost:2380")!.contains("--listen-peer-urls"))
     }
 
@@ -113,21 +143,23 @@ import Testing
         #expect(message("--listen-peer-urls=https://127.0.0.1:2380")!.contains("(--peer-cert-file, --peer-key-file) must be provided"))
         #expect(message("--listen-metrics-urls=https://127.0.0.1:1")!.contains("(--cert-file, --key-file) must be provided"))
         #expect(message("--listen-metrics-urls=https://127.0.0.1:1", "--auto-tls") == nil)
-        #expect(message("--cert-file=x")!.contains("without --key-file"))
+        #expect(message("--cert-file=x", "--listen-metrics-urls=https://127.0.0.1:1")!.contains("without --key-file"))
         #expect(message("--peer-client-key-file=x")!.contains("without --peer-client-cert-file"))
         #expect(message("--cipher-suites=TLS_X")!.contains("unexpected TLS cipher suite \"TLS_X\""))
         #expect(message("--tls-min-version=TLS1.3", "--cipher-suites=TLS_AES_128_GCM_SHA256")!.contains("only TLS1.3"))
-        #expect(message("--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b")!.contains("mutually exclusive"))
+        let both = message("--peer-cert-file=c", "--peer-key-file=k", "--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b")
+        #expect(both!.contains("mutually exclusive"))
         #expect(message("--listen-client-http-urls=http://localhost:2379")!.contains("same url"))
     }
 
     @Test func `flags for clients and for members demand certificates on their own listeners`() throws {
         let own = TLSSettings.Identity(certificateFile: "c", keyFile: "k")
-        let plain = try configuration("--cert-file=c", "--key-file=k").clientSecurity
+        let https = "--listen-metrics-urls=https://127.0.0.1:1"
+        let plain = try configuration(https, "--cert-file=c", "--key-file=k").clientSecurity
         #expect(plain.identity == own && !plain.listening(as: own).verifiesPeer)
-        let trusting = try configuration("--cert-file=c", "--key-file=k", "--trusted-ca-file=ca").clientSecurity.listening(as: own)
+        let trusting = try configuration(https, "--cert-file=c", "--key-file=k", "--trusted-ca-file=ca").clientSecurity.listening(as: own)
         #expect(trusting.verifiesPeer && !trusting.namesUsers && !trusting.checksClientAddress)
-        let naming = try configuration("--cert-file=c", "--key-file=k", "--client-cert-auth").clientSecurity.listening(as: own)
+        let naming = try configuration(https, "--cert-file=c", "--key-file=k", "--client-cert-auth").clientSecurity.listening(as: own)
         #expect(naming.verifiesPeer && naming.namesUsers)
         let peer = try configuration(
             "--peer-cert-file=c", "--peer-key-file=k", "--peer-trusted-ca-file=ca", "--peer-client-cert-file=d", "--peer-client-key-file=l",
@@ -174,7 +206,7 @@ import Testing
         #expect(try configuration().enableV2 && !configuration().isV2Open)
         #expect(try configuration("--enable-v2").isV2Open)
         #expect(try !configuration("--enable-v2=false").enableV2 && !configuration("--enable-v2=false").isV2Open)
-        #expect(message("--experimental-enable-v2v3=/v2")!.contains("--experimental-enable-v2v3 \"/v2\""))
+        #expect(message("--enable-v2", "--experimental-enable-v2v3=/v2")!.contains("--experimental-enable-v2v3 \"/v2\""))
         guard case .serve(_, let warnings) = try EtcdInvocation(arguments: ["--v2-deprecation=gone"], environment: []) else { return }
         #expect(warnings == ["--v2-deprecation has no effect here: the v2 API stays; --enable-v2=false turns it off"])
     }
@@ -235,8 +267,6 @@ import Testing
         #expect(message("--name=a", environment: [("ETCD_NAME", "b")])!.contains("ETCD_NAME"))
         #expect(message("--log-level=loud")!.contains("debug, info"))
         #expect(message("--log-outputs=default,stdout")!.contains("default"))
-        #expect(message("--max-request-bytes=99999999999")!.contains("1 GiB"))
-        #expect(message("--backend-batch-limit=-1")!.contains("from 0"))
         #expect(message("--client-urls=http://x:1")!.contains("did you mean --listen-client-urls or --advertise-client-urls"))
         #expect(message("--experimental-max-learners=3")!.contains("did you mean --max-learners?"))
         #expect(message("--debug")!.contains("use --log-level=debug"))
@@ -280,7 +310,7 @@ import Testing
         #expect(message("--environment-file=/nowhere/x")!.contains("/nowhere/x"))
         for text in ["ETCD_NAME", "ETCD_NAME='a", "\nA B=c"] {
             try write(text)
-            #expect(message("--environment-file=\(path)")!.contains("line \(text.hasPrefix("\n") ? 2 : 1)"), "\(text)")
+            #expect(try warnings("--environment-file=\(path)").joined().contains("line \(text.hasPrefix("\n") ? 2 : 1)"), "\(text)")
         }
     }
 

@@ -37,6 +37,9 @@ def name(flags):
     ["--snapshot-count=0"], ["--raft-read-timeout=1s"], ["--enable-pprof"], ["--experimental-memory-mlock=false"],
     ["--backend-bbolt-freelist-type=array"], ["--vv"], ROTATION, [*ROTATION, '--log-rotation-config-json={"maxsize": 1}'],
     ["--experimental-enable-lease-checkpoint", "--experimental-enable-lease-checkpoint-persist"],
+    ["--auto-compaction-mode=revision", "--auto-compaction-retention=5m"], ["--cert-file=/none"], ["--cert-file=/none", "--key-file=/none"],
+    ["--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b"], ["--max-request-bytes=0"], ["--grpc-keepalive-min-time=-1s"], ["--metrics=all"],
+    ["--auth-token="], ["--advertise-client-urls="], ["--max-request-bytes=2147483648"], ["--experimental-enable-v2v3=/v2"],
 ], ids=name)
 def test_both_accept(flags):
     assert accepts("official", flags) and accepts("ours", flags)
@@ -57,9 +60,7 @@ def test_both_refuse(flags):
 
 
 @pytest.mark.parametrize("flags", [
-    ["--auto-compaction-mode=revision", "--auto-compaction-retention=5m"], ["--cert-file=/none"], ["--cert-file=/none", "--key-file=/none"],
-    ["--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b"], ["--max-request-bytes=0"], ["--grpc-keepalive-min-time=-1s"], ["--metrics=all"],
-    ["--auth-token="], ["--force-new-cluster"],
+    ["--force-new-cluster"], ["--enable-v2", "--experimental-enable-v2v3=/v2"],
 ], ids=name)
 def test_ours_alone_refuses_what_cannot_be_meant(flags):
     """COMPATIBILITY.md lists them."""

@@ -26,7 +26,7 @@ extension FuzzTarget {
             ].map { Array($0.utf8) }
         },
         words: EtcdFlags.set.definitions.map { "\n\($0.name): " } + [
-            "18446744073709551615", "-1", "1h30m", "\n  ", "? ", "- ", "&a ", "*a", "!!str ",
+            "18446744073709551615", "-1", "1h30m", "\n  ", "? ", "- ", "&a ", "*a", "!!str ", "<<: ", "!!binary ", "\n---\n", "1e9",
         ],
         check: { (input) throws(Finding) in
             if let node = try? YAMLParser.parse(input) {

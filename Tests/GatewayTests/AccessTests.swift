@@ -77,6 +77,18 @@ import Testing
         #expect(fixture.client.text.contains("Access-Control-Allow-Origin") == from.contains("good"))
     }
 
+    @Test(arguments: [(PageAccessV2.read, "GET", 200), (.read, "POST", 403), (.readAndWrite, "POST", 200)])
+    func `all pages read by the v2 API if a flag asks for it, and write if --cors is a star`(access: PageAccessV2, method: String, expected: Int)
+        throws
+    {
+        let fixture = try Fixture(GatewaySettings(pageAccessV2: access))
+        fixture.client.send("\(method) /v2/keys/a HTTP/1.1\r\nHost: x\r\nOrigin: http://page.example\r\nContent-Length: 0\r\n\r\n")
+        #expect(fixture.run { !fixture.service.plain.isEmpty || !fixture.client.text.isEmpty })
+        if let stream = fixture.service.plainStreams.first { fixture.server.respond(stream, status: 200, headers: [], body: Bytes()) }
+        #expect(fixture.response().status == expected)
+        #expect(fixture.client.text.contains("\r\nAccess-Control-Allow-Origin: *\r\n"))
+    }
+
     @Test func `by default no page of another site may ask for more of the v2 API`() throws {
         let fixture = try Fixture()
         fixture.client.send("OPTIONS /v2/keys/a HTTP/1.1\r\nHost: x\r\nOrigin: http://evil.example\r\n\r\n")

@@ -322,11 +322,13 @@ def test_healthcheck_asks_over_tls(make, authority, own):
     (["--cipher-suites", "TLS_NONSENSE"], ["TLS_NONSENSE", "unexpected TLS cipher suite"]),
     (["--tls-min-version", "TLS1.1"], ["TLS1.1", "TLS1.2, TLS1.3"]),
     (["--tls-min-version", "TLS1.3", "--tls-max-version", "TLS1.2"], ["greater than max version"]),
-    (["--peer-cert-allowed-cn", "a", "--peer-cert-allowed-hostname", "b"], ["mutually exclusive"]),
+    (["--cert-file", "OWN", "--key-file", "OWN KEY", "--client-cert-allowed-cn", "a", "--client-cert-allowed-hostname", "b"], ["mutually exclusive"]),
 ], ids=lambda value: " ".join(value) if value[0].startswith("--") else None)
 def test_settings_that_cannot_work_are_refused_at_start(authority, own, user, tmp_path, flags, words):
     names = {"OWN": own.certificate, "OWN KEY": own.key, "OTHER KEY": user.key}
     flags = [str(names.get(flag, flag)) for flag in flags]
+    if "--cert-file" in flags:
+        flags += ["--listen-client-urls", "https://127.0.0.1:1"]
     more = ["--advertise-client-urls", "https://127.0.0.1:1"] if "--listen-client-urls" in flags else []
     done = subprocess.run([str(paths.OURS), *flags, *more], capture_output=True, text=True, timeout=PATIENCE, cwd=tmp_path,
                           env=environment())

@@ -28,7 +28,15 @@ extension EtcdConfiguration {
         let parts = flags.text("auth-token").split(separator: ",", omittingEmptySubsequences: false).map(String.init)
         switch parts.first {
         case "simple": signedTokens = nil
-        case "jwt": signedTokens = try EtcdConfiguration.signedTokens(parts.dropFirst(), origin: flags.describe("auth-token"))
+        case "":
+            acceptsPasswords = false
+            note("auth-token", flags, "turns logins with a password off, as in etcd; set it to simple to allow them")
+        case "jwt":
+            let options = parts.dropFirst().filter { option in ["sign-method=", "pub-key=", "priv-key=", "ttl="].contains { option.hasPrefix($0) } }
+            if options.count < parts.count - 1 {
+                note("auth-token", flags, "has unknown options, which are ignored; there are sign-method, pub-key, priv-key and ttl")
+            }
+            signedTokens = try EtcdConfiguration.signedTokens(options[...], origin: flags.describe("auth-token"))
         default: throw UsageError("\(flags.describe("auth-token")): authentication tokens are of the kind simple or jwt")
         }
     }

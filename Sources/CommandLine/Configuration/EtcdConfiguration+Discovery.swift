@@ -46,7 +46,8 @@ extension EtcdConfiguration {
 
     mutating func setDiscovery(_ flags: FlagSettings) throws(UsageError) {
         let ways = ["initial-cluster", "discovery", "discovery-endpoints", "discovery-srv", "join"].filter {
-            flags.isSet($0) && !flags.setting($0).text.isEmpty
+            // In a file, as in etcd, the default of initial-cluster counts as not given.
+            flags.isSet($0) && !flags.setting($0).text.isEmpty && !(flags.isFromFile && flags.hasDefault($0))
         }
         if ways.count > 1 {
             throw UsageError(
@@ -74,7 +75,7 @@ extension EtcdConfiguration {
         fallsBackToProxy = flags.text("discovery-fallback") == "proxy"
         guard discovery != nil else { return }
         initialCluster = [Member(name: name, peerURLs: advertisePeerURLs)]
-        if initialClusterState == .existing, flags.text("discovery-srv").isEmpty, flags.list("join").isEmpty {
+        if initialClusterState == .existing, flags.text("discovery-srv").isEmpty, flags.list("join").isEmpty, !hasLog {
             throw UsageError(
                 "\(flags.describe("initial-cluster-state")): a token is for the members that found a cluster; to join one, announce the member "
                     + "(etcdctl member add) and give it --initial-cluster")

@@ -17,7 +17,7 @@ extension EtcdConfiguration {
         try setClusterChecks(flags)
         setStorage(flags)
         try setLimits(flags)
-        autoCompaction = try EtcdConfiguration.autoCompaction(flags)
+        try setAutoCompaction(flags)
         setService(flags)
         log = try Log(flags)
         tracing = try Tracing(flags)
@@ -42,17 +42,22 @@ extension EtcdConfiguration {
         listenMetricsURLs = flags.urls("listen-metrics-urls")
         listenClientHTTPURLs = flags.urls("listen-client-http-urls")
         advertisePeerURLs = flags.urls("initial-advertise-peer-urls")
-        // The default address is wrong as soon as the member listens elsewhere; `check` then requires the flag.
-        let isMissing = flags.isSet("listen-client-urls") && !flags.isSet("advertise-client-urls")
+        // The default address is wrong as soon as the member listens elsewhere; `check` then requires the flag, but as in etcd not the key.
+        let isMissing = !flags.isFromFile && flags.isSet("listen-client-urls") && !flags.isSet("advertise-client-urls")
         advertiseClientURLs = isMissing ? [] : flags.urls("advertise-client-urls")
+        advertiseDefaultHost(flags)
     }
 
     private mutating func setCluster(_ flags: FlagSettings) throws(UsageError) {
-        if flags.text("name") != "default", !flags.isSet("initial-cluster") {
+        if flags.text("name") != "default", flags.hasDefault("initial-cluster") {
             initialCluster = [Member(name: name, peerURLs: advertisePeerURLs)]
             return
         }
-        initialCluster = try EtcdConfiguration.members(flags)
+        do throws(UsageError) { initialCluster = try EtcdConfiguration.members(flags) } catch {
+            guard hasLog else { throw error }
+            initialCluster = [Member(name: name, peerURLs: advertisePeerURLs)]
+            notes.append("\(error.message); ignored, because this member has data")
+        }
     }
 
     /// name=URL pairs; a name with several URLs occurs several times.
@@ -63,13 +68,13 @@ extension EtcdConfiguration {
     /// The members in an initial cluster, ascending by name; `origin` begins the message of an error.
     package static func members(_ text: String, origin: String) throws(UsageError) -> [Member] {
         var urls: [String: [TransportURL]] = [:]
-        for part in text.split(separator: ",") {
-            let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            let name = String(pair[0])
+        for part in text.split(separator: ",") where !part.allSatisfy(\.isWhitespace) {
+            let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(\.withoutOuterWhitespace)
+            let name = pair[0]
             guard pair.count == 2, !pair[1].isEmpty else {
                 throw UsageError("\(origin): empty URL given for \"\(name)\"; write name=URL")
             }
-            do throws(TransportURLError) { urls[name, default: []].append(try TransportURL(String(pair[1]))) } catch {
+            do throws(TransportURLError) { urls[name, default: []].append(try TransportURL(pair[1])) } catch {
                 throw UsageError("\(origin): member \"\(name)\": \(error.reason)")
             }
         }
@@ -86,23 +91,22 @@ extension EtcdConfiguration {
         // Smaller values are raised to the default, as in etcd; `warnings` reports that.
         raftReadTimeout = max(flags.duration("raft-read-timeout"), .seconds(5))
         raftWriteTimeout = max(flags.duration("raft-write-timeout"), .seconds(5))
-        keepAliveMinTime = flags.duration("grpc-keepalive-min-time")
-        keepAliveInterval = flags.duration("grpc-keepalive-interval")
-        keepAliveTimeout = flags.duration("grpc-keepalive-timeout")
-        let progress = flags.duration("watch-progress-notify-interval")
+        keepAliveMinTime = time("grpc-keepalive-min-time", flags)
+        keepAliveInterval = time("grpc-keepalive-interval", flags)
+        keepAliveTimeout = time("grpc-keepalive-timeout", flags)
+        let progress = time("watch-progress-notify-interval", flags)
         watchProgressNotifyInterval = progress == .zero ? .seconds(600) : max(progress, .milliseconds(100))
         warningApplyDuration = EtcdConfiguration.nonZero(flags.duration("warning-apply-duration"), or: .milliseconds(100))
         warningUnaryRequestDuration = EtcdConfiguration.nonZero(flags.duration("warning-unary-request-duration"), or: .milliseconds(300))
     }
 
     private mutating func setClusterChecks(_ flags: FlagSettings) throws(UsageError) {
-        for flag in ["corrupt-check-time", "compact-hash-check-time", "downgrade-check-time", "learner-auto-promote-after"]
-        where flags.duration(flag) < .zero {
-            throw UsageError("\(flags.describe(flag)): must not be negative")
+        guard flags.duration("learner-auto-promote-after") >= .zero else {
+            throw UsageError("\(flags.describe("learner-auto-promote-after")): must not be negative")
         }
         learnerAutoPromotion = flags.bool("learner-auto-promote") ? flags.duration("learner-auto-promote-after") : nil
-        downgradeCheckInterval = EtcdConfiguration.nonZero(flags.duration("downgrade-check-time"), or: .seconds(5))
-        let corrupt = flags.duration("corrupt-check-time")
+        downgradeCheckInterval = EtcdConfiguration.nonZero(time("downgrade-check-time", flags), or: .seconds(5))
+        let corrupt = time("corrupt-check-time", flags)
         corruptCheckInterval = corrupt == .zero ? nil : corrupt
         let compact = flags.duration("compact-hash-check-time")
         guard compact > .zero else { throw UsageError("\(flags.describe("compact-hash-check-time")): must be more than 0") }
@@ -146,62 +150,37 @@ extension EtcdConfiguration {
         guard busyPollTime >= .zero, busyPollTime <= .milliseconds(1) else {
             throw UsageError("\(flags.describe("busy-poll-time")): must be from 0 to 1ms")
         }
-        backendBatchLimit = try EtcdConfiguration.count("backend-batch-limit", flags, zeroMeans: 10_000)
-        compactionBatchLimit = try EtcdConfiguration.count("compaction-batch-limit", flags, zeroMeans: 1000)
+        backendBatchLimit = count("backend-batch-limit", flags, zeroMeans: 10_000)
+        compactionBatchLimit = count("compaction-batch-limit", flags, zeroMeans: 1000)
         disarmsSpaceAlarm = flags.bool("auto-disarm-nospace")
-        maxLearners = try EtcdConfiguration.count("max-learners", flags, zeroMeans: 0)
+        maxLearners = count("max-learners", flags, zeroMeans: 0)
         // A request with its overhead in the log must fit into 32-bit lengths too.
         let bytes = flags.uint("max-request-bytes")
-        guard bytes <= 1 << 30 else {
-            throw UsageError("\(flags.describe("max-request-bytes")): more than 1 GiB; choose a smaller limit")
-        }
-        maxRequestBytes = Int(bytes)
+        if bytes > 0 { maxRequestBytes = Int(min(bytes, 1 << 30)) }
+        if maxRequestBytes != bytes { note("max-request-bytes", flags, "is not from 1 byte to 1 GiB and counts as \(maxRequestBytes)") }
     }
 
     private static let clientThreadsMax: UInt64 = 64
 
-    private static func count(_ name: String, _ flags: FlagSettings, zeroMeans builtIn: Int) throws(UsageError) -> Int {
-        guard let value = Int32(exactly: flags.int(name)), value >= 0 else {
-            throw UsageError("\(flags.describe(name)): must be from 0 to \(Int32.max)")
-        }
-        return value == 0 ? builtIn : Int(value)
-    }
-
     /// Zero and, as in etcd, negative mean the built-in value.
     private static func nonZero(_ value: Interval, or builtIn: Interval) -> Interval { value <= .zero ? builtIn : value }
-
-    private static func autoCompaction(_ flags: FlagSettings) throws(UsageError) -> AutoCompaction {
-        let text = flags.text("auto-compaction-retention")
-        if text.isEmpty { return .off }
-        let origin = flags.describe("auto-compaction-retention")
-        if flags.text("auto-compaction-mode") == "revision" {
-            guard let count = GoInteger.signed(text), count >= 0 else {
-                throw UsageError(
-                    "\(origin) does not fit \(flags.describe("auto-compaction-mode")): in this mode it is a number of revisions, such as 1000")
-            }
-            return count == 0 ? .off : .revision(count)
-        }
-        // A number without a unit is in hours.
-        if let hours = GoInteger.signed(text) {
-            guard hours >= 0 else { throw UsageError("\(origin): must not be negative") }
-            return hours == 0 ? .off : .periodic(Interval.seconds(3600).scaled(by: hours))
-        }
-        guard let interval = Interval(text: text), interval >= .zero else {
-            throw UsageError("\(origin): expected hours, or a duration such as 30m")
-        }
-        return interval == .zero ? .off : .periodic(interval)
-    }
 
     private mutating func setService(_ flags: FlagSettings) {
         enableGRPCGateway = flags.bool("enable-grpc-gateway")
         enableV2 = flags.bool("enable-v2")
         isV2Open = enableV2 && flags.isSet("enable-v2")
         corsOrigins = EtcdConfiguration.unlessAll(flags.list("cors"))
+        namesAllOrigins = flags.isSet("cors") && flags.list("cors").contains { $0.withoutOuterWhitespace == "*" }
         hostWhitelist = EtcdConfiguration.unlessAll(flags.list("host-whitelist"))
         socketReusePort = flags.bool("socket-reuse-port")
         socketReuseAddress = flags.bool("socket-reuse-address")
         metrics = MetricsDetail(rawValue: flags.text("metrics")) ?? .basic
+        if ![metrics.rawValue, ""].contains(flags.text("metrics")) { note("metrics", flags, "is neither basic nor extensive and counts as basic") }
+        if !flags.text("experimental-enable-v2v3").isEmpty { note("experimental-enable-v2v3", flags, "has no effect") }
     }
 
-    private static func unlessAll(_ list: [String]) -> [String] { list.contains("*") ? [] : list }
+    private static func unlessAll(_ list: [String]) -> [String] {
+        let items = list.map(\.withoutOuterWhitespace)
+        return items.contains("*") ? [] : items
+    }
 }

@@ -17,7 +17,10 @@ extension EtcdConfiguration {
 extension EtcdConfiguration.Log {
     init(_ flags: FlagSettings) throws(UsageError) {
         level = try EtcdConfiguration.Log.level(flags)
-        format = LogFormat(rawValue: flags.text("log-format")) ?? .json
+        guard let named = flags.text("log-format").isEmpty ? .json : LogFormat(rawValue: flags.text("log-format")) else {
+            throw UsageError("\(flags.describe("log-format")): expected one of: json, console")
+        }
+        format = named
         outputs = flags.list("log-outputs")
         let origin = flags.describe("log-outputs")
         guard !outputs.isEmpty else { throw UsageError("\(origin): name at least one output") }

@@ -21,7 +21,7 @@ extension EtcdConfiguration {
                 throw UsageError("\(flags.describe("distributed-tracing-sampling-rate")): must be from 0 to 1000000 calls in a million")
             }
             samplesPerMillion = Int(rate)
-            let address = flags.text("distributed-tracing-address")
+            let address = flags.text("distributed-tracing-address").isEmpty ? "\(host):\(port)" : flags.text("distributed-tracing-address")
             do throws(TransportURLError) {
                 let url = try TransportURL("http://" + address)
                 (host, port) = (url.host, url.port)

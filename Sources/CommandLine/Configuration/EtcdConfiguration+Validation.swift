@@ -17,12 +17,11 @@ extension EtcdConfiguration {
         if proxy == nil { try checkAdvertised("advertise-client-urls", advertiseClientURLs, flags) }
         try checkTimes(flags)
         guard !name.isEmpty else { throw UsageError("\(flags.describe("name")): the name must not be empty") }
-        guard flags.text("experimental-enable-v2v3").isEmpty else {
+        guard flags.text("experimental-enable-v2v3").isEmpty || !isV2Open else {
             throw UsageError(
-                "\(flags.describe("experimental-enable-v2v3")): this experiment ended with release 3.5; leave the flag out, and v2 keys get a "
-                    + "tree of their own (--enable-v2)")
+                "\(flags.describe("experimental-enable-v2v3")): this experiment ended with release 3.5, and the v2 API would not show the keys "
+                    + "that it has stored; leave the flag out, and v2 keys get a tree of their own (--enable-v2)")
         }
-        guard maxRequestBytes > 0 else { throw UsageError("\(flags.describe("max-request-bytes")): must be more than 0") }
     }
 
     private func checkListeners(_ flag: String, _ urls: [TransportURL], _ flags: FlagSettings) throws(UsageError) {
@@ -55,10 +54,6 @@ extension EtcdConfiguration {
             throw UsageError(
                 "\(flags.describe("election-timeout")): too long, and should be set less than "
                     + "\(EtcdConfiguration.electionTimeoutMax.milliseconds)ms")
-        }
-        for flag in ["grpc-keepalive-min-time", "grpc-keepalive-interval", "grpc-keepalive-timeout", "watch-progress-notify-interval"]
-        where flags.duration(flag) < .zero {
-            throw UsageError("\(flags.describe(flag)): must not be negative")
         }
     }
 

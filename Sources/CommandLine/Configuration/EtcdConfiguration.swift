@@ -33,6 +33,8 @@ package struct EtcdConfiguration: Sendable {
 
     /// What it was made of; nil for all defaults.
     package internal(set) var settings: FlagSettings?
+    /// Warnings about values that are not used as they are written.
+    var notes: [String] = []
 
     package var name = "default"
     package var dataDirectory = "default.etcd"
@@ -121,6 +123,8 @@ package struct EtcdConfiguration: Sendable {
     package var authTokenLifetime = Interval.seconds(300)
     /// Nil: tokens are taken from the log.
     package var signedTokens: SignedTokenSettings?
+    /// False with an empty `--auth-token`: no password is accepted, and only certificates name users.
+    package var acceptsPasswords = true
     /// Each step doubles the time that the hash of a password takes.
     package var bcryptCost = 10
     /// In bytes.
@@ -135,6 +139,8 @@ package struct EtcdConfiguration: Sendable {
     package var enableGRPCGateway = true
     /// Empty: all origins.
     package var corsOrigins: [String] = []
+    /// `--cors` is given and has `*`, which is more than the default: pages of all origins may also write by the v2 API.
+    package var namesAllOrigins = false
     package var enableV2 = true
     /// `--enable-v2` was given: the v2 API stays open to everybody when authentication is enabled for v3.
     package var isV2Open = false

@@ -16,11 +16,11 @@ extension EtcdFlags {
             "enable-v2", .bool, "true", "Clients",
             "Serve the v2 API under /v2/. Given explicitly, it stays open when authentication is enabled for v3 alone."),
         .init(
-            "experimental-enable-v2v3", .string, "", "Clients", "Refused: v2 keys are kept apart from those of v3 here (see enable-v2)."),
+            "experimental-enable-v2v3", .string, "", "Clients", "Refused with enable-v2: v2 keys are kept apart from those of v3 here."),
     ]
 
     static let web: [FlagDefinition] = [
-        .init("cors", .strings, "*", "Clients", "Web pages' origins that may send requests and read the answers (* or empty: all)."),
+        .init("cors", .strings, "*", "Clients", "Web pages' origins that may send requests and read the answers (* or empty: all; for /v2 say *)."),
         .init(
             "host-whitelist", .strings, "*", "Clients", "Host names that HTTP requests without TLS may be sent to (* or empty: all)."),
         .init(
@@ -42,7 +42,7 @@ extension EtcdFlags {
     static let logging: [FlagDefinition] = [
         .init("log-level", .string, "info", "Logging", "Least important level logged: debug, info, warn, error, panic or fatal."),
         .init("log-outputs", .strings, "default", "Logging", "stderr, stdout, systemd/journal or files, separated by commas."),
-        .init("log-format", .oneOf(["json", "console"]), "json", "Logging", "json or console."),
+        .init("log-format", .string, "json", "Logging", "json or console."),
         .init("enable-log-rotation", .bool, "false", "Logging", "Begin a new log file when the one in log-outputs is full."),
         .init(
             "log-rotation-config-json", .string, rotation(files: 0), "Logging",
@@ -51,7 +51,7 @@ extension EtcdFlags {
     ]
 
     static let monitoring: [FlagDefinition] = [
-        .init("metrics", .oneOf(["basic", "extensive"]), "basic", "Monitoring", "Detail of the metrics; extensive adds the time of each gRPC call."),
+        .init("metrics", .string, "basic", "Monitoring", "Detail of the metrics: basic, or extensive, which adds the time of each gRPC call."),
         .init("warning-apply-duration", .duration, "100ms", "Monitoring", "Log requests that keep the member busy for longer."),
         .init("warning-unary-request-duration", .duration, "0s", "Monitoring", "Log calls whose clients wait longer for the answer (0: 300ms)."),
     ]

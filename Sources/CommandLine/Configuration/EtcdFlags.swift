@@ -90,8 +90,8 @@ package enum EtcdFlags {
             "End the alarm NOSPACE when there is room again; ours alone."),
         .init("quota-backend-bytes", .int, "0", "Database and history", "Database size at which writes are refused (0: 2 GiB; negative: no limit)."),
         .init(
-            "auto-compaction-mode", .oneOf(["periodic", "revision"]), "periodic", "Database and history",
-            "What auto-compaction-retention counts: time, or revisions."),
+            "auto-compaction-mode", .string, "periodic", "Database and history",
+            "What auto-compaction-retention counts: time (periodic) or revisions (revision)."),
         .init(
             "auto-compaction-retention", .string, "0", "Database and history",
             "History to keep: hours, a duration such as 30m, or revisions (0: all)."),

@@ -57,7 +57,7 @@ package enum EtcdInvocation: Sendable {
 extension EtcdConfiguration {
     /// Warnings about settings that are allowed but probably unintended.
     var warnings: [String] {
-        var warnings: [String] = []
+        var warnings = notes
         if let quota = backendQuota, quota > 100 << 30 { warnings.append("quota-backend-bytes exceeds 100 GiB, the largest size that is tested") }
         if maxRequestBytes > 10 << 20 { warnings.append("max-request-bytes exceeds 10 MiB, the largest size etcd recommends") }
         if unsafeNoFsync { warnings.append("unsafe-no-fsync: data will be lost if the machine crashes") }

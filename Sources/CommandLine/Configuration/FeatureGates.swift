@@ -1,6 +1,7 @@
-/// The features that `--feature-gates` turns on and off, with the names of release 3.6.
+/// The features that `--feature-gates` turns on and off, with the names of releases 3.6 and 3.7.
 ///
-/// Six of them had a flag of their own in release 3.5, which still works. To set both is an error, as in etcd.
+/// Six of them had a flag of their own in release 3.5, which still works. To set both is an error, as in 3.6,
+/// unless a file or the environment gives both the same value.
 package struct FeatureGates: Sendable, Equatable {
     package enum Gate: String, Sendable, CaseIterable {
         case compactHashCheck = "CompactHashCheck"
@@ -10,12 +11,14 @@ package struct FeatureGates: Sendable, Equatable {
         case setMemberLocalAddress = "SetMemberLocalAddr"
         case stopServiceOnDefragmentation = "StopGRPCServiceOnDefrag"
         case sharedTransactionBuffer = "TxnModeWriteWithSharedBuffer"
+        case fastLeaseKeepAlive = "FastLeaseKeepAlive"
+        case priorityRequest = "PriorityRequest"
 
         /// In etcd CompactHashCheck is off (differences.tsv).
-        var isOnByDefault: Bool { self == .compactHashCheck || self == .sharedTransactionBuffer }
+        var isOnByDefault: Bool { self == .compactHashCheck || isBeta }
 
         /// One of those that AllBeta switches; AllAlpha switches the others.
-        package var isBeta: Bool { self == .sharedTransactionBuffer }
+        package var isBeta: Bool { self == .sharedTransactionBuffer || self == .fastLeaseKeepAlive }
 
         /// The flag for the same in release 3.5.
         var olderFlag: String? {
@@ -24,7 +27,7 @@ package struct FeatureGates: Sendable, Equatable {
             case .initialCorruptCheck: "experimental-initial-corrupt-check"
             case .leaseCheckpoint: "experimental-enable-lease-checkpoint"
             case .leaseCheckpointPersist: "experimental-enable-lease-checkpoint-persist"
-            case .setMemberLocalAddress: nil
+            case .setMemberLocalAddress, .fastLeaseKeepAlive, .priorityRequest: nil
             case .stopServiceOnDefragmentation: "experimental-stop-grpc-service-on-defrag"
             case .sharedTransactionBuffer: "experimental-txn-mode-write-with-shared-buffer"
             }
@@ -35,6 +38,8 @@ package struct FeatureGates: Sendable, Equatable {
             switch self {
             case .stopServiceOnDefragmentation: "a member goes on serving while it defragments"
             case .sharedTransactionBuffer: "transactions have no buffer to share"
+            case .fastLeaseKeepAlive: "leases are renewed in one way only"
+            case .priorityRequest: "requests have no priorities"
             default: nil
             }
         }
@@ -60,7 +65,7 @@ extension FeatureGates {
         for gate in Gate.allCases {
             if let value = given[gate.rawValue] { changed[gate] = value }
             guard let flag = gate.olderFlag, flags.isSet(flag) else { continue }
-            guard given[gate.rawValue] == nil else {
+            guard given[gate.rawValue] == nil || given[gate.rawValue] == flags.bool(flag) && flags.setting(flag).origin != .commandLine else {
                 throw UsageError(
                     "cannot specify both \(flags.describe(flag)) and \(flags.describe("feature-gates")) at the same time; "
                         + "use --feature-gates=\(gate.rawValue)=\(self[gate]) alone")
@@ -81,8 +86,8 @@ extension FeatureGates {
     private static func values(_ flags: FlagSettings) throws(UsageError) -> [String: Bool] {
         var values: [String: Bool] = [:]
         let known = Gate.allCases.map(\.rawValue) + ["AllAlpha", "AllBeta"]
-        for part in flags.list("feature-gates") {
-            let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { $0.filter { $0 != " " } }
+        for part in flags.setting("feature-gates").text.split(separator: ",") where !part.allSatisfy(\.isWhitespace) {
+            let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(\.withoutOuterWhitespace)
             let origin = flags.describe("feature-gates")
             guard known.contains(pair[0]) else {
                 let nearest = EditDistance.nearest(to: pair[0], among: known)

@@ -49,6 +49,14 @@ package struct FlagDefinition: Sendable {
         self.support = support
     }
 
+    /// etcd has no variable and no key of this name, so that their values do not matter.
+    var isObsolete: Bool {
+        switch support {
+        case .ignored, .removed: true
+        case .supported, .renamed, .deprecated, .withoutEffect: false
+        }
+    }
+
     /// snapshot-count → ETCD_SNAPSHOT_COUNT.
     package func environmentName(prefix: String) -> String {
         prefix + "_" + name.uppercased().map { $0 == "-" || $0 == "." ? "_" : String($0) }.joined()
@@ -64,7 +72,7 @@ package struct FlagDefinition: Sendable {
         case .uint32: GoInteger.unsigned(text).flatMap { $0 <= UInt64(UInt32.max) ? .uint($0) : nil }
         case .duration: Interval(text: text).map { .duration($0) }
         case .strings: .list(FlagDefinition.list(text))
-        case .urls: (try? TransportURL.list(text)).map { .urls($0) }
+        case .urls: (try? FlagDefinition.urls(text)).map { .urls($0) }
         case .oneOf(let words): words.contains(text) ? .text(text) : nil
         }
     }
@@ -84,14 +92,18 @@ package struct FlagDefinition: Sendable {
     }
 
     private func reason(_ text: String) -> String {
-        do throws(TransportURLError) { _ = try TransportURL.list(text) } catch { return error.reason }
+        do throws(TransportURLError) { _ = try FlagDefinition.urls(text) } catch { return error.reason }
         return "expected a list of URLs"
     }
 
     private static func list(_ text: String) -> [String] {
-        var seen: [String] = []
-        for part in text.split(separator: ",") where !seen.contains(String(part)) { seen.append(String(part)) }
-        return seen
+        var seen: Set<Substring> = []
+        return text.split(separator: ",").filter { seen.insert($0).inserted }.map(String.init)
+    }
+
+    /// Folded YAML text has spaces after its commas and a line break at its end.
+    private static func urls(_ text: String) throws(TransportURLError) -> [TransportURL] {
+        try TransportURL.list(text.split(separator: ",").map(\.withoutOuterWhitespace).joined(separator: ","))
     }
 }
 

@@ -1,5 +1,4 @@
 import Base
-import Platform
 
 /// Settings from a configuration file in YAML or JSON (a subset of YAML), with etcd's keys.
 ///
@@ -7,94 +6,123 @@ import Platform
 /// only the file counts: flags and environment variables are ignored with a warning each, as in etcd. An unknown key is ignored
 /// with a warning (without one in etcd); an invalid value is an error.
 extension FlagSet {
-    func parse(file path: String, beside others: FlagSettings) throws(UsageError) -> FlagSettings {
-        let bytes: Bytes
-        do throws(FileError) { bytes = try Files.read(path, bytesMax: 1 << 20) } catch {
-            throw UsageError("the configuration file cannot be read: \(error)")
-        }
-        let document: YAMLNode
-        do throws(YAMLError) { document = try YAMLParser.parse(bytes.span.array) } catch {
+    /// A value in the file. The key of one in a group has the group's name and a dot before it.
+    private struct Entry {
+        var key: String
+        var line: Int
+        var value: YAMLNode
+        var flag: String { FlagSet.fileKeys[key.lowercased()] ?? key.lowercased() }
+    }
+
+    /// `ignored` describes the flags and variables that are given beside the file.
+    func parse(file path: String, ignoring ignored: [String]) throws(UsageError) -> FlagSettings {
+        let bytes = try SettingsFile.read(path, "configuration file")
+        let document: YAMLDocument
+        do throws(YAMLError) { document = try YAMLParser.document(bytes) } catch {
             throw UsageError("the configuration file \(path) cannot be read: \(error)")
         }
         var settings = makeSettings()
-        settings.warnings = others.warnings
-        for name in others.settings.keys.sorted() where name != "config-file" {
-            settings.warn("\(others.describe(name)) is ignored: --config-file is given, and then only the file counts")
-        }
+        settings.isFromFile = true
+        for source in ignored { settings.warn("\(source) is ignored: --config-file is given, and then only the file counts") }
+        for warning in document.warnings { settings.warn("\(path), \(warning)") }
         settings.isFileEmpty = true
-        if document.isNull { return settings }
-        guard case .mapping(let pairs) = document.content else {
+        if document.root.isNull { return settings }
+        guard case .mapping(let pairs) = document.root.content else {
             throw UsageError("the configuration file \(path) holds no keys: \"name: value\" lines are expected")
         }
-        for pair in pairs { try set(pair, path, into: &settings) }
+        for entry in effective(try entries(pairs, below: "", path), path, &settings) { try set(entry, path, into: &settings) }
         settings.isFileEmpty = settings.settings.isEmpty
         return settings
     }
 
-    private func set(_ pair: YAMLNode.Pair, _ path: String, into settings: inout FlagSettings) throws(UsageError) {
-        if Self.groups.contains(pair.key) {
-            if pair.value.isNull { return }
-            guard case .mapping(let inner) = pair.value.content else { throw bad(pair.key, path, pair.line, "expected keys below it") }
-            for inner in inner { try setGrouped(inner, in: pair.key, path, into: &settings) }
-            return
+    /// In the order in which etcd assigns them: it converts the file to JSON with sorted keys, and matches those in any letter case.
+    private func entries(_ pairs: [YAMLNode.Pair], below group: String, _ path: String) throws(UsageError) -> [Entry] {
+        var found: [Entry] = []
+        for pair in pairs.sorted(by: { $0.key < $1.key }) {
+            let key = group + pair.key
+            if !Self.groups.contains(key.lowercased()) {
+                found.append(Entry(key: key, line: pair.line, value: pair.value))
+            } else if case .mapping(let inner) = pair.value.content {
+                found += try entries(inner, below: key + ".", path)
+            } else if !pair.value.isNull {
+                throw bad(key, path, pair.line, "expected keys below it")
+            }
         }
-        try set(pair.key, flag: Self.fileKeys[pair.key] ?? pair.key, pair, path, into: &settings)
+        return found
     }
 
-    private func setGrouped(
-        _ pair: YAMLNode.Pair, in group: String, _ path: String, into settings: inout FlagSettings
-    ) throws(UsageError) {
-        let key = "\(group).\(pair.key)"
-        if case .mapping(let inner) = pair.value.content {
-            for inner in inner { try setGrouped(inner, in: key, path, into: &settings) }
-        } else {
-            try set(key, flag: Self.fileKeys[key] ?? key, pair, path, into: &settings)
+    /// One entry for each flag, in the order of the file. Null, or nothing after the colon, means that the key is absent.
+    private func effective(_ entries: [Entry], _ path: String, _ settings: inout FlagSettings) -> [Entry] {
+        var byFlag: [String: Entry] = [:]
+        var unknown: [Entry] = []
+        // etcd reads a grouped setting only in its group, so that has precedence over the flag's name.
+        for entry in entries.filter({ !$0.key.contains(".") }) + entries.filter({ $0.key.contains(".") }) {
+            if definition(of: entry.flag) == nil || Self.flagsWithoutKey.contains(entry.flag) {
+                unknown.append(entry)
+            } else if !entry.value.isNull, let earlier = byFlag.updateValue(entry, forKey: entry.flag) {
+                settings.warn("\(path), line \(earlier.line): \(earlier.key) is ignored: \(entry.key) on line \(entry.line) sets the same")
+            }
         }
+        let known = definitions.filter { !$0.isObsolete && !Self.flagsWithoutKey.contains($0.name) }.map(\.name) + Self.groups + Self.fileKeys.keys
+        for entry in unknown.sorted(by: { $0.line < $1.line }).prefix(FlagSettings.warningsMax) {
+            let key = String(entry.key.prefix(100))
+            let nearest = EditDistance.nearest(to: key.lowercased(), among: known).map { "; did you mean \($0)?" } ?? ""
+            settings.warn("\(path), line \(entry.line): unknown key \(key) is ignored\(nearest)")
+        }
+        return byFlag.values.sorted { ($0.line, $0.key) < ($1.line, $1.key) }
     }
 
-    private func set(
-        _ key: String, flag: String, _ pair: YAMLNode.Pair, _ path: String, into settings: inout FlagSettings
-    ) throws(UsageError) {
-        guard let definition = definition(of: flag), !["version", "config-file"].contains(flag) else {
-            let known = definitions.map(\.name) + Self.groups + Self.fileKeys.keys
-            let nearest = EditDistance.nearest(to: key, among: known).map { "; did you mean \($0)?" } ?? ""
-            settings.warn("\(path), line \(pair.line): unknown key \(key) is ignored\(nearest)")
-            return
+    private func set(_ entry: Entry, _ path: String, into settings: inout FlagSettings) throws(UsageError) {
+        guard let definition = definition(of: entry.flag) else { return }
+        let origin = FlagSettings.Origin.file(path, line: entry.line)
+        guard !definition.isObsolete else { return try set(definition, "", origin, in: &settings) }
+        let items = try texts(of: entry, definition, path)
+        let text = items.joined(separator: ",")
+        // An empty word stands for the default, as in etcd; for a free text or a list, emptiness is a value.
+        if text.isEmpty, definition.kind != .string, definition.kind != .strings || !definition.defaultText.isEmpty { return }
+        if case .withoutEffect(let reason) = definition.support, definition.value(of: text) == nil {
+            return settings.warn("\(path), line \(entry.line): \(entry.key) has no effect here: \(reason)")
         }
-        // Null, or nothing after the colon, means that the key is absent.
-        if pair.value.isNull { return }
-        let text = try self.text(of: pair.value, definition, key, path)
-        try set(definition, text, .file(path, line: pair.line), in: &settings)
+        // An item of a list may contain commas, as a common name does.
+        if case .sequence = entry.value.content, definition.name.hasSuffix("-allowed-cn") {
+            return try set(definition, text, origin, in: &settings, as: .list(items))
+        }
+        try set(definition, text, origin, in: &settings)
     }
 
-    /// The value as it would be written on the command line.
-    private func text(
-        of value: YAMLNode, _ definition: FlagDefinition, _ key: String, _ path: String
-    ) throws(UsageError) -> String {
+    /// The value as it would be written on the command line; for a list, its items.
+    private func texts(of entry: Entry, _ definition: FlagDefinition, _ path: String) throws(UsageError) -> [String] {
+        let (key, value) = (entry.key, entry.value)
+        var texts: [String] = []
         switch value.content {
         case .scalar(let text, _):
-            // In etcd's files durations are whole nanoseconds; texts such as 5s are accepted too.
-            if definition.kind == .duration, Int64(text) != nil { return text + "ns" }
-            return text
+            texts.append(Self.converted(value, written: text, to: definition.kind))
         case .sequence(let items):
             guard definition.kind == .strings || definition.kind == .urls else {
                 throw bad(key, path, value.line, "one value is expected, not a list")
             }
-            var texts: [String] = []
-            for item in items {
+            for item in items where !item.isNull {
                 guard case .scalar(let text, _) = item.content else { throw bad(key, path, item.line, "a list of texts is expected") }
                 texts.append(text)
             }
-            return texts.joined(separator: ",")
         case .mapping(let pairs):
-            // feature-gates may be written as a map.
-            guard definition.kind == .strings else { throw bad(key, path, value.line, "one value is expected, not further keys") }
-            var texts: [String] = []
+            guard definition.name == "feature-gates" else { throw bad(key, path, value.line, "one value is expected, not further keys") }
             for pair in pairs {
                 guard case .scalar(let text, _) = pair.value.content else { throw bad(key, path, pair.line, "a text is expected") }
-                texts.append("\(pair.key)=\(text)")
+                texts.append("\(pair.key)=\(Self.converted(pair.value, written: text, to: .bool))")
             }
-            return texts.joined(separator: ",")
+        }
+        return texts
+    }
+
+    /// The flag's type decides what a scalar means, so that a text such as `off` or `010` stays as it is written.
+    private static func converted(_ scalar: YAMLNode, written text: String, to kind: FlagDefinition.Kind) -> String {
+        switch kind {
+        case .bool: scalar.boolean.map { String($0) } ?? text
+        case .int, .uint, .uint32, .uint64: scalar.wholeNumber ?? text
+        // In etcd's files durations are whole nanoseconds; texts such as 5s are accepted too.
+        case .duration: (scalar.wholeNumber ?? Int64(text).map { String($0) }).map { $0 + "ns" } ?? text
+        case .string, .strings, .urls, .oneOf, .ignored: text
         }
     }
 
@@ -102,8 +130,13 @@ extension FlagSet {
         UsageError("\(path), line \(line): \(key): \(expected)")
     }
 
+    private static let flagsWithoutKey = ["version", "config-file"]
+
     /// Keys with further keys below them (flags-etcd.tsv, "yaml_key").
-    private static let groups = ["client-transport-security", "peer-transport-security", "socket-options", "discovery-config"]
+    private static let groups = [
+        "client-transport-security", "peer-transport-security", "socket-options", "discovery-config", "discovery-config.client",
+        "discovery-config.client.auth", "discovery-config.client.secure",
+    ]
 
     /// Keys that differ from the flag's name.
     private static let fileKeys: [String: String] = {

@@ -23,11 +23,29 @@ package struct FlagSet: Sendable {
         try readArguments(arguments, into: &settings)
         if settings.wantsHelp || settings.wantsVersion { return settings }
         let variables = try withFile(environment, &settings)
-        try readEnvironment(variables, into: &settings)
-        if byName["config-file"] != nil, !settings.text("config-file").isEmpty {
-            return try parse(file: settings.text("config-file"), beside: settings)
+        if let path = path("config-file", settings, variables) {
+            var fromFile = try parse(file: path, ignoring: sources(settings, variables))
+            fromFile.warnings = settings.warnings + fromFile.warnings
+            return fromFile
         }
+        try readEnvironment(variables, into: &settings)
         return settings
+    }
+
+    /// The file that the flag names, or else its variable.
+    private func path(_ flag: String, _ settings: FlagSettings, _ environment: [(name: String, value: String)]) -> String? {
+        guard let definition = byName[flag] else { return nil }
+        let variable = environmentPrefix.map(definition.environmentName)
+        return [settings.text(flag), environment.last { $0.name == variable }?.value ?? ""].first { !$0.isEmpty }
+    }
+
+    /// The flags and variables that are set, without their values: those are not checked, and may be secrets.
+    private func sources(_ settings: FlagSettings, _ environment: [(name: String, value: String)]) -> [String] {
+        let variables = Set(environment.filter { !$0.value.isEmpty }.map(\.name))
+        return definitions.filter { !["config-file", "environment-file"].contains($0.name) }.flatMap { definition in
+            let variable = environmentPrefix.map(definition.environmentName).flatMap { variables.contains($0) ? $0 : nil }
+            return [settings.isSet(definition.name) ? "--\(settings.setting(definition.name).writtenName)" : nil, variable].compactMap { $0 }
+        }
     }
 
     func definition(of name: String) -> FlagDefinition? { byName[name] }
@@ -66,7 +84,10 @@ package struct FlagSet: Sendable {
                 text = arguments[index]
                 index += 1
             }
-            try set(definition, text, .commandLine, in: &settings)
+            // As in etcd, the gates of a repeated flag add up.
+            let earlier = name == "feature-gates" && settings.isSet(name) ? settings.setting(name).text + "," : ""
+            // As in etcd, an empty list of URLs leaves the default.
+            try set(definition, text.isEmpty && definition.kind == .urls ? definition.defaultText : earlier + text, .commandLine, in: &settings)
             if name == "version" { settings.wantsVersion = settings.bool("version") }
         }
     }
@@ -75,14 +96,11 @@ package struct FlagSet: Sendable {
     private func withFile(
         _ environment: [(name: String, value: String)], _ settings: inout FlagSettings
     ) throws(UsageError) -> [(name: String, value: String)] {
-        guard let definition = byName["environment-file"], let prefix = environmentPrefix else { return environment }
-        let variable = environment.last { $0.name == definition.environmentName(prefix: prefix) }?.value ?? ""
-        let path = settings.isSet(definition.name) ? settings.text(definition.name) : variable
-        if path.isEmpty { return environment }
-        let variables = try EnvironmentFile.read(path)
-        settings.isFileEmpty = !variables.contains { $0.name.hasPrefix(prefix + "_") && !$0.value.isEmpty }
-        let names = Set(variables.map(\.name))
-        return environment.filter { !names.contains($0.name) } + variables
+        guard let path = path("environment-file", settings, environment), let prefix = environmentPrefix else { return environment }
+        let file = try EnvironmentFile(path: path)
+        for warning in file.warnings { settings.warn(warning) }
+        settings.isFileEmpty = !file.variables.contains { $0.key.hasPrefix(prefix + "_") && !$0.value.isEmpty }
+        return environment.filter { file.variables[$0.name] == nil } + file.variables.map { (name: $0.key, value: $0.value) }
     }
 
     private func readEnvironment(
@@ -94,6 +112,7 @@ package struct FlagSet: Sendable {
             uniquingKeysWith: { first, _ in first })
         for (variable, text) in environment.sorted(by: { $0.name < $1.name }) where variable.hasPrefix(prefix + "_") {
             guard let definition = variables[variable] else {
+                guard settings.warnings.count < FlagSettings.warningsMax, !Self.isServiceVariable(variable, text) else { continue }
                 let names = variables.keys.map { String($0.dropFirst(prefix.count + 1)) }
                 let nearest = suggestion(String(variable.dropFirst(prefix.count + 1)), among: names, prefix: prefix + "_")
                 settings.warn("unrecognized environment variable \(variable)" + nearest)
@@ -110,16 +129,26 @@ package struct FlagSet: Sendable {
         }
     }
 
+    /// Kubernetes gives every pod variables for each service of its namespace: ETCD_SERVICE_HOST, ETCD_PORT_2379_TCP_ADDR and so on.
+    private static func isServiceVariable(_ name: String, _ value: String) -> Bool {
+        let words = name.split(separator: "_")
+        return name.hasSuffix("_PORT") && value.hasPrefix("tcp://") || name.hasSuffix("_SERVICE_HOST")
+            || zip(words, words.dropFirst()).contains { $0 == "SERVICE" && $1 == "PORT" || $0 == "PORT" && UInt16($1) != nil }
+    }
+
     /// The flag that is set under this name: another one if the name is an older one.
     private func target(_ definition: FlagDefinition) -> FlagDefinition {
         if case .renamed(let name) = definition.support, let target = byName[name] { target } else { definition }
     }
 
+    /// `given` is the value, if `text` only shows it.
     func set(
-        _ definition: FlagDefinition, _ text: String, _ origin: FlagSettings.Origin, in settings: inout FlagSettings
+        _ definition: FlagDefinition, _ text: String, _ origin: FlagSettings.Origin, in settings: inout FlagSettings, as given: FlagValue? = nil
     ) throws(UsageError) {
         let name = definition.name
-        guard let value = definition.value(of: text) else { throw badValue(definition, text, origin) }
+        guard let value = definition.isObsolete ? .text(text) : given ?? definition.value(of: text) else {
+            throw badValue(definition, text, origin)
+        }
         switch definition.support {
         case .supported, .withoutEffect: break
         case .renamed(let newName): settings.warn("--\(name) is deprecated; use --\(newName)")
@@ -133,7 +162,8 @@ package struct FlagSet: Sendable {
         if case .withoutEffect(let reason) = target.support, value != target.value(of: target.defaultText) {
             settings.warn("--\(name) has no effect here: \(reason)")
         }
-        if settings.isSet(target.name), settings.setting(target.name).writtenName != name {
+        // A file for several releases has both names, of which each release reads one. That is ambiguous only if the values differ.
+        if let earlier = settings.settings[target.name], earlier.writtenName != name, origin == .commandLine || earlier.value != value {
             let older = name == target.name ? settings.setting(target.name).writtenName : name
             throw UsageError(
                 "cannot set --\(older) and --\(target.name) at the same time: \(settings.describe(target.name)) and --\(name) \"\(text)\"; "
@@ -158,12 +188,7 @@ package struct FlagSet: Sendable {
 
     private func unknown(_ name: String) -> UsageError {
         // Who writes an unknown name means a flag that does something.
-        let known = definitions.filter { definition in
-            switch definition.support {
-            case .ignored, .removed: false
-            default: true
-            }
-        }.map(\.name)
+        let known = definitions.filter { !$0.isObsolete }.map(\.name)
         return usage("unknown flag --\(name) (command line)" + suggestion(name, among: known, prefix: "--"))
     }
 

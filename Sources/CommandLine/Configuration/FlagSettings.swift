@@ -23,19 +23,27 @@ package struct FlagSettings: Sendable {
     package internal(set) var warnings: [String] = []
     /// There is a file for settings, and it has none.
     package internal(set) var isFileEmpty = false
+    /// They are those of a configuration file, where some defaults differ.
+    var isFromFile = false
     package internal(set) var wantsHelp = false
     package internal(set) var wantsVersion = false
 
     init(_ definitions: [String: FlagDefinition]) { self.definitions = definitions }
 
+    /// Bounds the time and the log that a file of the wrong kind costs.
+    static let warningsMax = 100
+
     /// Each text once.
     mutating func warn(_ text: String) {
-        if !warnings.contains(text) { warnings.append(text) }
+        if warnings.count < Self.warningsMax, !warnings.contains(text) { warnings.append(text) }
     }
 
     mutating func set(_ name: String, _ setting: Setting) { settings[name] = setting }
 
     package func isSet(_ name: String) -> Bool { settings[name] != nil }
+
+    /// True also if the default is given explicitly.
+    func hasDefault(_ name: String) -> Bool { setting(name).text == definitions[name]?.defaultText }
 
     /// Requires a flag of the set.
     package func setting(_ name: String) -> Setting {

@@ -64,10 +64,12 @@ package struct TransportSecurity: Sendable, Equatable {
 
 extension TransportSecurity {
     /// `prefix` is "" for the flags about clients and "peer-" for those about members.
-    init(_ flags: FlagSettings, prefix: String) throws(UsageError) {
+    init(_ flags: FlagSettings, prefix: String, readsFiles: Bool = true) throws(UsageError) {
         self.init()
-        identity = try TransportSecurity.identity(flags, "\(prefix)cert-file", "\(prefix)key-file")
-        clientIdentity = try TransportSecurity.identity(flags, "\(prefix)client-cert-file", "\(prefix)client-key-file")
+        if readsFiles {
+            identity = try TransportSecurity.identity(flags, "\(prefix)cert-file", "\(prefix)key-file")
+            clientIdentity = try TransportSecurity.identity(flags, "\(prefix)client-cert-file", "\(prefix)client-key-file")
+        }
         authoritiesFile = TransportSecurity.file(flags, "\(prefix)trusted-ca-file")
         requiresClientCertificate = flags.bool("\(prefix)client-cert-auth")
         isAutomatic = flags.bool("\(prefix)auto-tls")
@@ -76,7 +78,7 @@ extension TransportSecurity {
         revocationsFile = TransportSecurity.file(flags, "\(kind)crl-file")
         allowedNames = flags.list(names)
         allowedHosts = flags.list(hosts)
-        guard allowedNames.isEmpty || allowedHosts.isEmpty else {
+        guard allowedNames.isEmpty || allowedHosts.isEmpty || identity == nil else {
             throw UsageError("\(flags.describe(names)) and \(flags.describe(hosts)) are mutually exclusive")
         }
         cipherSuites = try TransportSecurity.cipherSuites(flags)
@@ -104,7 +106,7 @@ extension TransportSecurity {
     }
 
     private static func cipherSuites(_ flags: FlagSettings) throws(UsageError) -> [String] {
-        let names = flags.list("cipher-suites")
+        let names = flags.list("cipher-suites").map(\.withoutOuterWhitespace)
         for name in names where CipherSuites.meaning(of: name) == .unknown {
             throw UsageError(
                 "\(flags.describe("cipher-suites")): unexpected TLS cipher suite \"\(name)\"; write the name as in TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
@@ -127,10 +129,14 @@ extension TransportSecurity {
 
 extension EtcdConfiguration {
     mutating func setSecurity(_ flags: FlagSettings) throws(UsageError) {
-        clientSecurity = try TransportSecurity(flags, prefix: "")
+        clientSecurity = try TransportSecurity(flags, prefix: "", readsFiles: usesClientTLS)
+        for flag in ["cert-file", "key-file"] where !usesClientTLS && !flags.text(flag).isEmpty {
+            note(flag, flags, "is not used: key and cert files are present, but no address for clients or metrics has the scheme https")
+        }
         peerSecurity = try TransportSecurity(flags, prefix: "peer-")
         peerSecurity.checksClientAddress = !flags.bool("peer-skip-client-san-verification")
-        selfSignedYears = flags.uint("self-signed-cert-validity")
+        // In a file, as in etcd, 0 stands for the default.
+        selfSignedYears = max(flags.uint("self-signed-cert-validity"), flags.isFromFile ? 1 : 0)
         guard (1...1000).contains(selfSignedYears) || !clientSecurity.isAutomatic && !peerSecurity.isAutomatic else {
             throw UsageError("\(flags.describe("self-signed-cert-validity")): must be from 1 to 1000 years")
         }
@@ -148,6 +154,12 @@ extension EtcdConfiguration {
                 "\(flags.describe("listen-client-http-urls")): cannot bind both --listen-client-urls and --listen-client-http-urls on the same "
                     + "url \(url.text)")
         }
+    }
+
+    /// Otherwise the certificate for clients need not exist, as in etcd.
+    private var usesClientTLS: Bool {
+        if case .cluster = discovery { return true }
+        return proxy != nil || fallsBackToProxy || (listenClientURLs + listenClientHTTPURLs + listenMetricsURLs).contains(where: \.isTLS)
     }
 
     /// Settings about TLS that have no effect on some addresses.

@@ -1,9 +1,9 @@
-/// The part of YAML that a configuration needs: texts, lists and maps, each with the line where it begins (from 1).
+/// The part of YAML that a configuration needs: scalars, lists and maps, each with the line where it begins (from 1).
 ///
-/// Anchors, aliases, tags and further documents are errors.
+/// Aliases and merge keys are resolved, and the keys of a map are unique.
 package struct YAMLNode: Sendable, Equatable {
     package enum Content: Sendable, Equatable {
-        /// `isPlain`: written without quotes, so that it may mean null, a number or a truth value.
+        /// `isPlain`: it may mean null, a number or a boolean, because it has no quotes or a tag says so.
         case scalar(String, isPlain: Bool)
         case sequence([YAMLNode])
         case mapping([Pair])
@@ -19,10 +19,37 @@ package struct YAMLNode: Sendable, Equatable {
     package var line: Int
 
     /// True if nothing follows the key, or one of YAML's words for null.
-    package var isNull: Bool {
-        guard case .scalar(let text, isPlain: true) = content else { return false }
-        return ["", "~", "null", "Null", "NULL"].contains(text)
+    package var isNull: Bool { plainText.map(["", "~", "null", "Null", "NULL"].contains) ?? false }
+
+    /// The value of one of the words that YAML 1.1 has for booleans.
+    var boolean: Bool? {
+        switch plainText {
+        case "y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE": true
+        case "n", "N", "no", "No", "NO", "off", "Off", "OFF", "false", "False", "FALSE": false
+        default: nil
+        }
     }
+
+    /// A whole number in decimal digits, from any notation that go-yaml reads: 1_000, 0x10, 010 (octal), 1.0, 8.589934592e+09.
+    var wholeNumber: String? {
+        guard let plainText, plainText.first != "_" else { return nil }
+        let text = plainText.filter { $0 != "_" }
+        if let number = GoInteger.signed(text) { return String(number) }
+        if let number = GoInteger.unsigned(text) { return String(number) }
+        guard text.allSatisfy("0123456789+-.eE".contains), let number = Double(text) else { return nil }
+        return Int64(exactly: number).map { String($0) } ?? UInt64(exactly: number).map { String($0) }
+    }
+
+    private var plainText: String? {
+        if case .scalar(let text, isPlain: true) = content { text } else { nil }
+    }
+}
+
+/// The first document of a YAML text.
+struct YAMLDocument {
+    var root: YAMLNode
+    /// What was read but has no effect: overridden keys and further documents.
+    var warnings: [YAMLError] = []
 }
 
 /// A mistake in a YAML text, and its line.

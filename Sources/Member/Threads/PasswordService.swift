@@ -17,6 +17,8 @@ final class PasswordService: Sendable {
     private let verified = Mutex(VerifiedPasswords())
     private let cost: Int
     private let lengthMin: Int
+    /// False: every password counts as wrong.
+    private let acceptsPasswords: Bool
     private let logger: Logger
     /// Nil: tokens are made from the log.
     private let signedTokens: SignedTokens?
@@ -31,9 +33,10 @@ final class PasswordService: Sendable {
     /// A password below this length is worth a warning.
     private static let shortBytes = 8
 
-    init(cost: Int, lengthMin: Int, signedTokens: SignedTokens?, replica: ReplicaInbox, logger: Logger) {
+    init(cost: Int, lengthMin: Int, acceptsPasswords: Bool = true, signedTokens: SignedTokens?, replica: ReplicaInbox, logger: Logger) {
         self.cost = cost
         self.lengthMin = lengthMin
+        self.acceptsPasswords = acceptsPasswords
         self.logger = logger
         self.signedTokens = signedTokens
         self.replica = replica
@@ -91,7 +94,7 @@ final class PasswordService: Sendable {
             if let found = PasswordHash.cost(of: hash), found > max(cost, Self.costMax) {
                 return .failed("etcdserver: the user's password is stored with cost \(found) and would take minutes to check; set it anew")
             }
-            guard PasswordHash.matches(password, hash) else { return .differs }
+            guard acceptsPasswords, PasswordHash.matches(password, hash) else { return .differs }
             verified.withLock { $0.remember(password, hash) }
             return .matches(tokenPrefix: tokenPrefix())
         case .sign(let user, let revision):

@@ -53,12 +53,13 @@ import Testing
         #expect(refusal(directory.path) == nil)
     }
 
-    @Test func `files, foreign directories, other layouts and missing logs are refused with their names`() throws {
+    @Test func `files, the folder of a member, other layouts and missing logs are refused with their names`() throws {
         let directory = try TemporaryDirectory()
         let file = directory.path + "/file"
         _ = try FileDescriptor(file, [.write, .create])
         #expect(refusal(file) == .notADirectory(file))
-        #expect(refusal(directory.path) == .foreign(directory.path, found: "file"))
+        for name in ["snap", "wal"] { try Files.makeDirectories("\(directory.path)/inner/\(name)") }
+        #expect(refusal(directory.path + "/inner") == .memberFolder(directory.path + "/inner"))
         guard case .file(let error) = refusal(file + "/below") else {
             Issue.record("a directory below a file was accepted")
             return
@@ -83,7 +84,8 @@ import Testing
     @Test func `a log of the same program is no other data`() throws {
         let directory = try TemporaryDirectory()
         for name in ["etcd.log", "etcd-2026-11-21T09-12-00.123.log.gz"] { try Files.replace("\(directory.path)/\(name)", with: Bytes("x")) }
-        #expect(throws: DataDirectoryError.self) { try DataDirectory.open(directory.path, besides: ["other.log", ""]) }
-        _ = try DataDirectory.open(directory.path, besides: ["/var/log/etcd.log"])
+        #expect(try DataDirectory.open(directory.path, besides: ["other.log", ""]).otherFile != nil)
+        try Files.removeTree(directory.path + "/member")
+        #expect(try DataDirectory.open(directory.path, besides: ["/var/log/etcd.log"]).otherFile == nil)
     }
 }

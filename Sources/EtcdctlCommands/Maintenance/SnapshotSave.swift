@@ -72,7 +72,8 @@ enum SnapshotSave {
         Signals.block()
         let part: Part
         do throws(FileError) { part = try Part(partPath) } catch {
-            throw SaveError(text: "could not open \(partPath) (open \(partPath): \(error.reason.lowercased()))")
+            throw SaveError(
+                text: "could not open \(partPath) (open \(partPath): \(error.reason.lowercased()))" + (error.isDenied ? "." + error.advice : ""))
         }
         let signals = try? Signals(client.loop) { number in
             try? Files.remove(partPath)

@@ -42,6 +42,9 @@ struct Bootstrap<Peers: RemotePeers> {
             throw StartError("\(error)")
         }
         warnOfOpenPermissions(directory)
+        if let name = directory.otherFile {
+            logger.warn("the data directory holds other files and no member yet", ["data-dir": .string(directory.path), "file": .string(name)])
+        }
         let walDirectory = flags.walDirectory ?? directory.log
         do {
             if try WALReader.exists(walDirectory) { return try restart(directory, walDirectory, now: now) }

@@ -20,6 +20,9 @@ package struct DataDirectory: Sendable {
     /// that returns under its old name without its data.
     package let incarnation: UInt64
 
+    /// The name of a file that was here before the member. It is left alone, as etcd does, but the wrong directory may have been named.
+    package private(set) var otherFile: String?
+
     /// Held while any copy of this value lives.
     private let lock: Lock
 
@@ -39,12 +42,13 @@ package struct DataDirectory: Sendable {
         guard Files.isWritable(path) else { throw .notWritable(path) }
         let member = path + "/member"
         let names = try inDirectory { () throws(FileError) in try Files.list(path) }
+        var otherFile: String?
         if !names.contains("member") {
+            guard !names.contains("snap") || !names.contains("wal") else { throw .memberFolder(path) }
             // Names that a mount point has by itself are not data, nor are the certificates of --auto-tls, which are made first.
-            let foreign = names.first { name in
+            otherFile = names.first { name in
                 !["lost+found", "fixtures"].contains(name) && !name.hasPrefix(".") && !files.contains { EarlierFiles.isPart(name, of: $0) }
             }
-            if let foreign { throw .foreign(path, found: foreign) }
         }
         for directory in [member, member + "/snap"] {
             try makeOrUse(directory)
@@ -52,9 +56,10 @@ package struct DataDirectory: Sendable {
         }
         let lock = try takeLock(member + "/layout")
         let dedicated = trimmed(log ?? "")
-        let opened = DataDirectory(
+        var opened = DataDirectory(
             path: path, log: dedicated.isEmpty ? member + "/wal" : dedicated, incarnation: try takeIncarnation(member + "/incarnation"),
             lock: lock)
+        opened.otherFile = otherFile
         try opened.checkContent()
         try inDirectory { () throws(FileError) in
             try opened.snapshots.removeLeftovers()

@@ -1,10 +1,12 @@
+import Storage
+
 /// Why a data directory cannot be used.
 package enum DataDirectoryError: Error, Hashable, Sendable, CustomStringConvertible {
     case file(FileError)
     case log(WALFileError)
     case notADirectory(String)
     case notWritable(String)
-    case foreign(String, found: String)
+    case memberFolder(String)
     case locked(String)
     case unknownLayout(String, found: String)
     case damagedIncarnation(String, found: String)
@@ -12,15 +14,18 @@ package enum DataDirectoryError: Error, Hashable, Sendable, CustomStringConverti
 
     package var description: String {
         switch self {
-        case .file(let error): return "data directory: \(error)"
+        case .file(var error):
+            // Whatever has failed first, a member has to write here.
+            error.access = .write
+            return "data directory: \(error)"
         case .log(let error): return "data directory: \(error)"
         case .notADirectory(let path):
             return "data directory: \(path) is not a directory. Remove it, or choose another directory with --data-dir."
         case .notWritable(let path):
-            return "data directory: \(path) is not writable. Let the user that runs this program own it and be able to read, write and enter it."
-        case .foreign(let path, let found):
-            return
-                "data directory: \(path) holds other data (\(found)) but not the data of an etcd member. Choose an empty or a new directory with --data-dir."
+            return "data directory: \(path) is not writable. \(FileAccess.write.advice(for: path))"
+        case .memberFolder(let path):
+            return "data directory: \(path) holds the folders snap and wal, as the folder `member` of a data directory does. Name the directory "
+                + "above it with --data-dir, or move them into \(path)/member."
         case .locked(let path):
             return "data directory: \(path) is locked by another process. Stop the other member that uses this directory, or choose another one."
         case .unknownLayout(let path, let found):

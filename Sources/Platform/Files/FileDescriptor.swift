@@ -36,7 +36,9 @@ package struct FileDescriptor: ~Copyable, Sendable {
                 break
             }
             guard errno == EINTR else {
-                throw .last(mode.contains(.create) ? "create" : "open", path)
+                var error = FileError.last(mode.contains(.create) ? "create" : "open", path)
+                if error.isDenied, !mode.isDisjoint(with: [.write, .writeOnly]) { error.access = .write }
+                throw error
             }
         }
         self.path = path

@@ -54,7 +54,7 @@ package final class BoltReader {
     func malformed(_ page: UInt64, _ reason: String) -> BoltError { .malformed(path: path, page: page, reason: reason) }
 
     static func unreadable(_ path: String, _ operation: String) -> BoltError {
-        .unreadable(path: path, operation: operation, reason: unsafe String(cString: strerror(csystem_errno())))
+        .unreadable(path: path, operation: operation, reason: FileAccess.read.reason(code: csystem_errno(), path: path))
     }
 
     func page(_ id: UInt64) throws(BoltError) -> BoltPage {

@@ -174,6 +174,7 @@ final class LMDBEnvironment: Sendable {
             return .corrupt(path: path, reason: "\(operation): \(text)")
         // Only what is copied from the map has an address that the kernel cannot read.
         case EFAULT: return .corrupt(path: path, reason: "\(operation): a page cannot be read from the disk")
+        case EACCES: return .system(path: path, operation: operation, reason: FileAccess.write.reason(code: code, path: path))
         case MDB_INVALID: return .notOurs(path: path, reason: "not an LMDB file")
         case MDB_VERSION_MISMATCH: return .newerFormat(path: path, found: "unknown to this LMDB", known: format)
         default: return .system(path: path, operation: operation, reason: text)

@@ -134,6 +134,6 @@ struct LMDBFile: ~Copyable {
     }
 
     static func failure(_ path: String, _ operation: String) -> BackendError {
-        .system(path: path, operation: operation, reason: unsafe String(cString: strerror(csystem_errno())))
+        .system(path: path, operation: operation, reason: FileAccess.write.reason(code: csystem_errno(), path: path))
     }
 }

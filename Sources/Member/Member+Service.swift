@@ -34,6 +34,7 @@ extension Member {
         logger.level = min(logger.level, new.log.level)
         logger.info("read the settings again", ["changed": .strings(changed)])
         if !later.isEmpty { logger.warn("these settings have changed too, and need a restart", ["flags": .strings(later)]) }
+        if new.rootPassword != flags.rootPassword { logger.warn("ETCD_ROOT_PASSWORD has changed too, and is only read at a start") }
         logger.level = new.log.level
     }
 

@@ -86,7 +86,7 @@ package final class Member {
         let metricsListeners = try openListeners(flags.listenMetricsURLs, security.clients, "metrics", flag: "listen-metrics-urls")
         let processors = Processors.count
         let clientThreads = flags.clientThreads ?? ClientLoop.threads(processors: processors)
-        let configuration = ReplicaConfiguration(flags)
+        let configuration = try ReplicaConfiguration(starting: flags, logger: logger)
         let found = try Bootstrap(
             flags: flags, peers: HTTPRemotePeers(dialer: security.dialer), replicaConfiguration: configuration, logger: logger
         ).run(now: Clock.now)

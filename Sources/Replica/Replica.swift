@@ -34,6 +34,8 @@ package struct Replica: ~Copyable {
     var leaseCalls = ForwardedLeaseCalls()
     /// Requests that wait for a computation with a password.
     var passwords = PasswordQueue()
+    /// With a root password: what waits until authentication is enabled.
+    var rootSetup = RootSetup()
     /// Watchers, and the events on their way to them.
     var watches: WatchDelivery
 
@@ -310,6 +312,7 @@ extension Replica {
         compactByItself()
         disarmIfRoom()
         announce()
+        enableAuthentication(into: &effects)
         continuePromotions(into: &effects)
         promoteByItself()
         monitorVersions(into: &effects)

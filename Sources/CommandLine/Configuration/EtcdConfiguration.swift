@@ -129,6 +129,10 @@ package struct EtcdConfiguration: Sendable {
     package var bcryptCost = 10
     /// In bytes.
     package var minPasswordLength = 0
+    /// With it the member serves nobody without a login.
+    package var rootPassword: RootPassword?
+    /// For the log: which defaults of another image apply, and why.
+    package var imageNote: String?
     /// Nil: there is no audit log.
     package var auditLog: String?
     package var auditLogRules = RollingFileRules()

@@ -7,15 +7,28 @@ package enum EtcdInvocation: Sendable {
     case help(String)
     case version
 
-    /// `arguments` without the program's name. Throws the text to print, with the exit status.
-    package init(arguments: [String], environment: [(name: String, value: String)]) throws(UsageError) {
-        let settings = try EtcdFlags.set.parse(arguments, environment: environment)
+    /// `arguments` without the program's name. Throws the text to print, with the exit status. Tests have the files of a container below `root`.
+    package init(arguments: [String], environment: [(name: String, value: String)], root: String = "") throws(UsageError) {
+        var bitnami = BitnamiSettings(root: root)
+        var rootPassword: RootPassword?
+        var settings = try EtcdFlags.set.parse(arguments, environment: environment) { variables, settings throws(UsageError) in
+            rootPassword = try RootPassword(variables)
+            // An empty variable in an environment file does not take the password away.
+            if rootPassword == nil { rootPassword = try RootPassword(Variables(environment)) }
+            if rootPassword == nil, variables.names.contains(where: { $0.hasPrefix(RootPassword.variable) }) {
+                settings.warn("neither \(RootPassword.variable) nor \(RootPassword.fileVariable) has a value: authentication stays as it is")
+            }
+            try bitnami.take(from: &variables, &settings, hasPassword: rootPassword != nil)
+            (variables[RootPassword.variable], variables[RootPassword.fileVariable]) = (nil, nil)
+        }
         if settings.wantsHelp {
             self = .help(EtcdInvocation.helpText)
         } else if settings.wantsVersion {
             self = .version
         } else {
-            let configuration = try EtcdConfiguration(settings)
+            try bitnami.complete(&settings, of: EtcdFlags.set)
+            var configuration = try EtcdConfiguration(settings)
+            (configuration.rootPassword, configuration.imageNote) = (rootPassword, bitnami.note)
             self = .serve(configuration, warnings: settings.warnings + configuration.warnings + EtcdInvocation.replacedValues(settings))
         }
     }
@@ -41,6 +54,7 @@ package enum EtcdInvocation: Sendable {
         Every flag can be given as an environment variable: --snapshot-count is ETCD_SNAPSHOT_COUNT. Set one or the other.
         SIGHUP has the member read --config-file or --environment-file again: log-level, quota-backend-bytes and the flags about TLS change at
         once, and the log names what needs a restart.
+        With ETCD_ROOT_PASSWORD or ETCD_ROOT_PASSWORD_FILE the member adds the user root, enables authentication, and serves nobody without a login.
 
         Examples:
           etcd --data-dir /var/lib/etcd

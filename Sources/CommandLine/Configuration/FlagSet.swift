@@ -19,10 +19,19 @@ package struct FlagSet: Sendable {
 
     /// `arguments` without the program's name; `environment` as name and value.
     package func parse(_ arguments: [String], environment: [(name: String, value: String)]) throws(UsageError) -> FlagSettings {
+        try parse(arguments, environment: environment) { _, _ in }
+    }
+
+    /// `prepare` may change the variables before they set flags. It gets those of `--environment-file` too, and the settings of the command line.
+    func parse(
+        _ arguments: [String], environment: [(name: String, value: String)], prepare: (inout Variables, inout FlagSettings) throws(UsageError) -> Void
+    ) throws(UsageError) -> FlagSettings {
         var settings = FlagSettings(byName)
         try readArguments(arguments, into: &settings)
         if settings.wantsHelp || settings.wantsVersion { return settings }
-        let variables = try withFile(environment, &settings)
+        var prepared = Variables(try withFile(environment, &settings))
+        try prepare(&prepared, &settings)
+        let variables = prepared.list
         if let path = path("config-file", settings, variables) {
             var fromFile = try parse(file: path, ignoring: sources(settings, variables))
             fromFile.warnings = settings.warnings + fromFile.warnings

@@ -53,6 +53,7 @@ package enum EtcdProgram {
         }
         Logger.bootstrap(logger)
         for warning in warnings { logger.warn(warning) }
+        if let note = flags.imageNote { logger.info(note) }
         if flags.proxy != nil {
             let directory = flags.dataDirectory + "/member"
             guard (try? Files.kind(directory)) != nil else { return serve(as: proxy, flags, nil, logger) }

@@ -28,6 +28,7 @@ struct StatusSources: Equatable {
     var term: Term
     var isLeaderless: Bool
     var isInitialCheckDue: Bool
+    var awaitsAuthentication: Bool
     var membershipVersion: UInt64
     var alarms: Alarms
 }
@@ -51,7 +52,8 @@ extension Replica {
     mutating func publishStatus(into effects: inout Effects) {
         let sources = StatusSources(
             leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isLeaderless: isLeaderless,
-            isInitialCheckDue: monitors.corruption.isInitialDue, membershipVersion: state.membershipVersion, alarms: state.alarms)
+            isInitialCheckDue: monitors.corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
+            membershipVersion: state.membershipVersion, alarms: state.alarms)
         guard sources != published.sources else { return }
         published.sources = sources
         var current = ReplicaStatus()
@@ -69,6 +71,7 @@ extension Replica {
         if state.membership.removed.count != current.removedMembers.count { current.removedMembers = state.membership.removed.sorted() }
         current.isLearner = state.isLearner
         current.isReady = !monitors.corruption.isInitialDue && raft.leader != .zero && state.membership[configuration.memberID]?.isStarted == true
+        if sources.awaitsAuthentication { current.isReady = false }
         guard current != published.status else { return }
         published.status = current
         effects.status = current

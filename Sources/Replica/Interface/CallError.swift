@@ -27,6 +27,8 @@ package enum CallError: Error, Equatable, Sendable {
     case earlyToken
     /// This member has lost its database, and waits for the leader's. Another member can answer.
     case databaseLost
+    /// This member has a root password, and the cluster has yet to enable authentication.
+    case authenticationPending
     /// The call exists, and not with these options.
     case unsupported(String)
     /// etcd has no fixed text for this failure.
@@ -74,7 +76,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .malformed, .nameIsNoText: 13
         case .tooLargeToSend, .transactionTooCostly, .answerTooLarge: 8
         case .deadlineExceeded: 4
-        case .databaseLost: GRPCError.stopped.code
+        case .databaseLost, .authenticationPending: GRPCError.stopped.code
         case .unsupported: 12
         case .earlyToken: GRPCError.invalidAuthToken.code
         case .other: 2
@@ -92,6 +94,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .answerTooLarge: "etcdserver: the changes were made, but the answer is too large"
         case .deadlineExceeded: "context deadline exceeded"
         case .databaseLost: "etcdserver: this member has lost its database and waits for a copy from the leader; ask another member"
+        case .authenticationPending: "etcdserver: this member has a root password and waits until authentication is enabled; try again"
         case .earlyToken: GRPCError.invalidAuthToken.text
         case .unsupported(let text), .other(let text): text
         }

@@ -119,6 +119,8 @@ package struct ReplicaConfiguration: Sendable {
     package var signsTokens = false
     /// How long a token from the log lives after its last use (`--auth-token-ttl`).
     package var tokenLifetime = Interval.seconds(300)
+    /// The member enables authentication with this password for root, and serves nobody without a login (`ETCD_ROOT_PASSWORD`).
+    package var rootPasswordHash: [UInt8]?
 
     package init() {}
 

@@ -15,11 +15,13 @@ extension Replica {
         let responses = effects.responses[Int(batch.loop)]
         responses.deliveredBytes = batch.deliveredBytes
         responses.queuedBytes = batch.queuedBytes
+        let demandsLogin = demandsLogin
         for request in batch.requests {
             if responses.audit != nil { audit(request, batch, responses) }
             do throws(CallError) {
                 if isWithoutDatabase, !Self.answeredWithoutDatabase.contains(request.method) { throw .databaseLost }
                 if state.isLearner { try checkLearner(request, batch) }
+                if demandsLogin { try checkLogin(of: request, batch) }
                 if state.auth.isEnabled { try checkCaller(of: request, batch) }
                 switch request.method {
                 case .put: try admitPut(request, batch)

@@ -126,6 +126,7 @@ extension Replica {
     ///                      └───── users have changed meanwhile ────┘
     /// ```
     mutating func beginLogin(_ request: WaitingRequest, into effects: inout Effects) throws(CallError) {
+        if awaitsAuthentication { return try holdLogin(request) }
         try comparePassword(job(request), into: &effects)
     }
 

@@ -12,7 +12,11 @@ import Wire
 extension Replica {
     /// The user whom the client has proved to be. Nil if it has proved nothing, or while authentication is disabled.
     mutating func user(_ caller: Caller, in block: ByteBlock) throws(CallError) -> AuthenticatedUser? {
-        guard state.auth.isEnabled else { return nil }
+        guard state.auth.isEnabled else {
+            // It was enabled when the request was admitted.
+            if demandsLogin { throw .authenticationPending }
+            return nil
+        }
         if !caller.user.isEmpty { return AuthenticatedUser(name: Bytes(block, caller.user), authRevision: caller.authRevision) }
         let revision = state.auth.revision
         if !caller.token.isEmpty {
@@ -80,6 +84,8 @@ extension Replica {
         typealias Messages = Etcdserverpb
         switch request.method {
         case .authEnable: try admitChange(Messages.AuthEnableRequest.self, field: .authEnable, request, batch)
+        case .authDisable where demandsLogin:
+            throw .other("etcdserver: authentication cannot be disabled while ETCD_ROOT_PASSWORD is set; start the members without it first")
         case .authDisable: try admitChange(Messages.AuthDisableRequest.self, field: .authDisable, request, batch)
         case .userAdd: try admitUserAdd(request, batch, into: &effects)
         case .userDelete: try admitChange(Messages.AuthUserDeleteRequest.self, field: .authUserDelete, request, batch)

@@ -41,14 +41,15 @@ extension Replica {
 
     private func access(_ request: Request, _ batch: RequestBatch, _ provedAt: UInt64?) throws(CallError) -> V2Access {
         let isRequired = isV2LoginRequired
-        guard isRequired || state.auth.isEnabled else { return .allowed }
+        guard isRequired || state.auth.isEnabled || demandsLogin else { return .allowed }
         let message: V2Request
         do throws(WireError) { message = try V2Request(decoding: batch.block.span.subscripted(request.range)) } catch { throw .malformed(error) }
         let path = V2Path(message.path)
         if message.method == .get, path == V2Path("/2/enabled") { return .allowed }
-        guard isRequired else { return configuration.isV2Open ? .allowed : .refused(Self.closedV2) }
         let caller = batch.caller(of: request)
-        if isGuestV2(caller, batch.block) { return may([RoleRecord.guest.name], message, path) }
+        if !isRequired, demandsLogin { return accessAsRootOfV3(caller, batch.block, provedAt) }
+        guard isRequired else { return configuration.isV2Open ? .allowed : .refused(Self.closedV2) }
+        if isGuestV2(caller, batch.block) { return mayAsGuest(message, path) }
         if !caller.token.isEmpty {
             guard let login = BasicLogin(batch.block.span.subscripted(caller.token)), let (user, index) = userV2(login.name) else {
                 return .refused(Self.refusalV2)
@@ -61,7 +62,20 @@ extension Replica {
         }
         let name = Bytes(batch.block, caller.certificateName).string
         if !name.isEmpty, let (user, _) = userV2(name) { return may(user.roles ?? [], message, path) }
-        return may([RoleRecord.guest.name], message, path)
+        return mayAsGuest(message, path)
+    }
+
+    private func mayAsGuest(_ message: V2Request, _ path: V2Path) -> V2Access {
+        demandsLogin ? .refused(Self.refusalV2) : may([RoleRecord.guest.name], message, path)
+    }
+
+    /// With a root password, and while the v2 API has no users of its own, it is open to root alone.
+    private func accessAsRootOfV3(_ caller: Caller, _ block: ByteBlock, _ provedAt: UInt64?) -> V2Access {
+        guard let login = BasicLogin(block.span.subscripted(caller.token)), login.name == "root",
+            let hash = try? state.auth.passwordHash(ofUser: Array(login.name.utf8))
+        else { return .refused(Self.refusalV2) }
+        guard provedAt != state.auth.revision else { return .allowed }
+        return .open(password: Array(login.password.prefix(PasswordHash.passwordBytesMax)), hash: hash, index: state.auth.revision)
     }
 
     private func may(_ roles: [String], _ message: V2Request, _ path: V2Path) -> V2Access {
@@ -103,7 +117,9 @@ extension Replica {
     /// For the audit log: whom the client says to be, where it has to prove that.
     func nameV2(_ caller: Caller, _ block: ByteBlock) -> Bytes {
         guard !isGuestV2(caller, block) else { return Bytes() }
-        guard isV2LoginRequired, let login = BasicLogin(block.span.subscripted(caller.token)) else { return Bytes(block, caller.certificateName) }
+        guard isV2LoginRequired || demandsLogin, let login = BasicLogin(block.span.subscripted(caller.token)) else {
+            return Bytes(block, caller.certificateName)
+        }
         return Bytes(login.name)
     }
 

@@ -1,7 +1,8 @@
-# Builds the image where the public registries can be reached:
+# Builds the images where the public registries can be reached:
 #   docker build -f docker/Dockerfile -t etcd-swift .
+#   docker build -f docker/Dockerfile -t etcd-swift:compat --target compat .
 # Nothing in it depends on the processor: `docker buildx build --platform linux/arm64 …` makes the image for another one (not tried here).
-# `make image` builds the same image from local executables, without any registry.
+# `make image` builds the same images from local executables, without any registry.
 FROM swift:6.3-bookworm AS build
 RUN apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
         libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev binutils make \
@@ -14,6 +15,21 @@ COPY Tests Tests
 COPY docker docker
 RUN .ci/release.sh etcd-suite && docker/tree.sh /image
 
+FROM build AS compat-files
+RUN docker/compat.sh /image
+
+FROM scratch AS compat
+COPY --from=compat-files /image /
+ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt
+WORKDIR /var/lib/etcd/
+EXPOSE 2379 2380
+LABEL org.opencontainers.image.title="etcd-swift" \
+      org.opencontainers.image.description="A drop-in etcd suite in Swift, in the place of the official and the bitnami image" \
+      org.opencontainers.image.version="0.1.0"
+# No volume and no health check, as in the official image: process 1 may be a shell or a proxy.
+CMD ["/usr/local/bin/etcd"]
+
+# The last stage is the default.
 FROM scratch
 COPY --from=build /image /
 ENV PATH=/usr/local/bin

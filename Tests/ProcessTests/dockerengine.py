@@ -11,6 +11,7 @@ import fcntl
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -178,6 +179,24 @@ class Engine:
     def build(self, tag) -> None:
         """Builds the image as `make image` does."""
         self.docker("build", "--quiet", "--file", "docker/Dockerfile.local", "--tag", tag, self.tree())
+
+    def build_compat(self, tag) -> None:
+        """Builds the image that runs as root, as `make image` does."""
+        tree = self.directory / "compat"
+        self.do("sh", "docker/compat.sh", tree)
+        self.docker("build", "--quiet", "--file", "docker/Dockerfile.compat.local", "--tag", tag, tree)
+
+    def build_official(self, tag) -> None:
+        """Builds an image of the official etcd 3.5.16, which runs as root."""
+        tree, programs = self.directory / "reference", ROOT / ".build/reference/bin"
+        (tree / "usr/local/bin").mkdir(parents=True)
+        for program in ("etcd", "etcdctl"):
+            shutil.copy(programs / program, tree / "usr/local/bin")
+        for library in re.findall(r"/\S+", self.do("ldd", programs / "etcd")):
+            (tree / library[1:]).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(library, tree / library[1:])
+        self.do("tar", "-C", tree, "-cf", f"{tree}.tar", ".")
+        self.docker("import", "--change", 'CMD ["/usr/local/bin/etcd"]', "--change", "ENV PATH=/usr/local/bin", f"{tree}.tar", tag)
 
     def build_names(self) -> None:
         """Builds the DNS server of compose/dns.yml, as `make up BOOTSTRAP=dns` does."""

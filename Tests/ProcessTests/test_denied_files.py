@@ -80,7 +80,8 @@ def test_the_message_says_what_to_do(place, command, need):
         client=f"https://127.0.0.1:{free_port()}" if "--cert" in command else f"http://127.0.0.1:{free_port()}",
         peer=f"http://127.0.0.1:{free_port()}", port=free_port(), running=member.endpoint).split()
     done = subprocess.run(
-        [folder / words[0], *words[1:]], cwd=folder, user=USER, group=USER, extra_groups=[], env={}, capture_output=True, text=True, timeout=PATIENCE)
+        [folder / words[0], *words[1:]], cwd=folder, user=USER, group=USER, extra_groups=[], env={}, capture_output=True, text=True,
+        check=False, timeout=PATIENCE)
     said = done.stdout + done.stderr
     assert done.returncode != 0, said
     for text in (f"{need} (owner 0", f"user {USER}", "chown or chmod", "--user", "etcd-swift:compat"):

@@ -101,7 +101,7 @@ def test_both_dockerfiles_make_the_same_image():
     whole, local = ((paths.ROOT / "docker" / name).read_text() for name in ("Dockerfile", "Dockerfile.compat.local"))
     stage = whole.split("FROM scratch AS compat\nCOPY --from=compat-files /image /\n")[1].split("\n\n")[0]
     assert stage == local.split("FROM scratch\nCOPY . /\n")[1].rstrip()
-    assert re.findall(r"^FROM .*", whole, re.M)[-1] == "FROM scratch", "the unprivileged image is the default"
+    assert re.findall(r"^FROM .*", whole, re.MULTILINE)[-1] == "FROM scratch", "the unprivileged image is the default"
 
 
 def test_the_tutorial_with_a_yaml_file_for_each_of_four_members(project):

@@ -297,8 +297,8 @@ import Testing
         #expect(fixture.run(client) { client.isEnded(5) })
         #expect(client.resets(5) == [7], "not acknowledged yet: the client could not know")
         client.send(TestClient.frame(4, flags: 1, stream: 0, []) + TestClient.call(7, unary, [1]))
-        #expect(fixture.run(client) { client.isClosed })
-        #expect(client.goAway?.errorCode == 1 && fixture.delegate.unaries.count == 2)
+        #expect(fixture.run(client) { client.isEnded(7) })
+        #expect(client.resets(7) == [7] && client.goAway == nil && fixture.delegate.unaries.count == 2)
     }
 
     @Test func `the connection with the most bytes of incomplete requests is closed when they are too many, and others are served`() throws {

@@ -91,7 +91,7 @@ extension HTTP2Session {
         case .settings: try takeSettings(id, flags, payload)
         case .ping:
             try check(payload.byteCount == 8, ofConnection: id)
-            pingReceived(isAck: flags & FrameFlag.ack != 0, payload: payload.loadBigEndian64(at: 0))
+            try pingReceived(isAck: flags & FrameFlag.ack != 0, payload: payload.loadBigEndian64(at: 0))
         case .goAway:
             try check(payload.byteCount >= 8, ofConnection: id)
             isClientLeaving = true

@@ -61,9 +61,8 @@ extension HTTP2Session {
 
     private func takeRequest(_ id: Int32, _ block: RawSpan, endsStream: Bool) throws(HTTP2Failure) {
         lastStream = id
-        guard openStreams < server.limits.concurrentStreamsMax || !isAcknowledged else {
-            throw HTTP2Failure(.protocolError, "more than \(server.limits.concurrentStreamsMax) streams")
-        }
+        // RFC 9113 §5.1.2: only this stream is refused. A client that knows the limit has made a mistake, and cannot repeat it without end.
+        if openStreams >= server.limits.concurrentStreamsMax, isAcknowledged { try judgeMistake() }
         guard openStreams < server.limits.concurrentStreamsMax, !hasNamedLast, !server.isFull, let stream = server.acquire(connection, id: id) else {
             _ = try skip(block)
             return writeReset(id, .refusedStream)

@@ -170,11 +170,11 @@ final class HTTP2Session {
 
     // MARK: Pings, settings, GOAWAY
 
-    func pingReceived(isAck: Bool, payload: UInt64) {
+    func pingReceived(isAck: Bool, payload: UInt64) throws(HTTP2Failure) {
         guard isAck else {
             waiting.append(frame: .ping, flags: FrameFlag.ack, stream: 0, count: 8)
             waiting.append(bigEndian: payload)
-            return judgePing()
+            return try judgePing()
         }
         pingSentAt = nil
         if drainPing, payload == Self.drainPayload {
@@ -185,7 +185,10 @@ final class HTTP2Session {
 
     /// grpc-go: a ping is a strike when it comes sooner than the minimum time after the last one (without open streams: sooner
     /// than two hours), unless we sent headers or data in between. More than two strikes end the connection.
-    private func judgePing() {
+    ///
+    /// On a port with TLS that also serves plain requests, etcd leaves HTTP/2 to Go's net/http, which has no such rule. There only a flood
+    /// ends the connection.
+    private func judgePing() throws(HTTP2Failure) {
         let now = server.loop.now
         defer { lastPingAt = now }
         if pingIsFree {
@@ -193,6 +196,7 @@ final class HTTP2Session {
             pingStrikes = 0
             return
         }
+        if connection.isSecure, connection.traffic != .grpc { return try judgeMistake() }
         let gap = openStreams == 0 ? Interval.seconds(2 * 3600) : server.limits.keepaliveMinTime
         guard lastPingAt + gap > now else { return }
         pingStrikes += 1

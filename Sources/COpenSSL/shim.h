@@ -14,7 +14,6 @@ static const uint64_t COPENSSL_OP_NO_COMPRESSION = SSL_OP_NO_COMPRESSION;
 static const uint64_t COPENSSL_OP_CIPHER_SERVER_PREFERENCE = SSL_OP_CIPHER_SERVER_PREFERENCE;
 static const uint64_t COPENSSL_OP_PRIORITIZE_CHACHA = SSL_OP_PRIORITIZE_CHACHA;
 
-static const unsigned long COPENSSL_NAME_FORMAT = XN_FLAG_ONELINE;
 static const int COPENSSL_ASCII = MBSTRING_ASC;
 
 /// 1 when both bounds are known to the library; 0 stands for its own bound.
@@ -40,9 +39,59 @@ static inline X509 *copenssl_certificate(const STACK_OF(X509) *certificates, int
     return sk_X509_value(certificates, position);
 }
 
-static inline int copenssl_name_count(const GENERAL_NAMES *names) { return sk_GENERAL_NAME_num(names); }
+static inline void copenssl_set_certificate_bytes_max(SSL_CTX *context, long count) { SSL_CTX_set_max_cert_list(context, count); }
 
-static inline GENERAL_NAME *copenssl_name(const GENERAL_NAMES *names, int position) { return sk_GENERAL_NAME_value(names, position); }
+/// NULL unless the bytes are exactly one certificate in DER. Like the two functions after it, it leaves no error behind.
+static inline X509 *copenssl_decode_certificate(const unsigned char *bytes, long count) {
+    const unsigned char *position = bytes;
+    X509 *certificate = d2i_X509(NULL, &position, count);
+    ERR_clear_error();
+    if (position == bytes + count) return certificate;
+    X509_free(certificate);
+    return NULL;
+}
+
+static inline EVP_PKEY *copenssl_decode_private_key(const unsigned char *bytes, long count) {
+    EVP_PKEY *key = d2i_AutoPrivateKey(NULL, &bytes, count);
+    ERR_clear_error();
+    return key;
+}
+
+static inline X509_CRL *copenssl_decode_revocation_list(const unsigned char *bytes, long count) {
+    X509_CRL *list = d2i_X509_CRL(NULL, &bytes, count);
+    ERR_clear_error();
+    return list;
+}
+
+typedef int (*copenssl_security_check)(const SSL *, const SSL_CTX *, int, int, int, void *, void *);
+
+static inline int copenssl_check_all_but_certificates(
+    const SSL *session, const SSL_CTX *context, int operation, int bits, int kind, void *subject, void *usual) {
+    if ((operation & SSL_SECOP_OTHER_TYPE) == SSL_SECOP_OTHER_CERT) return 1;
+    return ((copenssl_security_check)usual)(session, context, operation, bits, kind, subject, NULL);
+}
+
+/// The security level goes on to count for versions, ciphers and the signatures of the handshake.
+static inline void copenssl_exempt_certificates_from_security_level(SSL_CTX *context) {
+    SSL_CTX_set0_security_ex_data(context, (void *)SSL_CTX_get_security_callback(context));
+    SSL_CTX_set_security_callback(context, copenssl_check_all_but_certificates);
+}
+
+/// With TLS 1.2, OpenSSL neither uses nor accepts a server's ECDSA certificate whose key usage lacks digitalSignature, and has no option
+/// for that. It reads the key usage once for each object and remembers it. So it is shown that bit for this one reading; the certificate
+/// is the same afterwards. To be called before anything else looks at the object's extensions.
+static inline void copenssl_ignore_key_usage(X509 *certificate) {
+    static const unsigned char digital_signature[] = {V_ASN1_BIT_STRING, 2, 7, 0x80};
+    int position = X509_get_ext_by_NID(certificate, NID_key_usage, -1);
+    if (position < 0) return;
+    ASN1_OCTET_STRING *value = X509_EXTENSION_get_data(X509_get_ext(certificate, position));
+    ASN1_OCTET_STRING original = *value;
+    value->data = (unsigned char *)digital_signature;
+    value->length = sizeof digital_signature;
+    X509_get_key_usage(certificate);
+    *value = original;
+    ERR_clear_error();
+}
 
 /// The contents of a BIO in memory, which keeps them.
 static inline long copenssl_memory(BIO *bio, char **bytes) { return BIO_get_mem_data(bio, bytes); }

@@ -27,12 +27,61 @@ import Testing
         let directory = try TemporaryDirectory()
         let path = directory.path + "/certificate.pem"
         try Files.replace(path, with: Bytes(Self.text))
-        let owner = try CertificateFile(path).certificates()[0]
-        let certificate = unsafe Certificate(owner.pointer)
+        let certificate = try CertificateFile(path).leaf()
         #expect(certificate.commonName == "żółw")
         #expect(certificate.hosts.text == "a.test, 10.0.0.1, ::1")
         #expect(certificate.isValid(for: "a.test") && certificate.isValid(for: "10.0.0.1") && certificate.isValid(for: "[::1]"))
         #expect(!certificate.isValid(for: "first") && !certificate.isValid(for: "żółw") && !certificate.isValid(for: ""))
-        withExtendedLifetime(owner) {}
+    }
+
+    private func read(_ text: String) -> [[UInt8]] { PEMBlock.all(in: Array(text.utf8)).map(\.contents) }
+
+    @Test func `a certificate that is cut off is refused, and no changed byte stops the process`() throws {
+        let whole = try #require(read(Self.text).first)
+        let original = try Certificate(encoded: whole)
+        #expect(original.isSigned(by: original) && "\(original.notAfter)" == "2126-11-23T12:48:00Z")
+        for position in whole.indices {
+            #expect(throws: CertificateFault.self) { try Certificate(encoded: Array(whole[..<position])) }
+            for byte in [0, 0x7F, 0x80, 0xFF, whole[position] ^ 1] where byte != whole[position] {
+                var changed = whole
+                changed[position] = byte
+                guard let certificate = try? Certificate(encoded: changed) else { continue }
+                #expect(throws: CertificateFault.self) {
+                    try ChainSearch.verify([certificate], for: .server, trusted: CertificatePool([original]), now: original.notBefore)
+                }
+            }
+        }
+    }
+
+    @Test func `a certificate is valid from its first to its last second`() throws {
+        let certificate = try Certificate(encoded: #require(read(Self.text).first))
+        let (first, last) = (certificate.notBefore.seconds, certificate.notAfter.seconds)
+        for (now, isValid) in [(first - 1, false), (first, true), (last, true), (last + 1, false)] {
+            let trusted = CertificatePool([certificate])
+            #expect(((try? ChainSearch.verify([certificate], for: .client, trusted: trusted, now: .init(seconds: now))) != nil) == isValid)
+        }
+    }
+
+    @Test func `a damaged block is left out, and the text around blocks does not matter`() {
+        let good = "-----BEGIN A----- \r\n  AQ\tID\r\n\r\nBA==\r\n-----END A-----"
+        for before in ["", "\u{FEFF}", "subject: x\n", "-----BEGIN A-----\nAQID\n", "-----BEGIN A-----\nA!ID\n-----END A-----\n"] {
+            #expect(read(before + good) == [[1, 2, 3, 4]], "\(before)")
+        }
+        #expect(read("-----BEGIN A-----\nAQID\n-----END B-----\n").isEmpty && read("-----BEGIN A-----\nAQI\n-----END A-----\n").isEmpty)
+    }
+
+    @Test(
+        arguments: [
+            ("A.test", "a.TEST.", true), ("a.test.", "a.test", false), ("a.test.", "a.test.", true), ("*.test", "a_b.test", true),
+            ("*.test", "test", false), ("*.test", "a.b.test", false), ("*.test", ".test", false), ("*.test", "*.test", true), ("*", "a", false),
+            ("a*.test", "ab.test", false), ("a.*.test", "a.b.test", false), ("system:node", "System:Node", true), (".", ".", false), ("", "", false),
+        ])
+    func `names are compared with hosts as Go compares them`(name: String, host: String, isMatch: Bool) {
+        #expect(HostName(name).matches(HostName(host)) == isMatch)
+    }
+
+    @Test func `a wildcard is excluded if one of its hosts is`() {
+        let (subtree, wildcard) = (HostName("secret.a.test"), HostName("*.a.test"))
+        #expect(subtree.overlaps(wildcard) && !subtree.contains(wildcard) && !subtree.overlaps(HostName("*.b.test")))
     }
 }

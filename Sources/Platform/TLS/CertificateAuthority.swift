@@ -76,8 +76,7 @@ package struct CertificateAuthority {
         let (found, itsKey) = try identity.read()
         guard Self.fit(found, itsKey) else { return .unpaired }
         return withExtendedLifetime(found) {
-            let present = unsafe Certificate(found.pointer)
-            guard unsafe X509_verify(found.pointer, key.pointer) == 1 else {
+            guard unsafe X509_verify(found.pointer, key.pointer) == 1, let present = try? unsafe Certificate(found.pointer) else {
                 ERR_clear_error()
                 return .foreign
             }

@@ -1,10 +1,6 @@
 import Base
-import COpenSSL
 
 /// Certificates, keys and revocation lists from files. Every error names the file.
-///
-/// Each read gives OpenSSL a function that has no password. Without one it would ask for it on the terminal.
-@safe
 struct CertificateFile {
     let path: String
     private let contents: Bytes
@@ -15,71 +11,63 @@ struct CertificateFile {
         do throws(FileError) { contents = try Files.read(path, bytesMax: Self.bytesMax) } catch { throw TLSError("\(error)") }
     }
 
-    /// Calls `body` with the contents as a BIO, which does not copy them.
-    private func reading<R>(_ body: (OpaquePointer) throws(TLSError) -> R) throws(TLSError) -> R {
-        ERR_clear_error()
-        return try unsafe contents.span.withUnsafeBytes { bytes throws(TLSError) in
-            guard let bio = unsafe OpenSSLObject(BIO_new_mem_buf(bytes.baseAddress, Int32(bytes.count)), { unsafe BIO_free_all($0) }) else {
-                throw TLSError("out of memory while reading \(path)")
-            }
-            return try unsafe body(bio.pointer)
-        }
-    }
+    var blocks: [PEMBlock] { PEMBlock.all(in: contents.span.array) }
 
-    /// At least one, in the file's order.
+    /// At least one, in the file's order. Other blocks, such as a key, are left out.
     func certificates() throws(TLSError) -> [OpenSSLObject] {
-        let found = try unsafe reading { bio throws(TLSError) in
-            var found: [OpenSSLObject] = []
-            while let next = unsafe OpenSSLObject(PEM_read_bio_X509(bio, nil, { _, _, _, _ in -1 }, nil), { unsafe X509_free($0) }) {
-                found.append(next)
+        var found: [OpenSSLObject] = []
+        for block in blocks where block.label.hasSuffix("CERTIFICATE") {
+            guard let next = OpenSSLObject.certificate(block.contents) else {
+                throw TLSError("certificate \(found.count + 1) in \(path) cannot be read: it is damaged, or other data follows it in its block")
             }
-            // Reading ends with this error at the end of the file, and with another at a damaged certificate.
-            let error = OpenSSL.takeError()
-            guard error == 0 || ERR_GET_REASON(error) == PEM_R_NO_START_LINE else {
-                throw TLSError("certificate \(found.count + 1) in \(path) cannot be read: \(OpenSSL.text(error))")
-            }
-            return found
+            found.append(next)
         }
-        guard !found.isEmpty else { throw TLSError("\(path) holds no certificate in PEM format (\"-----BEGIN CERTIFICATE-----\")") }
+        guard !found.isEmpty else {
+            throw TLSError(
+                "\(path) holds no certificate in PEM format (from a line \"-----BEGIN CERTIFICATE-----\" to a line \"-----END CERTIFICATE-----\")")
+        }
         return found
     }
 
-    func privateKey() throws(TLSError) -> OpenSSLObject {
-        try unsafe reading { bio throws(TLSError) in
-            guard let key = unsafe OpenSSLObject(PEM_read_bio_PrivateKey(bio, nil, { _, _, _, _ in -1 }, nil), { unsafe EVP_PKEY_free($0) })
-            else {
-                throw TLSError("\(path) holds no private key in PEM format without a password (\(OpenSSL.text(OpenSSL.takeError())))")
-            }
-            return key
+    /// The first certificate: that of the file's owner.
+    func leaf() throws(TLSError) -> Certificate { try read(certificates()[0], number: 1) }
+
+    func authorities() throws(TLSError) -> [Certificate] {
+        try certificates().enumerated().map { entry throws(TLSError) in try read(entry.element, number: entry.offset + 1) }
+    }
+
+    private func read(_ object: OpenSSLObject, number: Int) throws(TLSError) -> Certificate {
+        defer { withExtendedLifetime(object) {} }
+        do throws(CertificateFault) { return try unsafe Certificate(object.pointer) } catch {
+            throw TLSError("certificate \(number) in \(path) cannot be used: x509: \(error)")
         }
+    }
+
+    /// The first one, as PKCS #1, PKCS #8 or SEC 1. As in Go its contents say which, not its label.
+    func privateKey() throws(TLSError) -> OpenSSLObject {
+        guard let block = blocks.first(where: { $0.label.hasSuffix("PRIVATE KEY") }) else {
+            throw TLSError("\(path) holds no private key in PEM format (\"-----BEGIN PRIVATE KEY-----\")")
+        }
+        if let key = OpenSSLObject.privateKey(block.contents) { return key }
+        guard block.hasHeaders || block.label.hasPrefix("ENCRYPTED") else {
+            throw TLSError("\(path) holds no private key that can be read: it is damaged, or neither PKCS #1, PKCS #8 nor SEC 1")
+        }
+        throw TLSError("\(path) holds no private key without a password; `openssl pkey -in \(path)` prints the key without it")
     }
 
     /// All lists of a PEM file, or the one of a DER file.
     func revocations() throws(TLSError) -> [OpenSSLObject] {
-        var found = try unsafe reading { bio throws(TLSError) in
-            var found: [OpenSSLObject] = []
-            while let next = unsafe OpenSSLObject(PEM_read_bio_X509_CRL(bio, nil, { _, _, _, _ in -1 }, nil), { unsafe X509_CRL_free($0) }) {
-                found.append(next)
-            }
-            return found
+        let listed = blocks.filter { $0.label == "X509 CRL" }.map(\.contents)
+        let encoded = listed.isEmpty ? [contents.span.array] : listed
+        let found = encoded.compactMap(OpenSSLObject.revocationList)
+        guard found.count == encoded.count else {
+            throw TLSError("\(path) holds no certificate revocation list, neither in PEM nor in DER format, or a damaged one")
         }
-        if found.isEmpty {
-            found = try unsafe reading { bio throws(TLSError) in
-                unsafe OpenSSLObject(d2i_X509_CRL_bio(bio, nil), { unsafe X509_CRL_free($0) }).map { [$0] } ?? []
-            }
-        }
-        ERR_clear_error()
-        guard !found.isEmpty else { throw TLSError("\(path) holds no certificate revocation list, neither in PEM nor in DER format") }
         return found
     }
+}
 
-    /// Where the authorities are that the system trusts, in the order in which Go looks.
-    static func systemAuthorities(_ environment: (String) -> String?) -> String? {
-        if let named = environment("SSL_CERT_FILE"), !named.isEmpty { return named }
-        let places = [
-            "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/pki/tls/cacert.pem",
-            "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/cert.pem",
-        ]
-        return places.first { path in (try? Files.kind(path)) == .file }
-    }
+extension TLSSettings.Identity {
+    /// The name in the certificate, which members may take for a user; empty if there is none.
+    package func commonName() throws(TLSError) -> String { try CertificateFile(certificateFile).leaf().commonName }
 }

@@ -37,6 +37,29 @@ final class OpenSSLObject {
     deinit { unsafe release(pointer) }
 }
 
+extension OpenSSLObject {
+    /// From DER. Nil if the bytes are anything else, or more.
+    static func certificate(_ bytes: [UInt8]) -> OpenSSLObject? {
+        unsafe OpenSSLObject(copenssl_decode_certificate(bytes, bytes.count), { unsafe X509_free($0) })
+    }
+
+    static func privateKey(_ bytes: [UInt8]) -> OpenSSLObject? {
+        unsafe OpenSSLObject(copenssl_decode_private_key(bytes, bytes.count), { unsafe EVP_PKEY_free($0) })
+    }
+
+    static func revocationList(_ bytes: [UInt8]) -> OpenSSLObject? {
+        unsafe OpenSSLObject(copenssl_decode_revocation_list(bytes, bytes.count), { unsafe X509_CRL_free($0) })
+    }
+
+    /// What was written to this BIO in memory.
+    var contents: [UInt8] {
+        var start: UnsafeMutablePointer<CChar>?
+        let count = unsafe copenssl_memory(pointer, &start)
+        guard count > 0, let start = unsafe start else { return [] }
+        return unsafe [UInt8](UnsafeRawBufferPointer(start: start, count: count))
+    }
+}
+
 /// Settings or files that TLS cannot be used with. The text names the file and says what to do.
 package struct TLSError: Error, Equatable, CustomStringConvertible {
     package let description: String

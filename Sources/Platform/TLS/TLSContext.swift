@@ -13,11 +13,15 @@ package final class TLSContext: @unchecked Sendable {
     /// OpenSSL's `SSL_CTX`. Any thread may use it because it is not changed after `init`, and its counts are atomic.
     private let owner: OpenSSLObject
     var pointer: OpaquePointer { unsafe owner.pointer }
+    private let trusted: CertificatePool
     private let revocations: [OpenSSLObject]
     /// When the own certificate expires; nil without one. By the monotonic clock.
     let expiry: Instant?
     /// The subject of the own certificate.
     let subject: String
+
+    /// Of all certificates that the other side sends, as in Go.
+    private static let chainBytesMax = 256 << 10
 
     package init(_ role: Role, _ settings: TLSSettings) throws(TLSError) {
         OpenSSL.start()
@@ -38,24 +42,29 @@ package final class TLSContext: @unchecked Sendable {
             throw TLSError("a server needs a certificate and its key")
         }
         expiry = certificate.map { Clock.now + .seconds($0.secondsLeft) }
-        subject = certificate?.subject ?? ""
+        subject = certificate?.subject.text ?? ""
+        trusted = CertificatePool(settings.verifiesPeer ? try unsafe TLSContext.authorities(settings.authoritiesFile, context, role) : [])
         if settings.verifiesPeer {
-            try unsafe TLSContext.trust(settings.authoritiesFile, context, role)
-            let mode = role == .server ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_PEER
-            unsafe SSL_CTX_set_verify(context, mode) { unsafe TLSLayer.judge($0, $1) }
+            unsafe SSL_CTX_set_verify(context, role == .server ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_PEER, nil)
         }
+        unsafe SSL_CTX_set_cert_verify_callback(context, { store, _ in unsafe TLSLayer.judge(store) }, nil)
         revocations = try settings.revocationsFile.map { path throws(TLSError) in try CertificateFile(path).revocations() } ?? []
     }
 
     private static func setBehaviour(_ context: OpaquePointer) {
-        // Keys of 1024 bits are allowed as in Go, SHA-1 in signatures is not. Distributions choose other levels for their builds.
+        // Keys of 1024 bits are allowed as in Go, SHA-1 in the handshake is not. Distributions choose other levels for their builds.
         unsafe SSL_CTX_set_security_level(context, 1)
+        // A chain may well end with an authority that has signed itself with SHA-1. The other side judges what is sent.
+        unsafe copenssl_exempt_certificates_from_security_level(context)
+        unsafe copenssl_set_certificate_bytes_max(context, chainBytesMax)
         unsafe SSL_CTX_set_options(
             context,
             COPENSSL_OP_NO_RENEGOTIATION | COPENSSL_OP_NO_COMPRESSION | COPENSSL_OP_CIPHER_SERVER_PREFERENCE | COPENSSL_OP_PRIORITIZE_CHACHA)
         // A connection writes from where it keeps the rest, and idle ones hold no buffers.
         unsafe copenssl_set_mode(
             context, Int(SSL_MODE_ENABLE_PARTIAL_WRITE) | Int(SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER) | Int(SSL_MODE_RELEASE_BUFFERS))
+        // Exactly the certificates of the file are sent.
+        unsafe copenssl_set_mode(context, Int(SSL_MODE_NO_AUTO_CHAIN))
         // One system call for as many records as have come, instead of two for each.
         unsafe copenssl_set_read_ahead(context)
         // Sessions are resumed by tickets, which clients keep. Their keys belong to this context: no ticket outlives a change of the files.
@@ -92,8 +101,11 @@ package final class TLSContext: @unchecked Sendable {
     }
 
     private static func use(_ identity: TLSSettings.Identity, _ context: OpaquePointer) throws(TLSError) -> Certificate {
-        let certificates = try CertificateFile(identity.certificateFile).certificates()
+        let file = try CertificateFile(identity.certificateFile)
+        let (certificates, leaf) = (try file.certificates(), try file.leaf())
         let key = try CertificateFile(identity.keyFile).privateKey()
+        if let reason = leaf.keyKind.refusal { throw TLSError("the certificate in \(identity.certificateFile) cannot be used: \(reason)") }
+        unsafe copenssl_ignore_key_usage(certificates[0].pointer)
         guard unsafe SSL_CTX_use_certificate(context, certificates[0].pointer) == 1 else {
             throw TLSError("the certificate in \(identity.certificateFile) cannot be used: \(OpenSSL.text(OpenSSL.takeError()))")
         }
@@ -109,27 +121,37 @@ package final class TLSContext: @unchecked Sendable {
                     "certificate \(position + 1) in \(identity.certificateFile) cannot be used: \(OpenSSL.text(OpenSSL.takeError()))")
             }
         }
-        // The context holds it from now on.
-        return unsafe Certificate(SSL_CTX_get0_certificate(context)!)
+        return leaf
     }
 
-    private static func trust(_ file: String?, _ context: OpaquePointer, _ role: Role) throws(TLSError) {
-        let path = file ?? CertificateFile.systemAuthorities { name in unsafe getenv(name).map { unsafe String(cString: $0) } }
-        // Each certificate of the file is trusted by itself, also one that another has signed.
-        unsafe _ = X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), UInt(X509_V_FLAG_PARTIAL_CHAIN))
-        // A system without trusted authorities trusts no server.
-        guard let path else { return }
-        let store = unsafe SSL_CTX_get_cert_store(context)
-        for authority in try CertificateFile(path).certificates() {
-            unsafe _ = X509_STORE_add_cert(store, authority.pointer)
-            // Clients with several certificates choose one by these names.
-            if role == .server, file != nil { unsafe _ = SSL_CTX_add_client_CA(context, authority.pointer) }
-        }
+    private static func authorities(_ path: String?, _ context: OpaquePointer, _ role: Role) throws(TLSError) -> [Certificate] {
+        guard let path else { return SystemAuthorities.load { name in unsafe getenv(name).map { unsafe String(cString: $0) } } }
+        let authorities = try CertificateFile(path).authorities()
+        // Clients with several certificates choose one by these names.
+        for authority in authorities.compactMap(\.decoded) where role == .server { unsafe _ = SSL_CTX_add_client_CA(context, authority.pointer) }
         ERR_clear_error()
+        return authorities
+    }
+
+    /// Throws why the other side is not accepted. `sent` is OpenSSL's list of its certificates, its own first. A client passes the
+    /// `host` that it connects to. Returns the other side's own certificate.
+    func verify(sent: OpaquePointer, host: String) throws(CertificateFault) -> Certificate {
+        var chain: [Certificate] = []
+        do throws(CertificateFault) {
+            for position in 0..<(unsafe copenssl_certificate_count(sent)) {
+                chain.append(try unsafe Certificate(copenssl_certificate(sent, position)))
+            }
+            guard let leaf = chain.first else { throw CertificateFault("no certificate was sent") }
+            let now = CertificateTime(seconds: Clock.wallNanoseconds / 1_000_000_000)
+            try ChainSearch.verify(chain, for: role == .client ? .server : .client, trusted: trusted, now: now)
+            if role == .client, !leaf.isValid(for: host) { throw CertificateFault(TLSFailure.text(hostIsNot: host, leaf), kind: .wrongHost) }
+        } catch { throw CertificateFault("failed to verify certificate: x509: \(error)", kind: error.kind) }
+        if let reason = unsafe refusal(of: chain[0], sent: sent) { throw CertificateFault(reason, kind: .revoked) }
+        return chain[0]
     }
 
     /// Why the other side's certificate is not accepted, although its chain is valid; nil when it is.
-    func refusal(of certificate: Certificate, sent: OpaquePointer?) -> String? {
+    private func refusal(of certificate: Certificate, sent: OpaquePointer?) -> String? {
         if let serial = unsafe revokedSerial(in: sent) { return "certificate serial \(serial) revoked" }
         if !settings.allowedNames.isEmpty, !settings.allowedNames.contains(certificate.commonName) {
             return
@@ -149,8 +171,8 @@ package final class TLSContext: @unchecked Sendable {
             let serial = unsafe X509_get0_serialNumber(copenssl_certificate(sent, position))
             for list in revocations {
                 var entry: OpaquePointer?
-                // 2: the entry takes an earlier one back.
-                guard unsafe X509_CRL_get0_by_serial(list.pointer, &entry, serial) == 1 else { continue }
+                // As in etcd every entry counts, whatever its reason.
+                guard unsafe X509_CRL_get0_by_serial(list.pointer, &entry, serial) != 0 else { continue }
                 let count = unsafe Int(ASN1_STRING_length(serial))
                 let bytes = unsafe UnsafeBufferPointer(start: ASN1_STRING_get0_data(serial), count: count)
                 return unsafe bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()

@@ -27,26 +27,10 @@ enum TLSFailure {
     /// Texts out of a certificate can have any length, and each refused connection may write one to the log.
     static func shortened(_ text: String) -> String { text.utf8.count <= 200 ? text : text.prefix(200) + "…" }
 
-    /// By OpenSSL's number for a fault in the chain of certificates.
-    static func text(fault: Int32, _ certificate: Certificate) -> String {
-        let reason: String
-        switch fault {
-        case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT, X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY, X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT,
-            X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN, X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-            reason = "certificate signed by unknown authority"
-        case X509_V_ERR_CERT_HAS_EXPIRED, X509_V_ERR_CERT_NOT_YET_VALID: reason = "certificate has expired or is not yet valid"
-        case X509_V_ERR_INVALID_PURPOSE: reason = "certificate specifies an incompatible key usage"
-        default: reason = unsafe String(cString: X509_verify_cert_error_string(Int(fault)))
-        }
-        return "tls: failed to verify certificate: x509: \(reason) (\(TLSFailure.shortened(certificate.subject)))"
-    }
-
     static func text(hostIsNot host: String, _ certificate: Certificate) -> String {
         let hosts = certificate.hosts
-        let reason =
-            hosts.isEmpty
+        return hosts.isEmpty
             ? "certificate names no hosts as alternative names, and needs \(host)"
             : "certificate is valid for \(TLSFailure.shortened(hosts.text)), not \(host)"
-        return "tls: failed to verify certificate: x509: " + reason
     }
 }

@@ -36,8 +36,9 @@ package final class TLSLayer: ByteStreamLayer {
     package private(set) var failure: String?
     /// Why the other side's certificate was refused.
     private var refusal: String?
-    /// `judge` has accepted the other side's own certificate.
-    private var isPeerAccepted = false
+    /// The other side's own certificate, from when `judge` has accepted it to the end of the handshake.
+    private var accepted: Certificate?
+    private var peerName = ""
     private var callAgain: () -> Void = {}
     /// Is kept until the end, because it must not be released while it calls.
     private var addressCheck: ClientAddressCheck?
@@ -225,17 +226,14 @@ package final class TLSLayer: ByteStreamLayer {
     private func admits() -> Bool {
         state = .open
         guard context.settings.verifiesPeer else { return true }
-        guard let found = unsafe SSL_get0_peer_certificate(session) else {
-            end("tls: the other side has no certificate")
-            return false
-        }
-        let certificate = unsafe Certificate(found)
         // A resumed session brings the certificate of the first handshake, judged by the same rules. Only time has passed.
         let isResumed = unsafe SSL_session_reused(session) == 1
-        guard isPeerAccepted || isResumed && certificate.secondsLeft > 0 else {
+        if isResumed, let found = unsafe SSL_get0_peer_certificate(session) { accepted = try? unsafe Certificate(found) }
+        guard let certificate = accepted.take(), !isResumed || certificate.secondsLeft > 0 else {
             end(isResumed ? "tls: the certificate has expired since the session began" : "tls: the certificate was not verified")
             return false
         }
+        peerName = certificate.commonName
         guard context.settings.checksClientAddress else { return true }
         guard let address = Socket.peerAddress(descriptor) else {
             // A connection that was reset has no address any more. What it has sent must not be read without the comparison.
@@ -266,44 +264,30 @@ package final class TLSLayer: ByteStreamLayer {
 
     /// The common name in the client's certificate, where it names a user.
     package var userName: String {
-        guard context.settings.namesUsers, case .open = state, let certificate = unsafe SSL_get0_peer_certificate(session) else { return "" }
-        return unsafe Certificate(certificate).commonName
+        guard context.settings.namesUsers, case .open = state else { return "" }
+        return peerName
     }
 
-    /// Is called by OpenSSL during the handshake: for each fault of the chain, and for each certificate that is in order, the other
-    /// side's own last. Returns 1 to go on.
-    static func judge(_ isValid: Int32, _ store: OpaquePointer?) -> Int32 {
+    /// Is called by OpenSSL during the handshake, in place of its own verification of the other side's certificates. Returns 1 to go on.
+    static func judge(_ store: OpaquePointer?) -> Int32 {
         guard let store = unsafe store,
             let session = unsafe X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()),
-            let layer = unsafe SSL_get_ex_data(OpaquePointer(session), 0), let found = unsafe X509_STORE_CTX_get_current_cert(store)
+            let layer = unsafe SSL_get_ex_data(OpaquePointer(session), 0), let sent = unsafe X509_STORE_CTX_get0_untrusted(store)
         else { return 0 }
-        let certificate = unsafe Certificate(found)
-        return unsafe Unmanaged<TLSLayer>.fromOpaque(layer)._withUnsafeGuaranteedRef { layer in
-            isValid == 1 ? unsafe layer.judge(certificate, store) : unsafe layer.judge(fault: X509_STORE_CTX_get_error(store), certificate)
-        }
+        unsafe copenssl_ignore_key_usage(X509_STORE_CTX_get0_cert(store))
+        let code = unsafe Unmanaged<TLSLayer>.fromOpaque(layer)._withUnsafeGuaranteedRef { unsafe $0.judge(sent: sent) }
+        unsafe X509_STORE_CTX_set_error(store, code)
+        return code == X509_V_OK ? 1 : 0
     }
 
-    private func judge(_ certificate: Certificate, _ store: OpaquePointer) -> Int32 {
-        guard unsafe X509_STORE_CTX_get_error_depth(store) == 0 else { return 1 }
-        if context.role == .client, !certificate.isValid(for: host) {
-            refusal = TLSFailure.text(hostIsNot: host, certificate)
-            unsafe X509_STORE_CTX_set_error(store, X509_V_ERR_HOSTNAME_MISMATCH)
-            return 0
+    /// Returns OpenSSL's number for the fault.
+    private func judge(sent: OpaquePointer) -> Int32 {
+        guard context.settings.verifiesPeer else { return X509_V_OK }
+        do throws(CertificateFault) { accepted = try unsafe context.verify(sent: sent, host: host) } catch {
+            refusal = "tls: \(error)"
+            return error.code
         }
-        guard let reason = unsafe context.refusal(of: certificate, sent: X509_STORE_CTX_get0_untrusted(store)) else {
-            isPeerAccepted = true
-            return 1
-        }
-        refusal = "tls: " + reason
-        unsafe X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REVOKED)
-        return 0
-    }
-
-    private func judge(fault: Int32, _ certificate: Certificate) -> Int32 {
-        // Go takes "any purpose" for every purpose.
-        if fault == X509_V_ERR_INVALID_PURPOSE, certificate.servesAnyPurpose { return 1 }
-        refusal = TLSFailure.text(fault: fault, certificate)
-        return 0
+        return X509_V_OK
     }
 
     /// HTTP/2 is preferred. A client that offers neither it nor HTTP/1.1 is refused (RFC 7301 §3.2).

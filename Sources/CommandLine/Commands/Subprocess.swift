@@ -1,21 +1,21 @@
-import CommandLine
 import Glibc
 
 /// Runs a program with this process's standard streams, and waits for it.
-enum Subprocess {
+package enum Subprocess {
     /// `environment` ("NAME=value") is added to this process's own. Returns nil when the program succeeds, otherwise the problem.
-    static func run(_ words: [String], environment: [String]) -> String? {
+    package static func run(_ words: [String], environment: [String]) -> String? {
         var process: pid_t = 0
         if let problem = unsafe spawn(&process, words, environment, nil, nil) { return problem }
         return problem(wait(for: process))
     }
 
     /// Starts a program that runs beside this one: with nothing to read, and with signals as programs expect them, whatever this process
-    /// does with its own. Returns why it does not start, or nil.
-    static func start(_ process: inout pid_t, _ words: [String], _ environment: [String]) -> String? {
+    /// does with its own. `outputs` take the place of its standard output and standard error. Returns why it does not start, or nil.
+    package static func start(_ process: inout pid_t, _ words: [String], _ environment: [String], outputs: [Int32] = []) -> String? {
         var actions = unsafe posix_spawn_file_actions_t()
         unsafe posix_spawn_file_actions_init(&actions)
         unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
+        for (index, output) in outputs.enumerated() { unsafe posix_spawn_file_actions_adddup2(&actions, output, Int32(index + 1)) }
         var attributes = posix_spawnattr_t()
         unsafe posix_spawnattr_init(&attributes)
         defer {
@@ -50,21 +50,21 @@ enum Subprocess {
         return "fork/exec \(words[0]): \(reason.lowercased())"
     }
 
-    static func wait(for process: pid_t) -> Int32 {
+    package static func wait(for process: pid_t) -> Int32 {
         var status: Int32 = 0
         while unsafe waitpid(process, &status, 0) < 0, errno == EINTR {}
         return status
     }
 
     /// What Go says of a status from `waitpid`; nil for success.
-    static func problem(_ status: Int32) -> String? {
+    package static func problem(_ status: Int32) -> String? {
         if status == 0 { return nil }
         let signal = status & 0x7F
         return signal == 0 ? "exit status \(status >> 8 & 0xFF)" : unsafe "signal: \(String(cString: strsignal(signal)).lowercased())"
     }
 
     /// The exit status by which etcd's tool passes it on: 255 for a program that a signal has ended.
-    static func exitStatus(_ status: Int32) -> Int32 { status & 0x7F == 0 ? status >> 8 & 0xFF : 255 }
+    package static func exitStatus(_ status: Int32) -> Int32 { status & 0x7F == 0 ? status >> 8 & 0xFF : 255 }
 
     private static func withStrings<R>(_ texts: [String], _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>) -> R) -> R {
         var pointers: [UnsafeMutablePointer<CChar>?] = unsafe texts.map { unsafe strdup($0) } + [nil]

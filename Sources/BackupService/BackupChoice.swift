@@ -1,4 +1,5 @@
 import Base
+import CommandLine
 import Platform
 
 /// Which backup somebody means who names a moment. Pure functions.
@@ -20,12 +21,12 @@ struct BackupChoice {
         guard let oldest = backups.first else {
             throw BackupFailure(.storage, "there are no backups \(cluster.isEmpty ? "" : "of cluster \(cluster) ")in \(place)")
         }
-        guard let end = moment.isEmpty ? now : Self.lastSecond(of: moment) else {
-            throw BackupFailure(.storage, "--at is \"\(moment)\": write a date as 2026-12-21, 2026-12-21T10:00 or 2026-12-21T10:00:00+01:00")
-        }
+        let parsed = try parsedMoment()
+        let end = parsed?.seconds ?? now
         // A clock that was wrong may have dated all of them ahead.
         guard let chosen = backups.last(where: { $0.seconds <= end }) ?? (moment.isEmpty ? oldest : nil) else {
-            throw BackupFailure(.storage, "there is no backup of \(moment) or before in \(place); the oldest is of \(oldest.time)")
+            let instant = parsed.map { ", which is \($0)," } ?? ""
+            throw BackupFailure(.storage, "there is no backup of \(moment)\(instant) or before in \(place); the oldest is of \(oldest.time)")
         }
         let rivals = Self.rivals(of: chosen.cluster, in: backups, by: end)
         guard rivals.isEmpty else {
@@ -45,12 +46,11 @@ struct BackupChoice {
         return others.filter { other in backups.of(other).contains { $0.seconds > first.seconds } }.sorted()
     }
 
-    /// Of the day, hour, minute or second that the text names, in seconds since 1970.
-    static func lastSecond(of text: String) -> Int64? {
-        let text = String(text.map { $0 == " " ? "T" : $0 })
-        let bare = text.hasSuffix("Z") ? String(text.dropLast()) : text
-        let rests = [10: "T23:59:59Z", 13: ":59:59Z", 16: ":59Z", 19: "Z"]
-        let whole = rests[bare.utf8.count].map { bare + $0 } ?? text
-        return (WallTime.parse(whole) ?? WallTime.parse(text)).map { $0 / 1_000_000_000 }
+    /// Nil if none is named.
+    func parsedMoment() throws(BackupFailure) -> Moment? {
+        guard !moment.isEmpty else { return nil }
+        do throws(Moment.Mistake) { return try Moment(moment, now: now) } catch {
+            throw BackupFailure(.storage, "--at is \(GoText.quote(String(moment.prefix(Moment.textBytesMax)))): \(error.reason)")
+        }
     }
 }

@@ -100,7 +100,7 @@ import Testing
     }
 
     @Test func `a date without a backup and a text that is no date are errors that name them`() {
-        for text in ["2026-12-19", "yesterday", "2026-13-01", "2026-12-21T"] { #expect(refusal(from: backups, text).contains(text)) }
+        for text in ["2026-12-19", "3 days ago", "some day", "2026-13-01", "2026-12-21T"] { #expect(refusal(from: backups, text).contains(text)) }
         #expect(refusal(from: []).contains("there are no backups in here"))
     }
 

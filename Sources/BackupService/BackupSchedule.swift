@@ -15,7 +15,7 @@ struct BackupSchedule {
         var made: Backup?
         while true {
             do throws(BackupFailure) {
-                let storage = try settings.storage.open()
+                let storage = try settings.storage.open(logger: logger)
                 try storage.prepare()
                 let all = try storage.list()
                 // The newest one is the cluster's own, most probably. That counts until the cluster can be asked.
@@ -49,7 +49,7 @@ struct BackupSchedule {
     func makeOne() throws(BackupFailure) -> Backup {
         let began = Clock.now
         // Credentials may have been replaced since the last time.
-        let storage = try settings.storage.open()
+        let storage = try settings.storage.open(logger: logger)
         try storage.prepare()
         let made = try BackupRun(settings: settings, logger: logger).make(in: storage)
         state.noteSuccess(made, took: Clock.now - began)

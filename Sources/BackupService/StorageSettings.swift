@@ -17,19 +17,24 @@ struct StorageSettings: Sendable {
         var name: String
         /// Before the names of all backups: empty, or with a slash at its end.
         var prefix: String
-        var endpoint: WebAddress
-        var region: String
-        var authoritiesFile: String?
         var partBytes: Int
-        /// Holds the credentials, or where they are.
-        var environment: [(name: String, value: String)]
+        /// These four are the flags. What they leave open comes from `AWSConfiguration`.
+        var endpoint: Setting?
+        var region: Setting?
+        var addressingStyle: Setting?
+        var authorities: Setting?
+        var environment: AWSEnvironment
     }
 
     static let flags: [CommandFlag] = [
         CommandFlag("to", nil, .string, "", "where backups are kept: a folder, or s3://bucket/prefix; each cluster should have its own"),
-        CommandFlag("s3-endpoint", nil, .string, "", "URL of a storage with the protocol of S3; by default that of Amazon in --s3-region"),
-        CommandFlag("s3-region", nil, .string, "", "region of the bucket; by default that of AWS_REGION, or us-east-1"),
-        CommandFlag("s3-cacert", nil, .string, "", "authorities that may sign the certificate of --s3-endpoint"),
+        CommandFlag(
+            "s3-endpoint", nil, .string, "",
+            "URL of a storage with the protocol of S3; by default that of AWS_ENDPOINT_URL or the profile, or Amazon's"),
+        CommandFlag("s3-region", nil, .string, "", "region of the bucket; by default that of AWS_REGION or the profile, or us-east-1"),
+        CommandFlag(
+            "s3-addressing-style", nil, .string, "", "virtual names the bucket in the host, path in the path; auto is virtual only for Amazon"),
+        CommandFlag("s3-cacert", nil, .string, "", "authorities that may sign the certificate of --s3-endpoint; by default AWS_CA_BUNDLE"),
         CommandFlag("s3-part-mib", nil, .uint, "256", "longer backups are uploaded in parts of so many MiB"),
         CommandFlag(
             "work-dir", nil, .string, "",
@@ -46,10 +51,11 @@ struct StorageSettings: Sendable {
         workDirectory = flags.text("work-dir").isEmpty ? usual : flags.text("work-dir")
     }
 
-    func open() throws(BackupFailure) -> any BackupStorage {
+    /// Reads the files with credentials and settings anew, since they are replaced while the service runs.
+    func open(logger: Logger) throws(BackupFailure) -> any BackupStorage {
         switch place {
         case .folder(let path): BackupFolder(path)
-        case .bucket(let bucket): try S3Bucket(bucket)
+        case .bucket(let bucket): try S3Bucket(bucket, logger: logger)
         }
     }
 }
@@ -61,22 +67,22 @@ extension StorageSettings.Bucket {
         guard let name = parts.first, !place.hasPrefix("s3:///") else {
             throw BackupSettings.mistake("to", place, "names no bucket; write s3://bucket/prefix")
         }
-        func variable(_ names: String...) -> String? {
-            names.lazy.compactMap { name in environment.first { $0.name == name && !$0.value.isEmpty }?.value }.first
+        guard !name.hasPrefix("arn:") else {
+            throw BackupSettings.mistake("to", place, "ARNs are not supported; name the bucket, or the alias of the access point")
         }
-        let region = flags.text("s3-region").isEmpty ? variable("AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1" : flags.text("s3-region")
-        let usual = variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") ?? "https://s3.\(region).amazonaws.com\(region.hasPrefix("cn-") ? ".cn" : "")"
-        let url = flags.text("s3-endpoint").isEmpty ? usual : flags.text("s3-endpoint")
-        let endpoint: WebAddress
-        do throws(TransportURLError) { endpoint = try WebAddress(url) } catch { throw BackupSettings.mistake("s3-endpoint", url, "\(error)") }
         let partMiB = flags.uint("s3-part-mib")
         guard (5...5120).contains(partMiB) else {
             throw BackupSettings.mistake("s3-part-mib", flags.text("s3-part-mib"), "must be from 5 to 5120, which are S3's own bounds")
         }
-        let file = flags.text("s3-cacert")
+        func flag(_ name: String) -> Setting? { flags.text(name).isEmpty ? nil : Setting(flags.text(name), from: "--" + name) }
         self.init(
-            name: name, prefix: parts.dropFirst().map { $0 + "/" }.joined(), endpoint: endpoint, region: region,
-            authoritiesFile: file.isEmpty ? nil : file, partBytes: Int(partMiB) << 20,
-            environment: environment.filter { $0.name.hasPrefix("AWS_") || $0.name == "HOME" })
+            name: name, prefix: parts.dropFirst().map { $0 + "/" }.joined(), partBytes: Int(partMiB) << 20, endpoint: flag("s3-endpoint"),
+            region: flag("s3-region"), addressingStyle: flag("s3-addressing-style"), authorities: flag("s3-cacert"),
+            environment: AWSEnvironment(environment))
+        // Files may be mended while the service runs. A mistake in a flag or a variable ends it at once.
+        do throws(BackupFailure) {
+            if let url = endpoint ?? self.environment["AWS_ENDPOINT_URL_S3"] ?? self.environment["AWS_ENDPOINT_URL"] { _ = try url.webAddress() }
+            _ = try addressingStyle?.choice(of: "auto", "virtual", "path")
+        } catch { throw UsageError(error.description, status: 2) }
     }
 }

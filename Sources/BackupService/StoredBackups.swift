@@ -26,26 +26,34 @@ enum StoredBackups {
         text: """
             The copy gets its name, and replaces an earlier file, only when it is complete and was checked.
 
-            A restore makes a new cluster. A date from before it leads to a backup of the earlier one.
+            Without --at it takes the newest backup. A restore makes a new cluster. A date from before it leads to a backup of the earlier one.
             """,
         examples: """
             etcd-backup fetch --to /backup newest.db
             etcd-backup fetch --to /backup --at 2026-12-21T10:00 restore.db
+            etcd-backup fetch --to s3://bucket/prefix --at "3h ago" restore.db
             """,
         flags: StorageSettings.flags + [
             CommandFlag(
-                "at", nil, .string, "", "take the newest backup that was begun by then, in UTC: 2026-12-21, 2026-12-21T10:00; by default the newest"),
+                "at", nil, .string, "",
+                "take the newest backup that was begun by then, in UTC unless it has a zone: 2026-12-21, 2026-12-21T10:00+01:00, \"3h ago\""),
             clusterFlag,
         ]
     ) { input in
         reporting(input) { flags, settings, storage throws(BackupFailure) in
             guard input.arguments.count == 1 else { throw BackupFailure(.storage, "name one file for the copy") }
             let choice = BackupChoice(moment: flags.text("at"), cluster: flags.text("cluster"), place: storage.place)
+            let moment = try choice.parsedMoment()
             let backup = try choice.choose(from: storage.list())
             let path = input.arguments[0]
-            guard path != "-" else { return try print(backup, storage, through: settings.workDirectory) }
+            let note = moment.map { "--at \(GoText.quote(choice.moment)) is \($0); the newest backup by then is of \(backup.time)\n" } ?? ""
+            guard path != "-" else {
+                StandardStreams.error(note)
+                return try print(backup, storage, through: settings.workDirectory)
+            }
             try save(backup, storage, as: path)
             StandardStreams.output("\(backup.name) copied to \(path): revision \(backup.revision), \(GoText.size(UInt64(clamping: backup.bytes)))\n")
+            StandardStreams.output(note)
         }
     }
 
@@ -98,7 +106,9 @@ enum StoredBackups {
             let settings = try StorageSettings(flags, environment: environment)
             // These commands have no loop that would take signals.
             Signals.unblock()
-            do throws(BackupFailure) { try body(flags, settings, try settings.open()) } catch { throw UsageError(error.description) }
+            do throws(BackupFailure) { try body(flags, settings, try settings.open(logger: Logger(level: .error))) } catch {
+                throw UsageError(error.description)
+            }
             return 0
         } catch { return BackupProgram.refuse(error) }
     }

@@ -43,15 +43,6 @@ import Testing
                 .hasSuffix("Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"))
     }
 
-    @Test func `credentials come from the section of their profile`() {
-        let file =
-            "# keys\n[default]\naws_access_key_id = A\naws_secret_access_key=B=\n\n[ci]\r\naws_access_key_id=C\r\naws_secret_access_key = D\r\naws_session_token = E\r\n[half]\naws_access_key_id=F\n"
-        #expect(S3Credentials.parse(file, "default") == .init(keyID: "A", secret: "B=", sessionToken: nil))
-        #expect(S3Credentials.parse(file, "ci") == .init(keyID: "C", secret: "D", sessionToken: "E"))
-        #expect(S3Credentials.parse(file, "half") == nil)
-        #expect(S3Credentials.parse(file, "none") == nil)
-    }
-
     @Test func `text in answers is decoded once`() {
         let text = "<A><Key>a &amp;lt; &#98;&#x63; &unknown; &</Key></A><A><Key>2</Key></A><A><Key>"
         #expect(S3Text.value("Key", in: text[...]) == "a &lt; bc &unknown; &")

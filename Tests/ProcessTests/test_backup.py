@@ -272,6 +272,17 @@ def test_a_full_disk_keeps_what_is_there(member, client, tmp_path):
         assert files(tmp_path / "work") == []
 
 
+def test_the_instant_that_a_date_means_is_printed_with_its_zone(member, tmp_path):
+    run("--once", "--to", tmp_path / "kept", "--endpoints", member.address)
+    fetch = ("fetch", "--to", tmp_path / "kept", "--at")
+    instant = "2199-01-05T10:00:59+08:00 (2199-01-05T02:00:59Z in UTC)"
+    assert instant in run(*fetch, "2199-01-05 10:00 +0800", tmp_path / "copy.db").stdout
+    piped = subprocess.run([paths.BACKUP, *fetch, "2199-01-05 10:00 +0800", "-"], capture_output=True, check=True, timeout=PATIENCE)
+    assert instant in piped.stderr.decode() and piped.stdout == (tmp_path / "copy.db").read_bytes()
+    assert "(UTC), or before" in run(*fetch, "3h ago", tmp_path / "other.db", code=1).stderr
+    assert "does not exist" in run(*fetch, "2199-02-30", tmp_path / "other.db", code=1).stderr
+
+
 @pytest.fixture(scope="module")
 def bucket():
     with storage() as made:

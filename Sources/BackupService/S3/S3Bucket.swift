@@ -8,9 +8,9 @@ final class S3Bucket: BackupStorage {
     private let client: S3Client
     var place: String { "s3://\(settings.name)/\(settings.prefix)" }
 
-    init(_ settings: StorageSettings.Bucket) throws(BackupFailure) {
+    init(_ settings: StorageSettings.Bucket, logger: Logger) throws(BackupFailure) {
         self.settings = settings
-        client = try S3Client(settings)
+        client = try S3Client(settings, logger: logger)
     }
 
     private func key(_ backup: Backup) -> String { settings.prefix + backup.name }
@@ -59,19 +59,22 @@ final class S3Bucket: BackupStorage {
         try? abortOldUploads(before: backup.seconds - 86_400)
         let begun = try client.send(S3Client.Request("POST", key(backup), [("uploads", "")]))
         guard let id = S3Text.value("UploadId", in: begun.text[...]) else {
-            throw BackupFailure(.storage, "the storage at \(settings.endpoint) begins no upload in parts; raise --s3-part-mib")
+            throw BackupFailure(.storage, "the storage of \(place) begins no upload in parts; raise --s3-part-mib")
         }
         do throws(BackupFailure) {
             var parts = ""
             for (place, offset) in stride(from: 0, to: backup.bytes, by: settings.partBytes).enumerated() {
                 var request = S3Client.Request("PUT", key(backup), [("partNumber", "\(place + 1)"), ("uploadId", id)])
                 request.upload = S3Exchange.Upload(path: path, offset: offset, count: min(settings.partBytes, backup.bytes - offset))
-                let tag = try client.send(request).headers.header("etag") ?? ""
+                let tag = try client.send(request).response?.header("etag") ?? ""
                 parts += "<Part><PartNumber>\(place + 1)</PartNumber><ETag>\(tag)</ETag></Part>"
             }
             var request = S3Client.Request("POST", key(backup), [("uploadId", id)])
             request.body = "<CompleteMultipartUpload>\(parts)</CompleteMultipartUpload>"
-            _ = try client.send(request)
+            do throws(BackupFailure) { _ = try client.send(request) } catch {
+                // If only the answer to an attempt was lost, the next one finds no such upload.
+                guard (try? list())?.contains(backup) == true else { throw error }
+            }
         } catch {
             _ = try? client.send(S3Client.Request("DELETE", key(backup), [("uploadId", id)]))
             throw error

@@ -1,10 +1,8 @@
 import Base
-import Client
 import HTTP
 import Platform
-import Storage
 
-/// Sends signed requests to a storage with the protocol of S3, one at a time. Buckets stand in the path, which all such storages understand.
+/// Sends signed requests to a storage with the protocol of S3, one at a time. Follows a bucket to its region. For one thread.
 final class S3Client {
     struct Request {
         var method: String
@@ -23,95 +21,87 @@ final class S3Client {
         }
     }
 
-    struct Answer {
-        var headers: HTTP1ClientResponse
-        var text: String
+    private let bucket: String
+    private var location: S3Location
+    private let credentials: CredentialCache
+    private let transport: AWSTransport
+    private let logger: Logger
+
+    init(_ settings: StorageSettings.Bucket, logger: Logger) throws(BackupFailure) {
+        let configuration = try AWSConfiguration(settings.environment)
+        bucket = settings.name
+        self.logger = logger
+        location = try S3Location(settings, configuration)
+        transport = try AWSTransport(configuration, authorities: settings.authorities ?? configuration["ca_bundle"], logger: logger)
+        credentials = try CredentialCache(settings, configuration, logger: logger)
     }
 
-    private let settings: StorageSettings.Bucket
-    private let signature: AWSSignature
-    private let context: HTTP1ClientContext
-    private static let attemptsMax = 3
-
-    init(_ settings: StorageSettings.Bucket) throws(BackupFailure) {
-        self.settings = settings
-        signature = AWSSignature(credentials: try S3Credentials.find(settings.environment), region: settings.region)
-        do {
-            var security = ClientSecurity()
-            security.authoritiesFile = settings.authoritiesFile
-            context = HTTP1ClientContext(try EventLoop(), dialer: try security.makeDialer(application: nil))
-        } catch { throw BackupFailure(.storage, "cannot connect to \(settings.endpoint): \(error)") }
-    }
-
-    /// The answer to a request that succeeded. One that failed for a passing reason is sent again: all requests here may be repeated.
-    func send(_ request: Request) throws(BackupFailure) -> Answer {
+    /// The answer to a request that succeeded. All requests here are safe to send again.
+    func send(_ request: Request) throws(BackupFailure) -> AWSReply {
         let payload = try S3Digest(request)
-        let waker = Waker()
-        var attempt = 1
+        var (hasMoved, hasRenewed) = (false, false)
         while true {
-            let exchange = try exchange(request, payload)
-            if let failure = exchange.fileFailure { throw BackupFailure(failure) }
-            let status = exchange.response?.status ?? 0
-            let text = String(decoding: exchange.body.span.array, as: UTF8.self)
-            // The answer to the end of an upload in parts begins before its outcome is known.
-            if let response = exchange.response, exchange.failure == nil, status / 100 == 2, !text.contains("<Error>") {
-                return Answer(headers: response, text: text)
+            let reply = try transport.retrying { () throws(BackupFailure) in try attempt(request, payload) }
+            if reply.isSuccess { return reply }
+            if !hasMoved, let region = try region(after: reply), location.move(to: region) {
+                logger.info("the bucket is in another region; --s3-region saves a request", ["region": .string(region)])
+                hasMoved = true
+            } else if !hasRenewed, reply.hasExpiredCredentials, try credentials.renew() {
+                hasRenewed = true
+            } else {
+                throw explained(reply, from: try location.address())
             }
-            let isPassing = exchange.failure != nil || status >= 500 || status / 100 == 2
-            guard isPassing, attempt < Self.attemptsMax else { throw explained(exchange.failure, status, text) }
-            let end = Clock.now + .seconds(Int64(attempt))
-            while Clock.now < end { waker.park(until: end) }
-            attempt += 1
         }
     }
 
-    private func exchange(_ request: Request, _ payload: S3Digest) throws(BackupFailure) -> S3Exchange {
-        let path =
-            "\(settings.endpoint.path)/" + WebAddress.encoded(strictly: "\(settings.name)/\(request.key)", keepingSlashes: true).withoutLastSlash
-        let server = settings.endpoint.server
-        let isUsualPort = server.port == (server.isTLS ? 443 : 80)
-        let host = isUsualPort ? String(server.address.dropLast(server.isTLS ? 4 : 3)) : server.address
+    private func attempt(_ request: Request, _ payload: S3Digest) throws(BackupFailure) -> AWSReply {
+        let address = try location.address()
+        let isAboutBucket = request.key.isEmpty && !location.isVirtual
+        let path = isAboutBucket ? address.path : address.path + "/" + WebAddress.encoded(strictly: request.key, keepingSlashes: true)
         let query = AWSSignature.encoded(request.query)
         var http = HTTP1ClientRequest(request.method, path + (query.isEmpty ? "" : "?" + query))
-        http.host = host
-        http.headers = signature.fields(
-            request.method, host: host, path: path, query: request.query, payload: payload.sha256, seconds: Clock.wallNanoseconds / 1_000_000_000)
+        http.headers = AWSSignature(credentials: try credentials.current().keys, region: location.region.name).fields(
+            request.method, host: address.hostField, path: path, query: request.query, payload: payload.sha256, seconds: transport.serverSeconds)
         if request.method == "PUT" { http.headers.append(("Content-MD5", payload.md5)) }
         if let upload = request.upload {
             http.body = .streamed(byteCount: upload.count)
         } else if !request.body.isEmpty {
             http.body = .bytes(Bytes(request.body))
         }
-        http.headTimeout = .seconds(120)
-        http.silenceTimeout = .seconds(60)
-        do throws(FileError) {
-            let exchange = try S3Exchange(request.upload, target: request.target)
-            exchange.run(http, context, server)
-            return exchange
-        } catch { throw BackupFailure(error) }
+        return try transport.exchange(http, with: address, upload: request.upload, target: request.target)
     }
 
-    private func explained(_ failure: HTTP1ClientFailure?, _ status: Int, _ text: String) -> BackupFailure {
-        let place = "the storage at \(settings.endpoint)"
-        if let failure { return BackupFailure(.storage, "\(place) does not answer (\(failure)); check --s3-endpoint and the network") }
-        let code = S3Text.value("Code", in: text[...]) ?? "status \(status)"
-        let message = S3Text.value("Message", in: text[...]) ?? ""
+    /// The bucket's region, if the reply says that the request went to another one. `Location` is not followed: signed requests go only to the
+    /// configured endpoint or to Amazon's.
+    private func region(after reply: AWSReply) throws(BackupFailure) -> String? {
+        let isRedirect = [301, 302, 307].contains(reply.status) || ["PermanentRedirect", "IllegalLocationConstraintException"].contains(reply.code)
+        guard isRedirect || reply.code == "AuthorizationHeaderMalformed" else { return nil }
+        if let named = reply.response?.header("x-amz-bucket-region") ?? S3Text.value("Region", in: reply.text[...]) { return named }
+        guard isRedirect else { return nil }
+        let request = Request("HEAD")
+        let payload = try S3Digest(request)
+        return try transport.retrying { () throws(BackupFailure) in try attempt(request, payload) }.response?.header("x-amz-bucket-region")
+    }
+
+    private func explained(_ reply: AWSReply, from address: WebAddress) -> BackupFailure {
+        let place = "the storage at \(address.root)"
+        if let failure = reply.failure {
+            return BackupFailure(.storage, "\(place) does not answer (\(failure)); check --s3-endpoint and the network")
+        }
         let advice =
-            switch code {
-            case "NoSuchBucket": "make the bucket \"\(settings.name)\", or correct --to"
-            case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken", "TokenRefreshRequired":
-                "check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the file that holds them"
+            switch reply.code {
+            case "NoSuchBucket": "make the bucket \"\(bucket)\", or correct --to"
+            case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken", "TokenRefreshRequired": credentials.credentials.advice
             case "AccessDenied":
-                "the credentials need ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload for bucket \"\(settings.name)\""
+                "the credentials from \(credentials.credentials.origin) need ListBucket, GetObject, PutObject, DeleteObject and "
+                    + "AbortMultipartUpload for bucket \"\(bucket)\""
             case "AuthorizationHeaderMalformed", "PermanentRedirect", "TemporaryRedirect", "IllegalLocationConstraintException":
-                "give the bucket's region with --s3-region"
+                "give the bucket's region with --s3-region, and no --s3-endpoint of another region"
+            case "SecondLevelDomainForbidden", "PathStyleDomainForbidden", "VirtualHostDomainRequired": "use --s3-addressing-style virtual"
             case "RequestTimeTooSkewed": "set the clock of this machine"
+            case _ where reply.isTransient: "try again later, or allow more attempts with AWS_MAX_ATTEMPTS"
             default: "check --to and --s3-endpoint"
             }
-        return BackupFailure(.storage, "\(place) refuses a request (\(code)\(message.isEmpty ? "" : ": " + message)); \(advice)")
+        return BackupFailure(.storage, "\(place) refuses a request (\(reply.summary)); \(advice)")
     }
-}
-
-extension String {
-    fileprivate var withoutLastSlash: String { hasSuffix("/") ? String(dropLast()) : self }
 }

@@ -14,6 +14,15 @@ enum S3Text {
     /// The text of the first element of that name.
     static func value(_ name: String, in text: Substring) -> String? { elements(name, in: text).first.map(decoded) }
 
+    /// The root element is `Error`, or is not closed, or only the white space has come that keeps a connection alive. Other texts are not judged.
+    static func isErrorOrCutOff(_ text: String) -> Bool {
+        var rest = text.drop(while: \.isWhitespace)
+        while rest.hasPrefix("<?") || rest.hasPrefix("<!") { rest = rest.drop { $0 != ">" }.dropFirst().drop(while: \.isWhitespace) }
+        guard rest.hasPrefix("<") else { return rest.isEmpty && !text.isEmpty }
+        let name = rest.dropFirst().prefix { !$0.isWhitespace && $0 != ">" && $0 != "/" }
+        return name == "Error" || !(rest.prefix { $0 != ">" }.hasSuffix("/") || rest.contains("</\(name)>"))
+    }
+
     static func decoded(_ text: Substring) -> String {
         var result = ""
         var rest = text

@@ -13,6 +13,7 @@ struct AWSSignature: Sendable {
 
     var credentials: Credentials
     var region: String
+    var service = "s3"
 
     /// The header fields that a request needs besides `headers`, which are signed too. `path` is encoded; names and values of the query are not.
     func fields(
@@ -26,7 +27,7 @@ struct AWSSignature: Sendable {
         let request = [
             method, path, Self.encoded(query), signed.map { "\($0.0):\($0.1)\n" }.joined(), names, payload,
         ].joined(separator: "\n")
-        let scope = "\(time.prefix(8))/\(region)/s3/aws4_request"
+        let scope = "\(time.prefix(8))/\(region)/\(service)/aws4_request"
         let text = "AWS4-HMAC-SHA256\n\(time)\n\(scope)\n" + Self.hex(SHA256.digest(Bytes(request).span))
         let key = scope.split(separator: "/").reduce(Array("AWS4\(credentials.secret)".utf8)) { Self.authenticate(Array($1.utf8), $0) }
         let signature = Self.hex(Self.authenticate(Array(text.utf8), key))

@@ -57,6 +57,7 @@ let executables: [(name: String, dependencies: [String])] = [
     ("etcd", ["Member", "Platform", "Proxy"]),
     ("etcdctl", ["EtcdctlCommands"]),
     ("etcdutl", ["EtcdutlCommands"]),
+    ("etcd-admin", ["EtcdctlCommands"]),
     ("etcd-discovery", ["DiscoveryService", "Platform"]),
     ("etcd-backup", ["BackupService", "Platform"]),
     ("etcd-proxy", ["Proxy", "Platform"]),

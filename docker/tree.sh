@@ -10,7 +10,7 @@ chmod 1777 "$tree/tmp" "$tree/etcd-data" "$tree/etc/etcd"
 # One file with several names: a layer contains it once if a single COPY copies the whole folder.
 cp "$root/.build/dist/etcd-suite" "$tree/usr/local/bin/etcd"
 chmod 755 "$tree/usr/local/bin/etcd"
-for program in etcdctl etcdutl etcd-discovery etcd-backup etcd-proxy; do ln "$tree/usr/local/bin/etcd" "$tree/usr/local/bin/$program"; done
+for program in etcdctl etcdutl etcd-discovery etcd-backup etcd-proxy etcd-admin; do ln "$tree/usr/local/bin/etcd" "$tree/usr/local/bin/$program"; done
 if [ -f /etc/ssl/certs/ca-certificates.crt ]; then cp /etc/ssl/certs/ca-certificates.crt "$tree/etc/ssl/certs/"; fi
 printf 'root:x:0:0:root:/:/none\nnonroot:x:65532:65532:nonroot:/etcd-data:/none\n' >"$tree/etc/passwd"
 printf 'root:x:0:\nnonroot:x:65532:\n' >"$tree/etc/group"

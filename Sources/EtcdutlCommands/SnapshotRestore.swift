@@ -193,7 +193,7 @@ struct SnapshotRestore {
 
     /// The founding entries, the `.snap` file that covers them, and its record.
     private func writeLog(_ v2: Bytes) throws {
-        guard let me = founders.first(where: { $0.name == name }), let first = founders.first else {
+        guard let me = founders.first(where: { $0.name == name }), let first = founders.first(where: { !$0.isLearner }) else {
             throw ToolError("couldn't find local name \"\(name)\" in the initial cluster configuration")
         }
         // The same entries as a founding member writes, but with a vote for the member with the lowest id (formats.md §6).
@@ -202,7 +202,8 @@ struct SnapshotRestore {
         state.vote = first.id
         let snapshot = RaftSnapshot(
             index: state.commit, term: state.term,
-            configuration: ConfigurationState(voters: founders.map(\.id.rawValue)),
+            configuration: ConfigurationState(
+                voters: founders.filter { !$0.isLearner }.map(\.id.rawValue), learners: founders.filter(\.isLearner).map(\.id.rawValue)),
             data: v2)
         try SnapFiles(building + "/snap").save(snapshot)
         var wal = try WALWriter.create(

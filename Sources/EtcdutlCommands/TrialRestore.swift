@@ -19,7 +19,12 @@ package struct TrialRestore: ~Copyable {
             snapshot: snapshot, name: member.name, dataDirectory: directory, walDirectory: nil, founders: [member], token: "trial",
             skipsHashCheck: false, revisionBump: 0, marksCompacted: false, logger: Logger(level: .error))
         try restore.run { _, _ in }
-        do { store = try Self.load(directory + "/member/snap/lmdb") } catch { throw ToolError("\(error)") }
+        try self.init(database: directory + "/member/snap/lmdb")
+    }
+
+    /// Loads the keys of a database that is restored already.
+    init(database: String) throws(ToolError) {
+        do { store = try Self.load(database) } catch { throw ToolError("\(error)") }
     }
 
     private static func load(_ path: String) throws -> Store {

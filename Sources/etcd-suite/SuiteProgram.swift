@@ -15,6 +15,7 @@ enum SuiteProgram: String, CaseIterable {
     case discovery = "etcd-discovery"
     case backup = "etcd-backup"
     case proxy = "etcd-proxy"
+    case admin = "etcd-admin"
 
     static let ownName = "etcd-suite"
 
@@ -42,6 +43,7 @@ enum SuiteProgram: String, CaseIterable {
             EtcdProgram.runWithProxies(arguments)
         case .etcdctl: EtcdctlProgram.run(arguments)
         case .etcdutl: EtcdutlProgram.run(arguments)
+        case .admin: AdminProgram.run(arguments)
         case .discovery:
             Signals.block()
             DiscoveryProgram.run(arguments)

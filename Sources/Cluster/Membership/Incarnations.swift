@@ -49,6 +49,8 @@ package struct Incarnations: Sendable, Equatable {
                 + "others lose it. It is refused. " + FoundingCheck.replacing(member, isRemoved: false))
     }
 
+    package func contains(number: UInt64) -> Bool { numbers.values.contains(number) }
+
     /// Removes the number of a removed member, whose id is never used again. Returns false if there was none.
     package mutating func forget(_ id: MemberID) -> Bool { numbers.removeValue(forKey: id) != nil }
 

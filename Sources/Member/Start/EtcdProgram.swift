@@ -69,6 +69,7 @@ package enum EtcdProgram {
                 "initial-cluster": .string(flags.initialClusterText),
             ])
         do throws(StartError) {
+            try RestoreWatch.begin(flags.dataDirectory, logger)
             let member = try Member(flags, logger: logger) { () throws(UsageError) in
                 guard case .serve(let flags, _) = try EtcdInvocation(arguments: arguments, environment: ProcessEnvironment.all) else { return flags }
                 return flags

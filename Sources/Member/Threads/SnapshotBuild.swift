@@ -38,6 +38,7 @@ final class SnapshotBuild {
         self.version = version
         pipe = SnapshotPipe(path)
         export = BoltExport(to: pipe, hasV2Keys: hasV2Keys)
+        if isForClients { export.origin = DataDirectory.incarnation(inMember: Files.directory(of: directory)) }
     }
 
     deinit { if !isComplete { pipe.fail("the member could not write all of it") } }

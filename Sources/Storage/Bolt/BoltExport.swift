@@ -11,6 +11,8 @@ package struct BoltExport: ~Copyable {
     private let output: any BoltOutput
     private let hasV2Keys: Bool
     private let edit: Edit?
+    /// See `BoltOrigin`.
+    package var origin: UInt64?
 
     private var pages = BoltPageWriter()
     private var rows = BoltTreeWriter()
@@ -65,7 +67,7 @@ package struct BoltExport: ~Copyable {
         if let last, try countRows(writer, through: last, budget: budgetRows * Self.countedForEachWritten) { return .more }
         let layout = try finishTrees()
         self.layout = layout
-        pages = BoltPageWriter(output, layout)
+        pages = BoltPageWriter(output, layout, origin: origin)
         try addCopies()
         copies = []
         return .more

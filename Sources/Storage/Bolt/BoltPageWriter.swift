@@ -22,9 +22,10 @@ struct BoltPageWriter: ~Copyable {
     /// Only lays the pages out.
     init() { output = nil }
 
-    init(_ output: any BoltOutput, _ layout: BoltLayout) {
+    /// `origin`: see `BoltOrigin`.
+    init(_ output: any BoltOutput, _ layout: BoltLayout, origin: UInt64? = nil) {
         self.output = output
-        appendFirstPages(layout)
+        appendFirstPages(layout, origin)
     }
 
     /// Adds a page with all its overflow pages, padded with zeros. `appendBody` has to append `bodyBytes`. Returns the page's number.
@@ -50,7 +51,7 @@ struct BoltPageWriter: ~Copyable {
     }
 
     /// Both meta pages, and an empty freelist, since every page is used.
-    private mutating func appendFirstPages(_ layout: BoltLayout) {
+    private mutating func appendFirstPages(_ layout: BoltLayout, _ origin: UInt64?) {
         for transaction in 0..<2 as Range<UInt64> {
             pending.appendBoltHeader(id: transaction, flags: BoltFormat.metaFlag, count: 0)
             var meta = ByteBuffer(capacity: BoltFormat.metaBytes)
@@ -64,6 +65,7 @@ struct BoltPageWriter: ~Copyable {
             meta.append(littleEndian: layout.pages)
             meta.append(littleEndian: transaction)
             meta.append(littleEndian: BoltFormat.checksum(meta.span))
+            if transaction == 0, let origin { BoltOrigin.append(origin, to: &meta) }
             pending.append(meta.span)
             pending.append(zeros: BoltFormat.pageBytes - BoltFormat.headerBytes - meta.count)
         }

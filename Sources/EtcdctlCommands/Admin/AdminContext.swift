@@ -1,0 +1,99 @@
+import Base
+import Client
+import CommandLine
+import EtcdutlCommands
+import Platform
+import Wire
+
+/// What the commands of `etcd-admin` have in common: the members that the flags describe, and patience with a cluster that is not ready.
+struct AdminContext {
+    static let flags: [CommandFlag] = [
+        .string("founders", "the members that found the cluster, as in --initial-cluster: name=URL,..."),
+        .string("joiners", "members that may be added later: name=URL,..."),
+        .string("data-dirs", "folder that holds the data directory of each member, under the member's name"),
+        .string("owner", "user:group, as numbers, who gets restored files if no member has data that tells"),
+        .duration("wait", default: "1m0s", "how long to wait for the cluster to take a change, and for members to stop"),
+    ]
+
+    let command: CommandContext
+    let founders: [EtcdConfiguration.Member]
+    let joiners: [EtcdConfiguration.Member]
+    let wait: Interval
+
+    init(_ invocation: Invocation) throws(ExitError) {
+        command = CommandContext(invocation)
+        wait = invocation.duration("wait")
+        do throws(UsageError) {
+            founders = try EtcdConfiguration.members(invocation.text("founders"), origin: "--founders")
+            joiners = try EtcdConfiguration.members(invocation.text("joiners"), origin: "--joiners")
+        } catch { throw .arguments(error.message) }
+        let names = (founders + joiners).map(\.name)
+        if let bad = names.first(where: { name in ["", ".", ".."].contains(name) || name.contains("/") || names.count { $0 == name } > 1 }) {
+            throw .arguments("--founders and --joiners: \(GoText.quote(bad)) is there twice, or cannot be the name of a folder")
+        }
+    }
+
+    /// The command's only argument. `what` is asked for if there is none.
+    func argument(_ what: String) throws(ExitError) -> String {
+        guard command.arguments.count == 1 else { throw .arguments("name \(what), and nothing else") }
+        return command.arguments[0]
+    }
+
+    func member(_ name: String) throws(ExitError) -> EtcdConfiguration.Member {
+        if let member = (founders + joiners).first(where: { $0.name == name }) { return member }
+        let known = (founders + joiners).map(\.name).joined(separator: ", ")
+        throw .arguments("--founders and --joiners have no member \(GoText.quote(name))" + (known.isEmpty ? "" : "; they have \(known)"))
+    }
+
+    func directories() throws(ExitError) -> MemberDirectories {
+        for flag in ["founders", "data-dirs"] where command.text(flag).isEmpty { throw .arguments("--\(flag) is missing; see etcd-admin --help") }
+        let text = command.text("owner")
+        let owner = FileOwner(text)
+        guard text.isEmpty || owner != nil else { throw .arguments("--owner is \(GoText.quote(text)): write numbers, such as 65532:65532") }
+        return try offline { () throws(ToolError) in
+            try MemberDirectories(command.text("data-dirs"), founders: founders.map(\.name), others: joiners.map(\.name), owner: owner)
+        }
+    }
+
+    /// Refuses a snapshot that is not there. In a container that is easily so, although the user has the file.
+    func checkSnapshot(_ path: String) throws(ExitError) {
+        guard (try? Files.kind(path)) != .file else { return }
+        throw ExitError(
+            ExitError.Status.error,
+            "there is no file \(GoText.quote(path)). With Docker Compose, name it relative to the folder in which you run the command: no other is mounted"
+        )
+    }
+
+    /// Repeats `step` while it fails for a reason that passes. It may have had its effect before, so it has to look at the members first.
+    func patiently<Value>(_ action: String, _ step: (EtcdClient) throws(ClientError) -> Value) throws(ExitError) -> Value {
+        let client = try command.client()
+        client.channel.onAttemptFailed = nil
+        let limit = Clock.now + wait
+        var told: String?
+        while true {
+            do throws(ClientError) { return try step(client) } catch {
+                guard error.passes, Clock.now < limit else { throw ExitError(error.exit.status, "cannot \(action): \(error)") }
+                if told != error.description { Terminal.error("waiting to \(action): \(error)\n") }
+                told = error.description
+            }
+            Waker().park(until: Clock.now + .milliseconds(250))
+        }
+    }
+}
+
+extension ClientError {
+    /// Members take a change only after they have been connected for five seconds, and promote a learner only when it has caught up.
+    fileprivate var passes: Bool { isUnavailable || isTimeout || known == .learnerNotReady || known == .memberNotEnoughStarted }
+}
+
+extension Etcdserverpb.MemberListResponse {
+    /// By its peer URLs too, because a member has no name before it has started.
+    func find(_ wanted: EtcdConfiguration.Member) -> Etcdserverpb.Member? {
+        members.first { member in member.name == wanted.name || wanted.peerURLs.contains { member.peerURLs.contains($0.text) } }
+    }
+}
+
+/// Does work on files whose failure ends the tool.
+func offline<Value>(_ body: () throws(ToolError) -> Value) throws(ExitError) -> Value {
+    do throws(ToolError) { return try body() } catch { throw ExitError(error.status, error.description) }
+}

@@ -1,0 +1,50 @@
+import CommandLine
+import EtcdutlCommands
+
+/// `etcd-admin restore`: all members go back to a snapshot. It needs no member to run.
+enum ClusterRestore {
+    static let skipHashCheck = CommandFlag.bool("skip-hash-check", "take a file without a checksum, such as a Go member's copied database")
+
+    static var command: Command {
+        Command(
+            "restore <snapshot>", "Give all members the data of a snapshot",
+            text: """
+                Builds each member's new data beside the old. Then it asks the members that run to stop, and puts the new data in place.
+                The old data is kept, for put-back. Members that are started again automatically come back by themselves.
+                A joiner that runs becomes a learner of the restored cluster; one that does not is left without data.
+                """,
+            examples: "etcd-admin --founders m1=http://127.0.0.1:2380 --data-dirs /var/lib/etcd restore backup.db",
+            flags: [
+                .string("initial-cluster-token", "token of the cluster; by default what the members' variables say, or etcd-cluster"),
+                .int("bump-revision", "add this to the revision and mark the earlier ones as compacted, so that watchers list anew"), skipHashCheck,
+            ]
+        ) { invocation throws(ExitError) in
+            let admin = try AdminContext(invocation)
+            let snapshot = try admin.argument("the snapshot file")
+            guard let bump = UInt64(exactly: invocation.int("bump-revision")) else {
+                throw .arguments("--bump-revision is \(invocation.int("bump-revision")): it cannot be negative")
+            }
+            try admin.checkSnapshot(snapshot)
+            let directories = try admin.directories()
+            try offline { () throws(ToolError) in
+                let replacement = try DataReplacement(directories, directories.names)
+                var learners: [EtcdConfiguration.Member] = []
+                for joiner in admin.joiners where try replacement.isRunning(joiner.name) { learners.append(joiner) }
+                try replacement.prepare(
+                    snapshot: snapshot, voters: admin.founders, learners: learners, token: token(invocation), revisionBump: bump,
+                    skipsHashCheck: invocation.bool("skip-hash-check"))
+                try replacement.stopMembers(timeout: admin.wait)
+                let kept = try replacement.commit()
+                let names = admin.founders.map(\.name) + learners.map { $0.name + " (as a learner)" }
+                Terminal.print("Restored \(names.joined(separator: ", ")) from \(snapshot)\n" + KeptCommands.advice(kept))
+            }
+        }
+    }
+
+    /// The members' ids follow from it. With their own, the others still recognize a founder that comes back without its data. Founders that
+    /// have met at a discovery service have its URL as their token.
+    private static func token(_ invocation: Invocation) -> String {
+        let variables = ["ETCD_INITIAL_CLUSTER_TOKEN", "ETCD_DISCOVERY"].map { name in ProcessEnvironment.all.last { $0.name == name }?.value ?? "" }
+        return ([invocation.text("initial-cluster-token")] + variables).first { !$0.isEmpty } ?? "etcd-cluster"
+    }
+}

@@ -1,0 +1,43 @@
+import CommandLine
+import EtcdutlCommands
+
+/// `etcd-admin kept`, `put-back` and `discard`: the data that restores have replaced.
+enum KeptCommands {
+    static func advice(_ kept: String) -> String {
+        "The earlier data is kept as \(kept): `put-back \(kept)` returns to it, `discard \(kept)` deletes it\n"
+    }
+
+    static var list: Command {
+        Command("kept", "List the data that restores have replaced") { invocation throws(ExitError) in
+            guard invocation.arguments.isEmpty else { throw .arguments("kept takes no argument") }
+            let kept = try AdminContext(invocation).directories().kept
+            Terminal.print(kept.map { "\($0.name): \($0.members.joined(separator: ", "))\n" }.joined())
+        }
+    }
+
+    static var putBack: Command {
+        Command(
+            "put-back <name>", "Give all members the data that they had before a restore", text: "What they have now is kept in turn."
+        ) { invocation throws(ExitError) in
+            let admin = try AdminContext(invocation)
+            let name = try admin.argument("one of the entries that `kept` lists")
+            let directories = try admin.directories()
+            try offline { () throws(ToolError) in
+                let replacement = try DataReplacement(directories, directories.names)
+                try replacement.prepare(kept: name, founders: admin.founders.map(\.name))
+                try replacement.stopMembers(timeout: admin.wait)
+                Terminal.print("Put back \(name)\n" + advice(try replacement.commit()))
+            }
+        }
+    }
+
+    static var discard: Command {
+        Command("discard <name>", "Delete data that a restore has kept") { invocation throws(ExitError) in
+            let admin = try AdminContext(invocation)
+            let name = try admin.argument("one of the entries that `kept` lists")
+            let directories = try admin.directories()
+            try offline { () throws(ToolError) in try directories.discard(name) }
+            Terminal.print("Deleted \(name)\n")
+        }
+    }
+}

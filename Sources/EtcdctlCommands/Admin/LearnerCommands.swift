@@ -1,0 +1,45 @@
+import Base
+import Client
+import CommandLine
+import Wire
+
+/// `etcd-admin add-learner` and `promote`.
+enum LearnerCommands {
+    static var add: Command {
+        Command(
+            "add-learner <name>", "Announce a member of --joiners to the cluster, as a learner", text: "Start the member afterwards.",
+            examples: "etcd-admin --joiners m4=http://10.0.0.4:2380 add-learner m4"
+        ) { invocation throws(ExitError) in
+            let admin = try AdminContext(invocation)
+            let member = try admin.member(admin.argument("the member"))
+            let sentence = try admin.patiently("add \(member.name)") { client throws(ClientError) in
+                if let listed = try client.memberList().find(member) {
+                    return Array("\(member.name) is \(listed.isLearner ? "a learner" : "a voting member") already\n".utf8)
+                }
+                let added = try client.memberAdd(member.peerURLs.map(\.text), learner: true)
+                return MemberCommand.sentence(added.member?.id ?? 0, "added to", added.header)
+            }
+            Terminal.print(sentence)
+        }
+    }
+
+    static var promote: Command {
+        Command(
+            "promote <name>", "Give a learner its vote, as soon as it has caught up", examples: "etcd-admin promote m4"
+        ) { invocation throws(ExitError) in
+            let admin = try AdminContext(invocation)
+            let name = try admin.argument("the learner")
+            let described = try? admin.member(name)
+            let sentence = try admin.patiently("promote \(name)") { client throws(ClientError) -> [UInt8]? in
+                let list = try client.memberList()
+                guard let listed = described.flatMap(list.find) ?? list.members.first(where: { $0.name == name }) else { return nil }
+                guard listed.isLearner else { return Array("\(name) is a voting member already\n".utf8) }
+                return MemberCommand.sentence(listed.id, "promoted in", try client.memberPromote(listed.id).header)
+            }
+            guard let sentence else {
+                throw ExitError(ExitError.Status.error, "there is no learner \(GoText.quote(name)); add-learner announces one, which is then started")
+            }
+            Terminal.print(sentence)
+        }
+    }
+}

@@ -1,0 +1,109 @@
+import Base
+import Client
+import CommandLine
+import EtcdutlCommands
+import Wire
+
+/// `etcd-admin restore-member`: one member gets a new data directory, while the others go on.
+///
+/// A member that has lost its data has forgotten its votes and what it acknowledged. So it is removed, and added again under a new id.
+struct MemberRestore {
+    static var command: Command {
+        Command(
+            "restore-member <name> [snapshot]", "Rebuild one member from a snapshot, while the others serve",
+            text: """
+                The member is stopped, and its data directory is built offline. It comes back under a new id, and the leader sends it what was
+                written after the snapshot; without a snapshot, everything. No key goes back in time: that is what restore does.
+                The other members must be a majority. The old data is kept.
+                """,
+            examples: "etcd-admin restore-member m2 backup.db", flags: [ClusterRestore.skipHashCheck]
+        ) { invocation throws(ExitError) in
+            let admin = try AdminContext(invocation)
+            let arguments = invocation.arguments
+            guard (1...2).contains(arguments.count) else { throw .arguments("name the member, and then the snapshot file if there is one") }
+            try MemberRestore(admin: admin, member: admin.member(arguments[0]), snapshot: arguments.dropFirst().first).run()
+        }
+    }
+
+    let admin: AdminContext
+    let member: EtcdConfiguration.Member
+    let snapshot: String?
+
+    private func run() throws(ExitError) {
+        if let snapshot { try admin.checkSnapshot(snapshot) }
+        let directories = try admin.directories()
+        let replacement = try offline { () throws(ToolError) in try DataReplacement(directories, [member.name]) }
+        var data = try offline { () throws(ToolError) in try RejoiningData(replacement, name: member.name) }
+        let (list, witness) = try findMajority()
+        let source = try load(into: &data, list, witness)
+        let isLearner = list.find(member)?.isLearner ?? !admin.founders.contains { $0.name == member.name }
+        try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
+        let id = try renew(asLearner: isLearner)
+        let kept = try offline { () throws(ToolError) in
+            try data.finish(memberID: id, clusterID: list.header?.clusterID ?? 0)
+            return try replacement.commit()
+        }
+        Terminal.print("Restored \(member.name) as member \(GoText.hex(id)); \(source)\nIts earlier data is kept as \(kept)\n")
+    }
+
+    /// The members, and another one that answers. The others have to be a majority, since this member is stopped first.
+    private func findMajority() throws(ExitError) -> (Etcdserverpb.MemberListResponse, Endpoint) {
+        let client = try admin.command.client()
+        let advice = "Nothing was changed. Start the other members; if their data is lost too, `restore` makes the whole cluster from a snapshot"
+        let list: Etcdserverpb.MemberListResponse
+        do throws(ExitError) { list = try admin.patiently("ask for the members") { client throws(ClientError) in try client.memberList() } } catch {
+            throw ExitError(error.status, "\(error.message). \(advice)")
+        }
+        let voters = list.members.filter { !$0.isLearner }
+        let others = voters.filter { $0.id != list.find(member)?.id }.compactMap { voter in
+            voter.clientURLs.map { Endpoint($0) }.first { (try? client.status(of: $0))?.message.header?.memberID == voter.id }
+        }
+        guard others.count > voters.count / 2 else {
+            throw ExitError(
+                ExitError.Status.error,
+                "without \(member.name), \(others.count) of \(voters.count) voting members answer, which is no majority. \(advice)")
+        }
+        return (list, others[0])
+    }
+
+    /// Says where the member's data comes from.
+    private func load(into data: inout RejoiningData, _ list: Etcdserverpb.MemberListResponse, _ witness: Endpoint) throws(ExitError) -> String {
+        guard let snapshot else { return "the leader sends it all data" }
+        let content = try offline { () throws(ToolError) in try data.load(snapshot, skipsHashCheck: admin.command.bool("skip-hash-check")) }
+        guard content.doubt == nil || list.members.contains(where: { content.memberIDs.contains($0.id) }) else {
+            throw ExitError(
+                ExitError.Status.error,
+                "\(snapshot) is of another cluster: none of its members belongs to this one. Nothing was changed. Leave the file out, and the leader "
+                    + "sends \(member.name) all data; or give all members this data with `restore`")
+        }
+        let found = content.doubt == nil ? try difference(content, data, witness) : content.doubt
+        guard let doubt = found else {
+            return "it has revision \(content.revision) from \(snapshot), and the leader sends it the rest"
+        }
+        try offline { () throws(ToolError) in try data.unload() }
+        return "the leader sends it all data, since the cluster cannot go on from \(snapshot): \(doubt)"
+    }
+
+    /// Holds the snapshot against a member that runs, whose directory may have been set back to an earlier copy.
+    private func difference(_ content: RejoiningData.Content, _ data: RejoiningData, _ witness: Endpoint) throws(ExitError) -> String? {
+        let client = try admin.command.client()
+        let answer: Etcdserverpb.HashKVResponse
+        do throws(ClientError) {
+            guard try client.status(of: witness).message.raftIndex >= content.index else { return "it is newer than the log of \(witness)" }
+            answer = try client.hashResponse(witness, content.revision)
+        } catch { return "\(witness) has no hash of revision \(content.revision) (\(error))" }
+        let hash = try offline { () throws(ToolError) in try data.hash(compactedTo: answer.compactRevision) }
+        return hash == answer.hash ? nil : "its keys differ from those of \(witness) at revision \(content.revision)"
+    }
+
+    /// Removes the member and adds it again. Returns its new id.
+    private func renew(asLearner: Bool) throws(ExitError) -> UInt64 {
+        try admin.patiently("remove \(member.name)") { client throws(ClientError) in
+            if let listed = try client.memberList().find(member) { _ = try client.memberRemove(listed.id) }
+        }
+        return try admin.patiently("add \(member.name) again") { client throws(ClientError) in
+            if let listed = try client.memberList().find(member) { return listed.id }
+            return try client.memberAdd(member.peerURLs.map(\.text), learner: asLearner).member?.id ?? 0
+        }
+    }
+}

@@ -1,0 +1,40 @@
+import Base
+import CSystem
+import Discovery
+import Platform
+
+/// Gives the data directory up to a restore (`RestoreMarks`): the member stops when one asks, and does not start before it is over.
+///
+/// Whoever runs the member starts it again, on the restored data. The check has a thread of its own, because it must also reach a member that
+/// still looks for its cluster.
+enum RestoreWatch {
+    /// Returns when the member may open `dataDirectory`.
+    static func begin(_ dataDirectory: String, _ logger: Logger) throws(StartError) {
+        let marks = RestoreMarks(dataDirectory)
+        do { try waitForEnd(marks, logger) } catch { throw StartError("\(error)") }
+        if let kept = marks.unfinishedRestore {
+            throw StartError(
+                "a restore was interrupted while it replaced the members' data (\(marks.replacingFile)), so that they may not belong together. "
+                    + "Run etcd-admin restore again; the earlier data is kept under the name \(kept)")
+        }
+        do throws(SystemError) { try Thread.start(name: "restore-watch", stackBytes: 256 << 10) { watch(marks, logger) }.detach() } catch {
+            throw StartError("\(error)")
+        }
+    }
+
+    private static func waitForEnd(_ marks: RestoreMarks, _ logger: Logger) throws {
+        guard marks.isStopRequested else { return }
+        logger.info("a restore is in progress; this member starts when it is over", ["data-dir": .string(marks.dataDirectory)])
+        let loop = try EventLoop()
+        let signals = try FounderSearch.endOnSignal(loop, logger)
+        defer { signals.cancel() }
+        while marks.isStopRequested { loop.pause(.milliseconds(100)) }
+    }
+
+    private static func watch(_ marks: RestoreMarks, _ logger: Logger) {
+        let waker = Waker()
+        while !marks.isStopRequested { waker.park(until: Clock.now + .seconds(1)) }
+        logger.warn("a restore needs the data directory; this member stops", ["data-dir": .string(marks.dataDirectory)])
+        kill(getpid(), SIGTERM)
+    }
+}

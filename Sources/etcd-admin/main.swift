@@ -1,0 +1,3 @@
+import EtcdctlCommands
+
+AdminProgram.run(Array(CommandLine.arguments.dropFirst()))

@@ -1,0 +1,186 @@
+"""`etcd-admin` on members that are local processes: what it refuses, what it keeps, and what an interruption leaves."""
+
+import fcntl
+import json
+import re
+import struct
+import subprocess
+
+import pytest
+
+from etcdtest import paths, utl
+from etcdtest.server import Server
+from etcdtest.waiting import PATIENCE, until
+
+ADMIN = paths.OURS.parent / "etcd-admin"
+
+
+class Admin:
+    def __init__(self, cluster, folder):
+        self.cluster, self.folder = cluster, folder
+        self.founders, self.joiners = list(cluster.members), []
+        (folder / "members").mkdir()
+
+    def command(self, *arguments):
+        for member in self.founders + self.joiners:
+            if not (link := self.folder / "members" / member.name).is_symlink():
+                link.symlink_to(member.data)
+        founders, joiners = (",".join(f"{member.name}={member.peer_url}" for member in some) for some in (self.founders, self.joiners))
+        endpoints = ",".join(member.endpoint for member in self.founders)
+        flags = [f"--endpoints={endpoints}", f"--founders={founders}", f"--joiners={joiners}", f"--data-dirs={self.folder}/members"]
+        return [ADMIN, *flags, *map(str, arguments)]
+
+    def __call__(self, *arguments, code=0):
+        return utl.run(*self.command(*arguments), code=code)
+
+    def save(self, member, name="backup.db"):
+        return utl.save(member, self.folder / name)
+
+    def restart(self, *members):
+        """As Docker does with members that have ended."""
+        for member in members:
+            member.wait_exit()
+            member.drop_client()
+            member._id = None
+            member.spawn()
+        for member in members:
+            member.wait_ready()
+
+
+@pytest.fixture
+def admin(three, tmp_path):
+    # Only snapshots of a cluster that has agreed on its version can be continued.
+    for member in three.members:
+        until(lambda member=member: member.call("Status").storageVersion.startswith("3.6"), "the cluster has version 3.6")
+    three.any().put(b"key", b"saved")
+    three.wait_health()
+    return Admin(three, tmp_path)
+
+
+def kept_name(done):
+    return re.search(r"is kept as ([\w.-]+)", done.stdout).group(1)
+
+
+def test_a_restore_stops_the_members_keeps_their_data_and_can_be_undone(admin, three):
+    learner = three.join("ours", learner=True)
+    admin.joiners.append(learner)
+    snapshot = admin.save(three.any())
+    three.any().put(b"key", b"later")
+    kept = kept_name(admin("restore", snapshot))
+    admin.restart(*three.members)
+    assert [member.get(b"key") for member in admin.founders] == [b"saved"] * 3
+    three.any().put(b"other", b"restored")
+    until(lambda: learner.get(b"other", serializable=True) == b"restored", "the learner follows the restored cluster")
+    assert [one.name for one in three.any().call("MemberList").members if one.isLearner] == [learner.name]
+    assert "promoted in cluster" in admin("promote", learner.name).stdout
+    assert "is a voting member already" in admin("promote", learner.name).stdout + admin("add-learner", learner.name).stdout
+
+    second = kept_name(admin("put-back", kept))
+    admin.restart(*three.members)
+    assert [(member.get(b"key"), member.get(b"other")) for member in admin.founders] == [(b"later", None)] * 3
+    admin("discard", kept)
+    assert admin("kept").stdout == f"{second}: m1, m2, m3, m4\n"
+    assert second in admin("put-back", kept, code=1).stderr
+
+
+def test_what_is_refused_stops_nobody(admin, three, tmp_path):
+    good = admin.save(three.any())
+    data = bytearray(good.read_bytes())
+    data[-40] ^= 1
+    for name, content, reason in (("empty", b"", "is empty"), ("text", b"no snapshot", "missing hash"), ("damaged", data, "expected sha256")):
+        (tmp_path / name).write_bytes(content)
+        assert reason in admin("restore", tmp_path / name, code=1).stderr
+        assert reason in admin("restore-member", "m2", tmp_path / name, code=1).stderr
+    with Server(paths.OURS).start() as other:
+        assert "is of another cluster" in admin("restore-member", "m2", admin.save(other, "other.db"), code=1).stderr
+    assert "there is no file" in admin("restore", tmp_path / "nosuch", code=1).stderr
+    assert "they have m1, m2, m3" in admin("restore-member", "m9", good, code=128).stderr
+    assert "there is no learner" in admin("promote", "m9", code=1).stderr
+    assert "nothing is kept" in admin("discard", "..", code=1).stderr
+    three.members[0].kill()
+    three.leader()
+    assert "1 of 3 voting members answer" in admin("restore-member", "m2", good, code=1).stderr
+    assert len(three.running()) == 2 and admin("kept").stdout == ""
+    assert three.any().get(b"key") == b"saved"
+
+
+def test_one_member_goes_on_from_a_snapshot_that_does_not_know_the_leader(admin, three):
+    snapshot = admin.save(three.members[1])
+    revision = json.loads(utl.utl("snapshot", "status", snapshot, "-w", "json").stdout)["revision"]
+    newcomer = three.join("ours")
+    three.move_leader(newcomer)
+    newcomer.put(b"key", b"later")
+    lost = three.members[1]
+    before = lost.id
+    lost.kill()
+    lost.forget()
+    lost.data.mkdir()
+    assert f"it has revision {revision} from" in admin("restore-member", lost.name, snapshot).stdout
+    admin.restart(lost)
+    assert lost.get(b"key") == b"later" and lost.id != before and lost.snapshots_received == 0
+    three.check_serving()
+    # The directory is an ordinary one from now on.
+    lost.kill()
+    admin.restart(lost)
+    three.check_serving()
+
+
+def test_a_snapshot_of_another_history_with_the_same_ids_and_keys_is_not_continued(admin, three):
+    snapshot = admin.save(three.any())
+    for member in three.members:
+        member.kill()
+        member.forget()
+        member.drop_client()
+    three.start()
+    three.any().call("LeaseGrant", TTL=3000, ID=7)
+    three.any().put(b"key", b"saved")
+    member = three.members[2]
+    done = admin("restore-member", member.name, snapshot)
+    assert "the leader sends it all data, since the cluster cannot go on from" in done.stdout
+    assert (member.data / ".before-restore" / kept_name(done) / "member/snap/lmdb").exists()
+    admin.restart(member)
+    three.check_serving()
+    assert [lease.ID for lease in member.call("LeaseLeases").leases] == [7]
+    assert "only what was kept of a whole cluster" in admin("put-back", kept_name(done), code=1).stderr
+
+
+def test_no_member_starts_after_an_interrupted_restore_and_a_second_one_completes_it(admin, three):
+    snapshot = admin.save(three.any())
+    three.any().put(b"key", b"later")
+    # The second member's data cannot be moved, so that the first has its new data and the others their old.
+    obstacle = three.members[1].data / ".before-restore"
+    obstacle.touch()
+    admin("restore", snapshot, code=1)
+    for member in three.members:
+        member.wait_exit()
+        member.spawn()
+        assert member.wait_exit() == 1 and "a restore was interrupted" in member.log()
+    obstacle.unlink()
+    kept = kept_name(admin("restore", snapshot))
+    admin.restart(*three.members)
+    assert [member.get(b"key") for member in three.members] == [b"saved"] * 3
+    admin("put-back", kept)
+    admin.restart(*three.members)
+    assert [member.get(b"key") for member in three.members] == [b"later"] * 3
+
+
+def test_a_member_waits_for_a_restore_and_not_for_one_that_has_died(member):
+    stop = member.data / ".restore/stop"
+    stop.parent.mkdir()
+    with stop.open("w") as file:
+        fcntl.fcntl(file, fcntl.F_OFD_SETLKW, struct.pack("hhqqi", fcntl.F_WRLCK, 0, 0, 0, 0))
+        assert member.wait_exit() == 0 and "a restore needs the data directory" in member.log()
+        member.spawn()
+        until(lambda: "this member starts when it is over" in member.log(), member.log)
+        assert member.ready_text not in member.log()
+    member.wait_ready()
+
+
+def test_a_member_that_does_not_stop_keeps_its_data(clusters, tmp_path):
+    official = clusters("3.5.16")
+    admin = Admin(official, tmp_path)
+    snapshot = admin.save(official.any())
+    official.any().put(b"key", b"later")
+    done = subprocess.run(admin.command("--wait=1s", "restore", snapshot), capture_output=True, text=True, timeout=PATIENCE)
+    assert done.returncode == 1 and "m1 still runs, and nothing was replaced" in done.stderr, done
+    assert official.any().get(b"key") == b"later" and admin("kept").stdout == ""

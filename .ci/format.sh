@@ -8,15 +8,23 @@ swift_files() {
 python_files() {
     find Tests .ci -name '*.py' -print0
 }
+# Files that are older than these checks are listed in unchecked-python.txt, and are left as they are.
+checked_python_files() {
+    find Tests .ci -name '*.py' | grep -vxFf .ci/unchecked-python.txt | sort
+}
 case ${1:-} in
 check)
     swift_files | xargs -0 swift format lint --configuration .swift-format --strict
     python_files | xargs -0 python3 -c 'import ast, sys; [ast.parse(open(f).read(), f) for f in sys.argv[1:]]'
+    checked_python_files | xargs -r .build/venv/bin/ruff check --quiet --config .ci/ruff.toml
+    checked_python_files | grep -v '^Tests/' | MYPYPATH=Tests/Support:.ci/cluster xargs -r .build/venv/bin/mypy --no-error-summary \
+        --disallow-untyped-defs --follow-imports=silent --cache-dir .build/mypy
     for script in .ci/*.sh .ci/run docker/*.sh Sources/wire-generator/generate.sh; do sh -n "$script"; done
     echo "check: no complaints"
     ;;
 fix)
     swift_files | xargs -0 swift format format --configuration .swift-format --in-place
+    checked_python_files | xargs -r .build/venv/bin/ruff check --quiet --config .ci/ruff.toml --fix
     ;;
 *)
     echo "format.sh: check or fix" >&2

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Builds static executables and writes them, stripped, to .build/dist: all that are shipped, or those that are named. The build has
 # its own folder, because its flags differ from those of `swift build`, and each would rebuild everything after the other.
+# BUILD_FLAGS holds more flags for `swift build`.
 set -eu
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root"
@@ -19,7 +20,7 @@ for name in $shipped; do
     # SwiftPM does not know of the list.
     [ "$built" -nt "$hot" ] || rm -f "$built"
     # shellcheck disable=SC2086
-    .ci/build.sh "$name" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order --product "$name"
+    .ci/build.sh "$name" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order ${BUILD_FLAGS:-} --product "$name"
     # The file is replaced in one step, so that a running member keeps the old one.
     strip -o "$dist/.$name.new" "$built"
     mv "$dist/.$name.new" "$dist/$name"

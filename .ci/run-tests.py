@@ -1,6 +1,6 @@
 """Runs every suite, goes on after a failure of a test, and closes with one line that counts all tests.
 
-Builds use all cores and run alone. Suites that mostly wait run side by side; each draws its own ports (etcdtest.server.free_port).
+Suites that mostly wait run side by side, and builds take the processor time that they leave; each draws its own ports (etcdtest.server.free_port).
 What two of them print is never mixed: one prints at once, the other when the first is done. Exit status 0 only if every step
 succeeded and at least one test ran in every suite.
 """
@@ -76,26 +76,27 @@ def sim_counts(output: str) -> tuple[int, int, int]:
     return seeds - failed, failed, 0
 
 
-# The simulator keeps a core busy and has no real time in it, so that it gives way to the suites that have.
+# Compilers and the simulator keep a core busy and have no real time in them, so that they give way to the suites that have.
 YIELDING = ["nice", "-n", "19"]
+# Nobody debugs these builds or edits with them, and the compiler saves time by that.
+LEAN = ["--disable-index-store", "-debug-info-format", "none"]
+# All that is shipped but the simulator, of which the tests have a build with planted bugs.
+PROGRAMS = ["etcd-suite", "etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-discovery", "etcd-backup", "etcd-proxy"]
 
 # One stage after the other. The lanes of a stage run side by side, the steps of a lane one after the other.
 STAGES = [
-    [[
-        Step("check", ["sh", ".ci/format.sh", "check"], needed=True),
-        Step("build", ["sh", ".ci/build.sh", "tests", "--build-tests"], needed=True),
-        Step("generated code", ["sh", "Sources/wire-generator/generate.sh", "--check"]),
-        Step("unit tests", ["swift", "test", "--skip-build", "--disable-xctest"], swift_counts),
-        Step("simulator", ["sh", ".ci/sim.sh", "build"]),
-        Step("release", ["sh", ".ci/release.sh"], needed=True),
-    ]],
     [
-        [pytest_step("process", "Tests/ProcessTests")],
+        # Its modules are compiled one after the other for the most part, each on one core.
+        [Step("release", ["env", f"BUILD_FLAGS={' '.join(LEAN)}", "sh", ".ci/release.sh", *PROGRAMS], needed=True)],
         [
-            Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "test"], sim_counts),
-            # With the same build, which holds the planted bugs switched off.
-            pytest_step("planted bugs", "Tests/SimulatorTests", "--noconftest", before=YIELDING),
-            pytest_step("conformance", "Tests/ConformanceTests"),
+            Step("check", [*YIELDING, "sh", ".ci/format.sh", "check"], needed=True),
+            Step("simulator", [*YIELDING, "sh", ".ci/sim.sh", "build"]),
+        ],
+    ],
+    [
+        [pytest_step("process", "Tests/ProcessTests", "-n", "5", "--durations=15")],
+        [
+            pytest_step("conformance", "Tests/ConformanceTests", "--durations=5"),
             # All of it would take too long a second time. These files have most commands of etcdctl.
             pytest_step(
                 "conformance with TLS and users", "Tests/ConformanceTests/test_ctl_differential.py", "Tests/ConformanceTests/test_ctl_auth.py",
@@ -105,6 +106,16 @@ STAGES = [
                 "conformance through etcd-proxy", "Tests/ConformanceTests/test_watch.py", "Tests/ConformanceTests/test_lease.py",
                 "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"]),
         ],
+        [
+            Step("build", [*YIELDING, "sh", ".ci/build.sh", "tests", "--build-tests", "--disable-xctest", *LEAN], needed=True),
+            Step("generated code", ["sh", "Sources/wire-generator/generate.sh", "--check"]),
+        ],
+    ],
+    [
+        [Step("unit tests", ["swift", "test", "--skip-build", "--disable-xctest"], swift_counts)],
+        [Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "test"], sim_counts)],
+        # With the same build, which holds the planted bugs switched off.
+        [pytest_step("planted bugs", "Tests/SimulatorTests", "--noconftest", before=YIELDING)],
     ],
 ]
 
@@ -191,7 +202,7 @@ def run_lane(steps: list[Step], say, results: Results) -> None:
 
 
 def run_stage(lanes: list[list[Step]], results: Results) -> None:
-    if (os.cpu_count() or 1) < len(lanes):
+    if (os.cpu_count() or 1) < 2:
         lanes = [[step for lane in lanes for step in lane]]
     printer = Printer(len(lanes))
 

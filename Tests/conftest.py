@@ -23,6 +23,8 @@ def pytest_report_header():
 
 
 def pytest_configure(config):
+    # With -n, files run in processes of their own, which have to draw the same cases.
+    os.environ["SEED"] = str(SEED)
     # A shell that runs the suite in the background makes it ignore interrupts, and the programs that tests interrupt would
     # inherit that.
     if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:

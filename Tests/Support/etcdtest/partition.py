@@ -11,6 +11,8 @@ import subprocess
 import sys
 import types
 
+from .reservations import reserve
+
 _made = 0
 
 
@@ -34,7 +36,8 @@ class Network:
         _made += 1
         stem = f"et{os.getpid() % 100_000}x{_made}"
         # An address range for tests between networks, RFC 2544.
-        self.subnet = f"198.{18 + os.getpid() % 2}.{(os.getpid() // 2 + _made) % 256}"
+        number = reserve("subnet", 512)
+        self.subnet = f"198.{18 + number // 256}.{number % 256}"
         self.router, self.wire = f"{stem}r", f"{stem}w"
         # The machine itself, where the tests' clients are: another side of a cut.
         self.machine = types.SimpleNamespace(host=f"{self.subnet}.254")

@@ -28,7 +28,7 @@ promote: ## make the learner a voting member once it has caught up
 snapshot: ## save a snapshot of the cluster: make snapshot FILE=backup.db
 	@$(CLUSTER) snapshot
 
-restore: ## stop, restore all members offline from a snapshot, start: make restore FILE=backup.db, or by the date of a backup of etcd-backup: AT=2026-12-21T10:00 (FILE=folder: what a restore has kept)
+restore: ## stop, restore all members offline from a snapshot, start: make restore FILE=backup.db, or by the date of a backup of etcd-backup: AT=2026-12-21T10:00 (FILE=folder: what a restore has kept; MEMBER=etcd1: only that member, while the others serve)
 	@$(CLUSTER) restore
 
 replace: ## replace a member whose disk is lost or damaged by a new, empty one: make replace MEMBER=etcd1
@@ -75,7 +75,7 @@ sim-bugs: ## show that the simulator catches each planted bug (its own build, So
 
 test-process: release ## test real processes: kill -9, bad input, full disks, clusters with official members, containers
 	@.ci/setup.sh tests docker
-	$(PYTEST) Tests/ProcessTests
+	$(PYTEST) -n 5 Tests/ProcessTests
 
 test-long: release ## test for about an hour: random operations in a mixed cluster, rounds of kill -9, ranges of a gigabyte
 	@.ci/setup.sh tests
@@ -107,11 +107,12 @@ soak: release ## load one member for 30 minutes, and check that memory stays fla
 	@.ci/setup.sh tests
 	@$(PYTHON) Tests/Benchmark/soak.py --minutes $${MINUTES:-30}
 
-check: ## check the format of Swift and the syntax of Python and shell
-	@.ci/setup.sh packages
+check: ## check the format of Swift, lint and types of Python, and the syntax of shell
+	@.ci/setup.sh packages venv
 	@.ci/format.sh check
 
 fix: ## format what `make check` complains about
+	@.ci/setup.sh venv
 	@.ci/format.sh fix
 
 generate: ## make Sources/Wire/Generated from Sources/Wire/Protos

@@ -4,8 +4,8 @@
 #   docker compose -f compose/static.yml exec backup etcd-backup list
 #   docker compose -f compose/static.yml run --rm -T backup etcd-backup fetch --at 2026-12-21T10:00 - > restore.db
 #
-# `make down` stops this service too, and keeps the backups. `docker compose … down` leaves it running without `--profile backup`; with that profile
-# and `--volumes`, it deletes all backups.
+# `make down` stops this service too, and keeps the backups. `docker compose … down` leaves it running without `--profile backup` or
+# `--profile "*"`; with either and `--volumes`, it deletes all backups.
 #
 # They are kept in a volume of this machine, which `make down VOLUMES=1` leaves alone, or in the folder ETCD_BACKUP_FOLDER, which user 65532 must be
 # able to write. Better is another machine:

@@ -9,7 +9,8 @@ x-program: &program
   restart: unless-stopped
   # Before it ends, a member transfers its leadership and writes its last changes to disk.
   stop_grace_period: 30s
-  read_only: true
+  # The root file system is not read-only, so that /tmp is an ordinary folder from which `docker compose cp` can copy; it cannot from a tmpfs.
+  # The image's user may write only /tmp, /etcd-data and /etc/etcd.
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
@@ -19,7 +20,7 @@ x-member: &member
   # `make upgrade FROM=` first starts the members from another image.
   image: ${ETCD_MEMBER_IMAGE:-${ETCD_IMAGE:-etcd-swift:latest}}
   # `make restore` writes the token of the restored cluster there. By that token, the others recognize a member that has lost its data.
-  env_file: [{path: "${ETCD_RUN:-../.build/run}/cluster/restored.env", required: false}]
+  env_file: &restored [{path: "${ETCD_RUN:-../.build/run}/cluster/restored.env", required: false}]
   # There is no limit on processor time: a member that is held up misses its heartbeats, and the cluster elects another leader.
   deploy: {resources: {limits: {memory: "${ETCD_MEMORY:-4G}", pids: 200}}}
 
@@ -41,6 +42,7 @@ services:
     <<: *member
     hostname: etcd0
     volumes: ["etcd0:/etcd-data"]
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD0_PORT:-12379}:2379"]
     environment:
       <<: *settings
       ETCD_NAME: etcd0
@@ -51,6 +53,7 @@ services:
     <<: *member
     hostname: etcd1
     volumes: ["etcd1:/etcd-data"]
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD1_PORT:-22379}:2379"]
     environment:
       <<: *settings
       ETCD_NAME: etcd1
@@ -61,6 +64,7 @@ services:
     <<: *member
     hostname: etcd2
     volumes: ["etcd2:/etcd-data"]
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD2_PORT:-32379}:2379"]
     environment:
       <<: *settings
       ETCD_NAME: etcd2
@@ -68,12 +72,13 @@ services:
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
 
   # Joins a running cluster, in which it has to be announced first:
-  #   docker compose -f compose/static.yml exec etcd0 etcdctl member add etcd3 --learner --peer-urls=http://etcd3:2380
+  #   docker compose run --rm admin add-learner etcd3
   etcd3:
     <<: *member
     hostname: etcd3
     profiles: [learner]
     volumes: ["etcd3:/etcd-data"]
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD3_PORT:-42379}:2379"]
     environment:
       <<: *settings
       ETCD_NAME: etcd3
@@ -93,7 +98,9 @@ services:
       - --listen-addr=0.0.0.0:2379
       - --endpoints=etcd0:2379,etcd1:2379,etcd2:2379
       - --metrics-addr=http://0.0.0.0:2381
-    ports: ["${ETCD_PORT:-2379}:2379"]
+      # Clients that ask for the members get the real ones, and not the proxy.
+      - --advertise-client-url=
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
     # It keeps nothing. Otherwise the image would give it a volume.
     tmpfs: ["/etcd-data"]
     deploy: {resources: {limits: {memory: 1G, pids: 200}}}
@@ -102,3 +109,35 @@ services:
       test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=http://127.0.0.1:2379"]
       interval: 5s
       start_period: 30s
+
+  # Adds and promotes the learner, and restores members: `docker compose run --rm admin --help`.
+  admin:
+    <<: *program
+    profiles: [admin]
+    restart: "no"
+    healthcheck: {disable: true}
+    entrypoint:
+      - /usr/local/bin/etcd-admin
+      - --founders=etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380
+      - --joiners=etcd3=http://etcd3:2380
+      - --data-dirs=/members
+      - --owner=${ETCD_OWNER:-65532:65532}
+    command: [--help]
+    env_file: *restored
+    environment:
+      ETCDCTL_ENDPOINTS: http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
+      # With authentication on: root:PASSWORD. It is taken from where the command runs.
+      ETCDCTL_USER:
+    # It reads a snapshot that only its owner may read, whatever its SELinux label, and gives the restored files to the members' user.
+    user: "0:0"
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    security_opt: ["no-new-privileges:true", "label:disable"]
+    working_dir: /snapshots
+    volumes:
+      # The folder in which the command is typed. A shell that sets no PWD, as on Windows, gets the root of the repository.
+      - {type: bind, source: "${ETCD_SNAPSHOT_FOLDER:-${PWD:-..}}", target: /snapshots, read_only: true}
+      - etcd0:/members/etcd0
+      - etcd1:/members/etcd1
+      - etcd2:/members/etcd2
+      - etcd3:/members/etcd3
+    tmpfs: ["/etcd-data"]

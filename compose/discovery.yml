@@ -3,8 +3,8 @@
 #   docker compose -f compose/discovery.yml up --detach
 #
 # Its token "etcd-swift" is for a cluster of three. A member that has data does not need the service any more, so this file can also start it
-# elsewhere. static.yml describes the port, a fourth member, and how a member without data replaces one whose disk is lost. Here that member
-# also needs ETCD_DISCOVERY= (empty), because it joins by the list of members.
+# elsewhere. docs/compose.md describes the ports, the fourth member and restores. A member without data that is to join by
+# ETCD_INITIAL_CLUSTER needs ETCD_DISCOVERY= (empty).
 name: ${ETCD_PROJECT:-etcd}
 include: [monitoring.yml, backup.yml]
 
@@ -30,5 +30,6 @@ services:
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}
   etcd3: {extends: {file: common.yml, service: etcd3}}
+  admin: {extends: {file: common.yml, service: admin}, environment: *founding}
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: , discovery: }

@@ -3,8 +3,8 @@
 #   docker compose -f compose/dns.yml up --detach
 #
 # The service "dns" has the records. Docker resolves the members' names by itself, and passes on to that server what it does not know.
-# static.yml describes the port, a fourth member, and how a member without data replaces one whose disk is lost. Here that member also needs
-# ETCD_DISCOVERY_SRV= (empty), because it joins by the list of members.
+# docs/compose.md describes the ports, the fourth member and restores. A member without data that is to join by ETCD_INITIAL_CLUSTER needs
+# ETCD_DISCOVERY_SRV= (empty).
 #
 # `docker stack deploy` gives no container a fixed address, which the DNS server needs: use static.yml or discovery.yml there.
 name: ${ETCD_PROJECT:-etcd}
@@ -43,6 +43,7 @@ services:
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding, <<: *records}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding, <<: *records}
   etcd3: {extends: {file: common.yml, service: etcd3}}
+  admin: {extends: {file: common.yml, service: admin}}
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: }
 

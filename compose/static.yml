@@ -3,19 +3,13 @@
 #   docker compose -f compose/static.yml up --detach
 #   etcdctl --endpoints=http://127.0.0.1:2379 put hello world
 #
-# The variables in compose/.env or the environment change the port, the image and the limits. A fourth member, under the profile "learner",
-# joins later: see common.yml.
+# The variables in compose/.env or the environment change the ports, the image and the limits. docs/compose.md says how the fourth member joins, and
+# how members are restored.
 #
-# A member whose disk is lost is replaced by an empty one. `member add` prints the two variables with which it starts for the first time:
+# In a swarm the volumes stay on the machine where a member first ran, so each service needs a placement constraint there. A swarm publishes
+# ports on all addresses:
 #
-#   docker compose -f compose/static.yml rm --stop --force etcd1 && docker volume rm etcd_etcd1
-#   docker compose -f compose/static.yml exec etcd0 etcdctl member remove <its id>
-#   docker compose -f compose/static.yml exec etcd0 etcdctl member add etcd1 --peer-urls=http://etcd1:2380
-#   ETCD_INITIAL_CLUSTER=… ETCD_INITIAL_CLUSTER_STATE=existing docker compose -f compose/static.yml up --detach etcd1
-#
-# In a swarm the volumes stay on the machine where a member first ran, so each service needs a placement constraint there:
-#
-#   docker compose -f compose/static.yml config | sed '/^name:/d; /published:/s/"//g' | docker stack deploy --compose-file - etcd
+#   docker compose -f compose/static.yml config | sed '/^name:/d; /host_ip:/d; /published:/s/"//g' | docker stack deploy --compose-file - etcd
 name: ${ETCD_PROJECT:-etcd}
 include: [monitoring.yml, backup.yml]
 
@@ -30,5 +24,6 @@ services:
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}
   etcd3: {extends: {file: common.yml, service: etcd3}}
+  admin: {extends: {file: common.yml, service: admin}}
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: }

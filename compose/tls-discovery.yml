@@ -32,5 +32,6 @@ services:
   etcd1: {extends: {file: tls.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: tls.yml, service: etcd2}, environment: *founding}
   etcd3: {extends: {file: tls.yml, service: etcd3}}
+  admin: {extends: {file: tls.yml, service: admin}, environment: *founding}
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: , discovery: }

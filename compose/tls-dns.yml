@@ -36,6 +36,7 @@ services:
   etcd1: {extends: {file: tls.yml, service: etcd1}, environment: *founding, <<: *records}
   etcd2: {extends: {file: tls.yml, service: etcd2}, environment: *founding, <<: *records}
   etcd3: {extends: {file: tls.yml, service: etcd3}}
+  admin: {extends: {file: tls.yml, service: admin}}
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: }
 

@@ -10,9 +10,10 @@
 #   etcdctl --cacert=ca.pem --cert=root.pem --key=root-key.pem --endpoints=https://127.0.0.1:2379 get hello
 #
 # Clients on other machines reach the proxy by a name or an address that the certificates have to hold: ETCD_HOSTS=etcd.example.com,10.0.0.1
+# They also need the port to be published there: ETCD_BIND_ADDRESS=0.0.0.0
 #
 # The proxy passes connections on without looking into them. So a member sees the certificate of each client, and knows its user by the name in it;
-# and the proxy needs no key. static.yml describes the port, a fourth member, and how a member without data replaces one whose disk is lost.
+# and the proxy needs no key. docs/compose.md describes the ports, the fourth member and restores.
 #
 # The members know each other's addresses, as in static.yml. In tls-discovery.yml and tls-dns.yml they find each other. All three have the same
 # project, so each of them can start a cluster that has data. The clusters without TLS keep theirs apart, since their members have other addresses.
@@ -117,6 +118,21 @@ services:
       ETCD_PEER_CERT_FILE: /etc/etcd/etcd3.pem
       ETCD_PEER_KEY_FILE: /etc/etcd/etcd3-key.pem
       ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=https://etcd0:2380,etcd1=https://etcd1:2380,etcd2=https://etcd2:2380,etcd3=https://etcd3:2380}
+
+  admin:
+    extends: {file: common.yml, service: admin}
+    entrypoint:
+      - /usr/local/bin/etcd-admin
+      - --founders=etcd0=https://etcd0:2380,etcd1=https://etcd1:2380,etcd2=https://etcd2:2380
+      - --joiners=etcd3=https://etcd3:2380
+      - --data-dirs=/members
+      - --owner=${ETCD_OWNER:-65532:65532}
+    environment:
+      ETCDCTL_ENDPOINTS: https://etcd0:2379,https://etcd1:2379,https://etcd2:2379
+      ETCDCTL_CACERT: /etc/etcd/ca.pem
+      ETCDCTL_CERT: /etc/etcd/root.pem
+      ETCDCTL_KEY: /etc/etcd/root-key.pem
+    volumes: ["certificates:/etc/etcd:ro"]
 
   backup:
     extends: {file: backup.yml, service: backup}

@@ -29,7 +29,7 @@ from writes import Writes  # noqa: E402
 
 PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-discovery", "etcd-proxy", "etcd-suite")
 # Refusals of a change of the members that pass by themselves. Members take one only after they have been connected for five seconds.
-NO_LEADER, UNHEALTHY, BEHIND = "no leader", "unhealthy cluster", "in sync with leader"
+NO_LEADER, UNHEALTHY = "no leader", "unhealthy cluster"
 WRITES, WRITES_BEFORE_THE_KILL = 60, 20
 
 
@@ -218,11 +218,6 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         command = [*self.engine.etcdctl(), f"--endpoints={endpoints}", *arguments]
         return run(command, shown=self._shown(command), check=False)
 
-    def _etcdctl(self, *arguments: str, **options):
-        """Sends a command as a client does, through the proxy."""
-        command = [self.etcdctl, f"--endpoints={self.topology.url}", *arguments]
-        return run(command, shown=self._shown(command), **options)
-
     def _etcdutl(self, *arguments: str, **options) -> None:
         run([self._program("etcdutl"), *arguments], shown=["etcdutl", *arguments], **options)
 
@@ -233,10 +228,9 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
             self.need_members()
             if not self.listed(place, self.list_members()):
                 if self.engine.has_data(place):
-                    say(f"{place.name} has data of a member that is not in this cluster")
+                    say(f"{place.name} is not in this cluster, and starts without data")
                     self.engine.remove_data(place)
-                self.change_members(
-                    "member", "add", place.name, "--learner", f"--peer-urls={self.engine.peer_url(place)}", while_refused=[UNHEALTHY])
+                self.engine.admin("add-learner", place.name)
             self.engine.start(place)
             self.wait_started(place)
         self.print_status()
@@ -248,17 +242,17 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
             member = self.listed(place, members)
             if not member:
                 sys.exit(f"there is no learner {place.name}; `make learner` adds it, `make status` shows the members")
-            if member.get("isLearner"):
-                self.change_members("member", "promote", f"{member['ID']:x}", while_refused=[BEHIND, UNHEALTHY])
-            else:
-                say(f"{place.name} is a voting member already")
+            self.engine.admin("promote", place.name)
         self.print_status()
 
     def snapshot(self, file: str) -> None:
         if not file:
             sys.exit("name the file: make snapshot FILE=backup.db")
         self.need_members()
-        self._etcdctl("snapshot", "save", file)
+        voters = self.voters()
+        # The leader has all that was acknowledged.
+        leader = self.leader()
+        self.engine.save_snapshot(leader if leader in voters else voters[0], file)
         self._etcdutl("snapshot", "status", file, "-w", "table")
 
     def restore(self, file: str, moment: str) -> None:
@@ -272,23 +266,68 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
             sys.exit(f"there is no file {file}; `make snapshot FILE={file}` makes one")
         self.build()
         self.engine.introduce()
+        if not os.path.isdir(file):
+            file = self._checked_snapshot(file, moment)
+        if isinstance(self.engine, Containers) and not os.path.isdir(file):
+            self._restore_volumes(self.engine, file)
+        else:
+            self._replace_data(file)
+        self._start_founders()
+        self.wait_healthy(*self.topology.founders)
+        self._start_joined()
+        self.print_status()
+
+    def restore_member(self, name: str, file: str, moment: str) -> None:
+        """Rebuilds one member from a snapshot, while the others serve."""
+        place = self._named(name, "make restore MEMBER=etcd1 FILE=backup.db")
+        if not file and not moment:
+            sys.exit(f"name a file: make restore MEMBER={place.name} FILE=backup.db. Without one, `make replace MEMBER={place.name}` does it")
+        self.engine.admin("restore-member", place.name, snapshot=self._checked_snapshot(file, moment))
+        self.engine.start(place)
+        self.wait_started(place, without=place)
+        self.wait_healthy(place)
+        self.print_status()
+
+    def _named(self, name: str, example: str) -> Place:
+        place = self.topology.place(name) or self.topology.place(f"etcd{name}")
+        if place is None:
+            sys.exit(f"name the member, one of {', '.join(place.name for place in self.topology.places)}: {example}")
+        return place
+
+    def _checked_snapshot(self, file: str, moment: str) -> str:
+        """The file, or the backup of that moment."""
+        if not file:
+            file = str(self.directory / "backup.db")
+            self.engine.fetch_backup(moment, file)
+        self._etcdutl("snapshot", "status", file, stdout=subprocess.DEVNULL)
+        return file
+
+    def _restore_volumes(self, engine: Containers, file: str) -> None:
+        kept = engine.restore(file, self.past)
+        self._tell_kept(self.past.interrupted or kept, kept)
+        if self.past.interrupted:
+            self.past.all_is_replaced()
+        for place in self.topology.joiners:
+            if (kept / place.name / "member").is_dir():
+                say(f"{place.name} was a member of the old cluster; `make learner` adds it to the new one")
+            engine.remove_data(place)
+
+    def _replace_data(self, file: str) -> None:
+        """Of local processes, or with a folder that a restore has kept."""
         restored = self.directory / "restored"
         shutil.rmtree(restored, ignore_errors=True)
         restored.mkdir(parents=True)
         if os.path.isdir(file):
             self._take_kept(pathlib.Path(file), restored)
         else:
-            self._make_cluster(file, moment, restored)
+            self._make_cluster(file, restored)
         for place in reversed(self.engine.running()):
             self.engine.stop(place)
         kept = self._keep_data()
         # What all members had before a restore that was interrupted. They may have taken writes since then, so that is no reason to keep nothing now.
         before = self.past.interrupted or kept
         self.past.replacing_begins(before)
-        say(f"what the members had before is kept in {relative(before)}; `make restore FILE={relative(before)}` puts it back. Delete it when you need "
-            "it no more")
-        if kept != before:
-            say(f"that is from before the restore that was interrupted; what they have had since then is kept in {relative(kept)}")
+        self._tell_kept(before, kept)
         self.past.copy_token(restored, self.directory)
         for place in self.topology.places:
             if not place.founder and not (restored / place.name).exists() and self.engine.has_data(place):
@@ -297,17 +336,15 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         self.engine.forget_founders()
         self.past.all_is_replaced()
         shutil.rmtree(restored)
-        self._start_founders()
-        self.wait_healthy(*self.topology.founders)
-        self._start_joined()
-        self.print_status()
 
-    def _make_cluster(self, file: str, moment: str, target: pathlib.Path) -> None:
+    def _tell_kept(self, before: pathlib.Path, kept: pathlib.Path) -> None:
+        say(f"what the members had before is kept in {relative(before)}; `make restore FILE={relative(before)}` puts it back. Delete it when you need "
+            "it no more")
+        if kept != before:
+            say(f"that is from before the restore that was interrupted; what they have had since then is kept in {relative(kept)}")
+
+    def _make_cluster(self, file: str, target: pathlib.Path) -> None:
         """A data directory for each founder of a new cluster. The token is new, so that no member of the old cluster is taken for one of the new."""
-        if not file:
-            file = str(self.directory / "backup.db")
-            self.engine.fetch_backup(moment, file)
-        self._etcdutl("snapshot", "status", file, stdout=subprocess.DEVNULL)
         cluster = initial_cluster((place.name, self.engine.peer_url(place)) for place in self.topology.founders)
         token = f"etcd-swift-{int(time.time())}"
         for place in self.topology.founders:
@@ -339,10 +376,7 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
 
     def replace(self, name: str) -> None:
         """A member whose disk is lost or damaged gets an empty one and joins as a new member under its old name."""
-        lost = self.topology.place(name) or self.topology.place(f"etcd{name}")
-        if lost is None:
-            names = ", ".join(place.name for place in self.topology.places)
-            sys.exit(f"name the member, one of {names}: make replace MEMBER=etcd1")
+        lost = self._named(name, "make replace MEMBER=etcd1")
         if not self.voters(without=lost):
             sys.exit("no other member is up; start the cluster with `make up`")
         member = self.listed(lost, self.list_members(without=lost))
@@ -503,7 +537,9 @@ def main(arguments: list[str]) -> None:
         "learner": cluster.learner,
         "promote": cluster.promote,
         "snapshot": lambda: cluster.snapshot(values.get("FILE", "")),
-        "restore": lambda: cluster.restore(values.get("FILE", ""), values.get("AT", "")),
+        "restore": lambda: (
+            cluster.restore_member(values["MEMBER"], values.get("FILE", ""), values.get("AT", "")) if "MEMBER" in values
+            else cluster.restore(values.get("FILE", ""), values.get("AT", ""))),
         "replace": lambda: cluster.replace(values.get("MEMBER", "")),
         "chaos": cluster.chaos,
         "upgrade": lambda: cluster.upgrade(values.get("FROM", "")),

@@ -2,10 +2,12 @@
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
 import tarfile
+from typing import Any
 
 import images
 from certificates import Certificates
@@ -27,7 +29,9 @@ def compose_file(project: str) -> str | None:
         for line in lines.splitlines():
             its_project, files = line.split("|")
             if its_project in (project, f"{project}-tls"):
-                return pathlib.Path(files.split(",")[0]).stem
+                name = pathlib.Path(files.split(",")[0]).stem
+                # A bare `docker compose up` reads compose.yaml, which includes that file.
+                return "static" if name == "compose" else name
     return None
 
 
@@ -44,13 +48,20 @@ class Containers:
 
     # The programs of Docker
 
-    def compose(self, *arguments: str, quiet=False, variables=None, also=(), **options) -> None:
+    def compose(self, *arguments: str, quiet=False, variables=None, also=(), **options) -> subprocess.CompletedProcess:
         """`variables` are set for this command alone, which reads the files `also` too."""
         words = [*(word for file in (self.topology.compose, *also) for word in ("-f", file)), *arguments]
         variables = variables or {}
         if not quiet:
             show([*(f"{name}={value}" for name, value in variables.items()), "docker", "compose", *words])
-        quietly(["docker", "compose", *words], check=not quiet, env=os.environ | {"ETCD_RUN": str(self.directory.parent)} | variables, **options)
+        environment = os.environ | {"ETCD_RUN": str(self.directory.parent), "PWD": str(ROOT)} | variables
+        return quietly(["docker", "compose", *words], env=environment, **({"check": not quiet} | options))
+
+    def admin(self, *arguments: str, snapshot: str = "", **options: Any) -> subprocess.CompletedProcess:
+        """Runs a command of etcd-admin. `snapshot` is a file of this machine, and becomes its last argument."""
+        file = pathlib.Path(snapshot).resolve()
+        names, variables = ([f"./{file.name}"], {"ETCD_SNAPSHOT_FOLDER": str(file.parent)}) if snapshot else ([], {})
+        return self.compose("run", "--rm", "-T", "admin", *arguments, *names, variables=variables, stdin=subprocess.DEVNULL, **options)
 
     def container(self, place: Place) -> str:
         return f"{self.topology.project}-{place.name}-1"
@@ -88,7 +99,7 @@ class Containers:
     # Looking
 
     def etcdctl(self) -> list[str]:
-        """Only the proxy has a port on this machine. So a program in a member's container asks the members."""
+        """The members' names resolve only in their network. So a program in a member's container asks the members."""
         running = self.running()
         return ["docker", "exec", self.container(running[0]), "etcdctl"] if running else ["false"]
 
@@ -122,6 +133,39 @@ class Containers:
         """From where the service of compose/backup.yml keeps them, whether it runs or not."""
         with open(file, "wb") as copy:
             self.compose("run", "--rm", "--no-deps", "-T", "backup", "etcd-backup", "fetch", "--at", moment, "-", stdout=copy)
+
+    # Snapshots
+
+    def save_snapshot(self, place: Place, file: str) -> None:
+        inside, part = "/tmp/snapshot.db", pathlib.Path(f"{file}.part").resolve()
+        self.compose("exec", "-T", place.name, "etcdctl", "snapshot", "save", inside, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        self.compose("cp", f"{place.name}:{inside}", str(part))
+        os.sync()
+        part.replace(file)
+
+    def restore(self, file: str, past: Past) -> pathlib.Path:
+        """Gives the founders the data of a snapshot, and leaves them stopped. Returns a folder with what all members had.
+
+        That is moved out of the volumes, so that it outlives them.
+        """
+        running = self.running()
+        for place in reversed(running):
+            self.stop(place)
+        done = self.admin("restore", snapshot=file, check=False, stdout=subprocess.PIPE)
+        kept = re.search(r"is kept as (\S+):", done.stdout)
+        if done.returncode != 0 or not kept:
+            for place in running:
+                self.start_again(place)
+            sys.exit(done.returncode or 1)
+        before = past.new_folder()
+        for place in self.topology.places:
+            self._create(place)
+            self._take_out(place, before / place.name, folder=f"/etcd-data/.before-restore/{kept.group(1)}")
+            shutil.rmtree(self.handover / place.name, ignore_errors=True)
+        past.copy_token(self.directory, before)
+        os.sync()
+        self.admin("discard", kept.group(1), stdout=subprocess.DEVNULL)
+        return before
 
     # Starting
 
@@ -238,12 +282,12 @@ class Containers:
         if (data / "member").is_dir():
             self._fill(place, data)
 
-    def _take_out(self, place: Place, target: pathlib.Path) -> None:
+    def _take_out(self, place: Place, target: pathlib.Path, folder: str = "/etcd-data") -> None:
         """Copies the data of the stopped member. `target` is there only when it is complete."""
         part = target.with_name(f"{target.name}.part")
         shutil.rmtree(part, ignore_errors=True)
         part.mkdir(parents=True)
-        run(["docker", "cp", f"{self.container(place)}:/etcd-data/.", part], stdout=subprocess.DEVNULL)
+        run(["docker", "cp", f"{self.container(place)}:{folder}/.", part], stdout=subprocess.DEVNULL)
         shutil.rmtree(target, ignore_errors=True)
         part.rename(target)
 
@@ -266,8 +310,7 @@ class Containers:
         self.compose("--profile", "learner", "logs", "--tail", lines)
 
     def down(self, volumes: bool) -> None:
-        profiles = [word for name in ("learner", "backup", "monitoring") for word in ("--profile", name)]
-        self.compose(*profiles, "down")
+        self.compose("--profile", "*", "down", "--remove-orphans")
         if volumes:
             label = f"label=com.docker.compose.project={self.topology.project}"
             found = (output(["docker", "volume", "ls", "--filter", label, "--format", "{{.Name}}"]) or "").split()

@@ -95,7 +95,9 @@ class Proxy(Process):
         # As in compose/tls.yml, TLS passes through.
         mode = "gateway" if self.topology.scheme == "https" else "grpc"
         members = ",".join(f"127.0.0.1:{place.client_port}" for place in self.topology.founders)
-        return [str(self.binary), mode, "--listen-addr", self.address, "--endpoints", members]
+        # Clients that ask for the members get the real ones.
+        listing = ["--advertise-client-url="] if mode == "grpc" else []
+        return [str(self.binary), mode, "--listen-addr", self.address, "--endpoints", members, *listing]
 
 
 class Processes:
@@ -169,6 +171,25 @@ class Processes:
     def fetch_backup(self, moment: str, file: str) -> None:
         """From where ETCD_BACKUP_TO says."""
         run([self._suite, "etcd-backup", "fetch", "--at", moment, file])
+
+    def admin(self, *arguments: str, snapshot: str = "") -> None:
+        """Runs a command of etcd-admin. `snapshot` is a file, and becomes its last argument."""
+        links = self.directory / "data-dirs"
+        links.mkdir(exist_ok=True)
+        for place, member in self.members.items():
+            if place.founder:
+                member.data.mkdir(mode=0o700, parents=True, exist_ok=True)
+            if not (links / place.name).is_symlink():
+                (links / place.name).symlink_to(member.data)
+        joiners = initial_cluster((place.name, self.peer_url(place)) for place in self.topology.joiners)
+        endpoints = ",".join(map(self.client_url, self.topology.founders))
+        flags = [f"--endpoints={endpoints}", f"--founders={self._initial_cluster()}", f"--joiners={joiners}", f"--data-dirs={links}"]
+        words = ["etcd-admin", *flags, *arguments, *([snapshot] if snapshot else [])]
+        run([self._suite, *words], shown=words)
+
+    def save_snapshot(self, place: Place, file: str) -> None:
+        words = [f"--endpoints={self.client_url(place)}", "snapshot", "save", file]
+        run([self._etcdctl, *words], shown=["etcdctl", *words])
 
     # Starting
 

@@ -4,6 +4,7 @@ import signal
 
 import pytest
 
+import dockerengine
 from etcdtest import paths
 from etcdtest.cluster import KIND
 from etcdtest.partition import Network, Unavailable
@@ -11,10 +12,16 @@ from etcdtest.rpc import Client
 from etcdtest.server import Server
 
 BOUND_SECONDS = 300
+LONGEST = {"test_docker.py", "test_docker_stories.py", "test_docker_compat.py", "test_stories.py"}
 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", f"bounded(seconds): the test fails after so many seconds instead of {BOUND_SECONDS}")
+
+
+def pytest_collection_modifyitems(items):
+    """Files run side by side, in this order. The longest begin first, so that none of them is left over at the end."""
+    items.sort(key=lambda item: item.path.name not in LONGEST)
 
 
 class TookTooLong(BaseException):
@@ -75,3 +82,18 @@ def parted(clusters):
     for member in cluster.members:
         member.close()
     network.close()
+
+
+@pytest.fixture(scope="module")
+def engine():
+    """A Docker engine with the images that the compose files need."""
+    try:
+        engine = dockerengine.Engine()
+    except dockerengine.Unavailable as reason:
+        pytest.skip(f"no Docker engine here, the stories run only with local processes: {reason}")
+    try:
+        engine.build("etcd-swift:latest")
+        engine.build_names()
+        yield engine
+    finally:
+        engine.close()

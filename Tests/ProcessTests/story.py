@@ -69,9 +69,10 @@ def run(cluster: Cluster, directory) -> None:
     assert "snapshot save" in saved.stderr and snapshot.stat().st_size > 0
     cluster.ctl(1, "put", "story", "after the snapshot")
     cluster.ctl(1, "del", "before/7")
+    one_member_is_restored_and_catches_up(cluster, snapshot, kept)
     the_leader_is_killed_and_no_acknowledged_write_is_lost(cluster)
     all_is_restored_at_the_snapshots_revision(cluster, snapshot, kept)
-    # Also in a restored cluster, which has another token, the others recognize a member that comes back without its data.
+    # Also in a restored cluster the others recognize a member that comes back without its data.
     a_member_that_lost_its_disk_is_replaced(cluster)
 
 
@@ -101,10 +102,16 @@ def a_learner_is_refused_promotion_while_behind_and_then_promoted(cluster):
     joined = cluster.verb("learner")
     assert re.search(r"etcd3 .*\| +true \|", joined.stdout), joined.stdout
     promoted = cluster.verb("promote")
-    assert f"member promote {learner}" in promoted.stderr
+    assert re.search(f"Member +{learner} promoted", promoted.stdout), promoted.stdout
     assert re.search(r"etcd3 .*\| +false \|", promoted.stdout), promoted.stdout
     # It may be the last member to apply its promotion.
     until(lambda: cluster.ctl(3, "get", "story", "--print-value-only") == "one\n", "the promoted member answers")
+
+
+def one_member_is_restored_and_catches_up(cluster, snapshot, kept):
+    restored = cluster.verb("restore", MEMBER="etcd2", FILE=str(snapshot))
+    assert f"it has revision {kept[0]} from" in restored.stdout, restored.stdout
+    assert cluster.everything(2) == cluster.everything(0) != kept
 
 
 def the_leader_is_killed_and_no_acknowledged_write_is_lost(cluster):
@@ -125,10 +132,8 @@ def a_member_that_lost_its_disk_is_replaced(cluster):
     cluster.ctl(2, "put", "story", "before the disk was lost")
     before = re.search(r"([0-9a-f]+), started, etcd1,", cluster.ctl(0, "member", "list")).group(1)
     cluster.lose_disk(1)
-    # With its original settings it is refused, and its log says what to do. The discovery service does not know a restored cluster: there it waits for
-    # other founders.
-    refusal = "waiting for more" if cluster.topology.bootstrap == "discovery" else "etcdctl member remove"
-    until(lambda: refusal in cluster.log(1), lambda: f"the member founds no cluster: {cluster.log(1)[-2000:]}")
+    # With its original settings it is refused, and its log says what to do.
+    until(lambda: "etcdctl member remove" in cluster.log(1), lambda: f"the member founds no cluster: {cluster.log(1)[-2000:]}")
     replaced = cluster.verb("replace", MEMBER="etcd1")
     assert f"member remove {before}" in replaced.stderr and "member add etcd1" in replaced.stderr, replaced.stderr
     after = re.search(r"([0-9a-f]+), started, etcd1,", cluster.ctl(0, "member", "list")).group(1)
@@ -143,7 +148,9 @@ def a_member_that_lost_its_disk_is_replaced(cluster):
 def all_is_restored_at_the_snapshots_revision(cluster, snapshot, kept):
     assert cluster.everything(0)[0] > kept[0]
     restored = cluster.verb("restore", FILE=str(snapshot))
-    assert restored.stderr.count("+ etcdutl snapshot restore") == 3, restored.stderr
+    # With the learner, which does not belong to the restored cluster.
+    before = paths.ROOT / re.search(r"what the members had before is kept in (\S+);", restored.stdout).group(1)
+    assert sorted(path.parts[-4] for path in before.glob("*/member/snap/lmdb")) == ["etcd0", "etcd1", "etcd2", "etcd3"], restored
     for member in range(3):
         assert cluster.everything(member) == kept
     cluster.verb("down")

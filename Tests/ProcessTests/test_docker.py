@@ -9,7 +9,6 @@ import time
 
 import pytest
 
-import dockerengine
 import story
 from etcdtest import paths
 from etcdtest.topology import WAYS, choose, settings
@@ -18,20 +17,6 @@ from etcdtest.waiting import until
 IMAGE = "etcd-swift:latest"
 # From nothing, once the images exist.
 HEALTHY_SECONDS = 10
-
-
-@pytest.fixture(scope="module")
-def engine():
-    try:
-        engine = dockerengine.Engine()
-    except dockerengine.Unavailable as reason:
-        pytest.skip(f"no Docker engine here, the stories run only with local processes: {reason}")
-    try:
-        engine.build(IMAGE)
-        engine.build_names()
-        yield engine
-    finally:
-        engine.close()
 
 
 @pytest.fixture
@@ -70,7 +55,7 @@ class ComposeCluster(story.Cluster):
         return done
 
     def etcdctl(self, endpoint, *arguments):
-        """Only the proxy can be reached from outside. Members are asked from a container."""
+        """Members are asked by their names, from a container."""
         program = [story.ETCDCTL] if endpoint == self.url else ["docker", "exec", self.container(0), "etcdctl"]
         return self.engine.run(*program, "--endpoints", endpoint, *arguments, timeout=60, **self.environment)
 
@@ -159,25 +144,6 @@ def test_the_stories_in_containers(engine, cluster, capsys):
         until(lambda: cluster.everything(None) == kept, "the cluster is back after a reboot")
     if cluster.topology.way == "static":
         a_backup_is_restored_by_its_date_and_outlives_the_cluster(cluster)
-
-
-def test_the_readmes_commands_start_each_cluster(engine):
-    """As they are written there, one after the other."""
-    section = (paths.ROOT / "README.md").read_text().split("**A cluster comes up**")[1].split("**It survives.**")[0]
-    examples = re.findall(r"^    \$ (.+)\n((?:    [^$].*\n)*)", section, re.M)
-    assert {"static", "discovery", "dns", "tls"} <= {name for command, _ in examples for name in re.findall(r"compose/(\S+)\.yml up", command)}
-    try:
-        for command, output in examples:
-            def works():
-                done = engine.run("sh", "-c", command)
-                assert done.returncode == 0 and bool(done.stdout) == bool(output), done
-                return True
-            # A line of a log may come a moment later.
-            until(works, command)
-        assert engine.docker("ps", "--all", "--quiet") == ""
-    finally:
-        for project in ("etcd", "etcd-tls"):
-            engine.run("docker", "compose", "--project-name", project, "down", "--volumes")
 
 
 @pytest.fixture

@@ -1,0 +1,96 @@
+"""The README's three stories with Docker Compose alone: its commands, one after the other, must print what it shows."""
+
+import json
+import re
+import shutil
+
+import pytest
+
+from etcdtest import paths
+from etcdtest.topology import WAYS
+
+
+@pytest.fixture
+def shell(engine, tmp_path):
+    """Types a command in a copy of the files that Compose reads. It has neither make nor a program of ours."""
+    shutil.copy(paths.ROOT / "compose.yaml", tmp_path)
+    for folder in ("compose", "Configs"):
+        shutil.copytree(paths.ROOT / folder, tmp_path / folder)
+
+    def typed(command, code=0):
+        done = engine.run("sh", "-c", f"cd {tmp_path} && {command}", timeout=300)
+        assert done.returncode == code, f"{command}\n{done.stdout}\n{done.stderr}\n{logs(engine)}"
+        return done.stdout
+
+    yield typed
+    for project in ("etcd", "etcd-tls"):
+        engine.run("docker", "compose", "--project-name", project, "down", "--volumes", "--timeout=1")
+    engine.run("docker", "volume", "prune", "--force")
+
+
+def logs(engine):
+    names = engine.docker("ps", "--all", "--format", "{{.Names}}").split()
+    return "\n".join(f"{name}:\n{engine.run('docker', 'logs', '--tail=6', name).stderr}" for name in names)
+
+
+def stories():
+    """The commands, each with a pattern of its output. Ids and times may be others, and an ellipsis stands for any text."""
+    section = (paths.ROOT / "README.md").read_text().split("\n## Three stories\n")[1].split("\n## ")[0]
+    for command, shown in re.findall(r"^    \$ (.+)\n((?:    [^$].*\n)*)", section, re.M):
+        pattern = re.escape(re.sub(r"^    ", "", shown, flags=re.M)).replace("…", ".*")
+        pattern = re.sub(r"\d{4}\\-\d\d\\-\d\dT\d\d\\-\d\d\\-\d\d", r"\\S+", re.sub(r"\b[0-9a-f]{16}\b", " *[0-9a-f]+", pattern))
+        yield command, pattern
+
+
+@pytest.mark.bounded(900)
+@pytest.mark.parametrize("way", WAYS)
+def test_the_readmes_stories(engine, shell, way):
+    compose = "docker compose" if way == "static" else f"docker compose -f compose/{way}.yml"
+    commands = list(stories())
+    for word in ("up", "add-learner", "promote", "cp", "restore-member", "restore", "down"):
+        assert any(word in command.split() for command, _ in commands), f"the README has no {word}"
+    for command, pattern in commands:
+        assert command.startswith("docker compose "), command
+        if "down" in command.split():
+            all_four_agree(engine, shell, compose)
+        printed = shell(command.replace("docker compose", compose))
+        assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
+    assert engine.docker("ps", "--all", "--quiet") == "" and engine.docker("volume", "ls", "--quiet") == ""
+
+
+def all_four_agree(engine, shell, compose):
+    """And port 2379 lists them."""
+    scheme = "https" if "tls" in compose else "http"
+    ctl = f"{compose} exec etcd0 etcdctl --endpoints {scheme}://proxy:2379"
+    members = json.loads(shell(f"{ctl} member list -w json"))["members"]
+    assert sorted(one["clientURLs"][0] for one in members) == [f"{scheme}://etcd{number}:2379" for number in range(4)]
+    statuses = json.loads(shell(f"{ctl} endpoint status --cluster -w json"))
+    assert len(statuses) == 4 and len({(one["Status"]["header"]["cluster_id"], one["Status"]["header"]["revision"]) for one in statuses}) == 1
+    published = re.findall(r"(\S+)->2379", engine.docker("ps", "--format", "{{.Ports}}"))
+    assert sorted(published) == [f"127.0.0.1:{port}" for port in (12379, 22379, 2379, 32379, 42379)]
+
+
+@pytest.mark.bounded(900)
+def test_a_snapshot_is_restored_where_all_volumes_are_lost(engine, shell):
+    def compose(arguments, code=0):
+        return shell(f"cd compose && ETCD_BIND_ADDRESS=127.0.0.2 ETCD1_PORT=4001 docker compose {arguments}", code)
+
+    compose("up --detach --wait")
+    assert engine.do(paths.ETCDCTL, "--endpoints=127.0.0.2:4001", "put", "key", "saved") == "OK\n"
+    compose("exec etcd1 etcdctl snapshot save /tmp/backup.db")
+    compose("cp etcd1:/tmp/backup.db 'my backup.db'")
+    shell("chown 1234 'compose/my backup.db' && chmod 600 'compose/my backup.db'")
+    compose("--profile backup up --detach backup")
+    compose('--profile "*" down --volumes')
+    assert engine.docker("ps", "--all", "--quiet") == ""
+    compose("run --rm admin restore nosuch.db", code=1)
+    compose("run --rm admin restore 'my backup.db'")
+    compose("up --detach --wait")
+    assert engine.do(paths.ETCDCTL, "--endpoints=127.0.0.2:2379", "get", "key") == "key\nsaved\n"
+    # A member that is started on an empty volume is refused by the others, again and again, until it is restored.
+    compose("rm --stop --force etcd2")
+    engine.docker("volume", "rm", "etcd_etcd2")
+    compose("up --detach")
+    compose("run --rm admin restore-member etcd2")
+    compose("up --detach --wait")
+    assert compose("exec etcd2 etcdctl get key") == "key\nsaved\n"

@@ -94,7 +94,7 @@ STAGES = [
         ],
     ],
     [
-        [pytest_step("process", "Tests/ProcessTests", "-n", "5", "--durations=15")],
+        [pytest_step("process", "Tests/ProcessTests", "-n", "5", "-m", "not timed", "--durations=15")],
         [
             pytest_step("conformance", "Tests/ConformanceTests", "--durations=5"),
             # All of it would take too long a second time. These files have most commands of etcdctl.
@@ -112,7 +112,10 @@ STAGES = [
         ],
     ],
     [
-        [Step("unit tests", ["swift", "test", "--skip-build", "--disable-xctest"], swift_counts)],
+        [
+            Step("unit tests", ["swift", "test", "--skip-build", "--disable-xctest"], swift_counts),
+            pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed"),
+        ],
         [Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "test"], sim_counts)],
         # With the same build, which holds the planted bugs switched off.
         [pytest_step("planted bugs", "Tests/SimulatorTests", "--noconftest", before=YIELDING)],

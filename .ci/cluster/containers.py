@@ -12,7 +12,7 @@ from typing import Any
 import images
 from certificates import Certificates
 from console import output, quietly, run, say, show
-from etcdtest.topology import Place, Topology
+from etcdtest.topology import ROOT, Place, Topology
 from past import Past
 
 

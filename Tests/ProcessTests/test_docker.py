@@ -119,9 +119,9 @@ def cluster(engine, tmp_path, request):
     assert engine.docker("ps", "--all", "--quiet") == "" and engine.docker("volume", "ls", "--quiet") == ""
 
 
-@pytest.mark.bounded(1000)
+@pytest.mark.timed
 @pytest.mark.parametrize("cluster", ["static", "tls-discovery", "tls-dns"], indirect=True)
-def test_the_stories_in_containers(engine, cluster, capsys):
+def test_a_cluster_is_soon_healthy(cluster, capsys):
     took = cluster.up()
     if took > HEALTHY_SECONDS:
         # The machine may have been busy, so a second attempt counts too.
@@ -130,6 +130,12 @@ def test_the_stories_in_containers(engine, cluster, capsys):
     with capsys.disabled():
         print(f"\ndocker compose -f {cluster.topology.compose} up: healthy after {took:.1f} s")
     assert took <= HEALTHY_SECONDS
+
+
+@pytest.mark.bounded(1000)
+@pytest.mark.parametrize("cluster", ["static", "tls-discovery", "tls-dns"], indirect=True)
+def test_the_stories_in_containers(engine, cluster):
+    cluster.up()
     founding, log = FOUNDING[cluster.topology.bootstrap], cluster.log(0)
     assert founding in log, log
     if cluster.topology.scheme == "https":

@@ -1,3 +1,4 @@
+import CSystem
 import Glibc
 
 /// The machine's default route for IPv4. It is found without netlink, which a service's sandbox often forbids.

@@ -62,7 +62,7 @@ struct BackupRun {
 
     private func tryOut(_ snapshot: String, in directory: String) throws(BackupFailure) -> TrialRestore {
         let needed = 2 * Int64(try size(snapshot)) + (128 << 20)
-        let room = (try? Files.space(settings.workDirectory))?.available ?? .max
+        let room = (try? Files.freeBytes(settings.workDirectory)) ?? .max
         do throws(ToolError) { return try TrialRestore(snapshot, in: directory) } catch {
             // The store reports a full disk as one that cannot be written.
             guard room >= needed else {

@@ -19,6 +19,7 @@ struct BackupServer {
 
     /// Returns the exit status, if it returns: a signal ends the process wherever the other thread is.
     func run() -> Int32 {
+        if settings.isOnce { MemoryLimit.fitAllocator() } else { MemoryLimit.adopt(logger) }
         do {
             let loop = try EventLoop()
             let signals = try Signals(loop) { [settings, logger] number in

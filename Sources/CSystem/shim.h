@@ -36,6 +36,7 @@
 #include <zlib.h>
 
 #include "crc32c.h"
+#include "machine.h"
 
 /// Has the processor load what is at `address`, because it will soon be read. Any address is allowed.
 static inline void csystem_prefetch(const void *address) { __builtin_prefetch(address); }

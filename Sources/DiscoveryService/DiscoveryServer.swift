@@ -50,6 +50,8 @@ struct DiscoveryServer: Sendable {
 
     /// Serves on the calling thread. Returns the exit status.
     func run(until end: End) throws(StartError) -> Int32 {
+        // A member in this process has done so.
+        if end == .signal { MemoryLimit.adopt(logger) }
         do {
             let loop = try EventLoop()
             let channel = Channel(loop, try configuration())
@@ -101,6 +103,8 @@ struct DiscoveryServer: Sendable {
         limits.messageBytesMax = 64 << 10
         // The store's own listeners are sockets beside its data, which only this process uses.
         limits.connectionsMax = try Listeners.descriptors().left
+        // The store may be a member in this process, with bounds of its own.
+        limits.fit(to: MemoryLimit.ofProcess.part(2))
         return limits
     }
 }

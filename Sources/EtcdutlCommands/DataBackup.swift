@@ -102,7 +102,7 @@ package struct DataBackup {
         if let ours = source.database { return try Backend(Engine.open(reading: ours)) }
         guard hasV3Keys else { return .inMemory() }
         let bolt = "\(source.snap)/db"
-        let mapBytes = try FileDescriptor(bolt).size() * 3 + (1 << 30)
+        let mapBytes = Engine.mapBytes(forFileOf: try FileDescriptor(bolt).size())
         var work = try BoltImport(bolt, to: building + "/import", mapBytes: mapBytes, isGoMembers: true)
         while try work.step() == .more {}
         return try Backend.open(path: building + "/import", mapBytes: mapBytes)

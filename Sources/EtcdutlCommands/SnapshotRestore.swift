@@ -12,6 +12,9 @@ import StoreV2
 /// gives it its final name. An interrupted restore leaves nothing on which a member could start, and can be repeated. A dedicated
 /// log directory gets its name before that last step; the file `member.restoring/wal-dir` shows a repeated restore that it may
 /// replace that directory.
+///
+/// A `member` that is there already may be a mount point, or have one in it, and cannot be replaced. Then the files are written in their places, and
+/// the last step removes `member/member.restoring`.
 struct SnapshotRestore {
     var snapshot: String
     var name: String
@@ -29,19 +32,30 @@ struct SnapshotRestore {
     var logger: Logger
 
     private var log: String { walDirectory ?? dataDirectory + "/member/wal" }
-    private var building: String { dataDirectory + "/member.restoring" }
+    private var member: String { dataDirectory + "/member" }
+    /// Decided once, by `run`.
+    var isInPlace = false
+    private var building: String { "\(isInPlace ? member : dataDirectory)/\(DataDirectory.restoring)" }
+    private var snap: String { (isInPlace ? member : building) + "/snap" }
     /// Where the log is built. A log inside `member` gets its final name together with everything else.
     private var logWhileBuilding: String {
-        let member = PathText.absolute(dataDirectory) + "/member/"
+        let member = PathText.absolute(member) + "/"
         let wanted = PathText.absolute(log)
-        return wanted.hasPrefix(member) ? building + "/" + wanted.dropFirst(member.count) : wanted
+        return !isInPlace && wanted.hasPrefix(member) ? building + "/" + wanted.dropFirst(member.count) : wanted
     }
     private var isLogApart: Bool { logWhileBuilding == PathText.absolute(log) }
     private var logNote: String { building + "/wal-dir" }
 
     /// `progress` receives the approximate numbers of bytes done and in total.
     func run(_ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
-        try checkEmpty(dataDirectory, "data-dir")
+        MemoryLimit.fitAllocator()
+        var restore = self
+        restore.isInPlace = (try? Files.kind(member)) == .directory
+        try restore.build(progress)
+    }
+
+    private func build(_ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
+        if !isInPlace || !isLogLeftBehind { try checkEmpty(dataDirectory, "data-dir") }
         if isLogApart, !isLogLeftBehind { try checkEmpty(log, "wal-dir") }
         let input = try SnapshotInput(snapshot)
         logger.info("restoring snapshot", fields)
@@ -49,30 +63,41 @@ struct SnapshotRestore {
         let lock = try begin()
         // Two threads read the file at the same time: one for the digest, one for its content.
         var digestThread = digest.map { digest in HelperThread { digest.run() } }
-        let room = (try? Files.space(dataDirectory))?.available ?? .max
+        let room = (try? Files.freeBytes(building)) ?? .max
         do {
             try clear()
-            try Files.makeDirectories(building + "/snap")
+            if isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
+            try Files.makeDirectories(snap)
             let v2 = try restoreDatabase(input, digest, progress)
             digestThread.take()?.wait()
             if let fault = digest?.fault { throw fault }
-            if isLogApart { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
+            if isLogApart, !isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
             try writeLog(v2)
-            if isLogApart { try Files.remove(logNote) }
-            try Files.remove(lock.path)
-            try Files.syncDirectory(building)
-            try Files.rename(building, to: dataDirectory + "/member")
+            try complete(lock)
         } catch {
             // The directory was empty or missing before, and stays as it was unless this run has written the log.
-            if isLogApart, (try? WALReader.exists(log)) == true { try? Files.removeTree(log) }
+            if isLogApart, (try? WALReader.exists(log)) == true { try? Files.removeContents(log) }
+            if isInPlace { try? Files.removeContents(snap) }
             try? Files.removeTree(building)
             if case .bolt? = error as? BackendError {} else { digest?.stop() }
             digestThread.take()?.wait()
             // What else is wrong with a damaged file follows from that.
             throw digest?.fault ?? explained(error, room: room, input.bytes)
         }
-        do throws(FileError) { try Files.syncDirectory(dataDirectory) } catch { throw ToolError("\(error)") }
+        do throws(FileError) { try Files.syncDirectory(isInPlace ? member : dataDirectory) } catch { throw ToolError("\(error)") }
         logger.info("restored snapshot", fields)
+    }
+
+    private func complete(_ lock: borrowing FileDescriptor) throws(FileError) {
+        guard !isInPlace else {
+            // In one step, so that the note is there as long as the directory is.
+            try Files.rename(building, to: member + "/restored.tmp")
+            return try Files.removeTree(member + "/restored.tmp")
+        }
+        if isLogApart { try Files.remove(logNote) }
+        try Files.remove(lock.path)
+        try Files.syncDirectory(building)
+        try Files.rename(building, to: member)
     }
 
     /// The store reports a write without disk space as an input/output error, so this adds how much space there was.
@@ -97,7 +122,10 @@ struct SnapshotRestore {
 
     /// Removes what an interrupted restore has left.
     private func clear() throws(FileError) {
-        if isLogLeftBehind { try Files.removeTree(log) }
+        if isLogLeftBehind {
+            try Files.removeContents(log)
+            if isInPlace { try Files.removeContents(snap) }
+        }
         for name in try Files.list(building) where name != "lock" { try Files.removeTree(building + "/" + name) }
     }
 
@@ -116,18 +144,27 @@ struct SnapshotRestore {
 
     /// Files of an interrupted restore do not count: they may be replaced.
     private func checkEmpty(_ path: String, _ flag: String) throws(ToolError) {
-        do throws(FileError) {
-            guard try Files.kind(path) != nil else { return }
-            let names = try Files.list(path).filter { $0 != "member.restoring" && $0 != "lost+found" }
-            if names.isEmpty { return }
-        } catch {}
+        if (try? holdsNothing(path)) == true { return }
         throw ToolError("\(flag) \"\(path)\" not empty or could not be read")
+    }
+
+    /// The directories that a restore would make may be there, as mount points.
+    private func holdsNothing(_ path: String) throws(FileError) -> Bool {
+        guard try Files.kind(path) != nil else { return true }
+        let own = [member + "/snap", log].map { PathText.absolute($0) + "/" }
+        for name in try Files.list(path) where name != DataDirectory.restoring && name != Files.lostAndFound {
+            let inner = PathText.absolute("\(path)/\(name)")
+            // A log that an interrupted restore has written may lie in the data directory.
+            if inner == PathText.absolute(log), isLogLeftBehind { continue }
+            guard own.contains(where: { $0.hasPrefix(inner + "/") }), try holdsNothing(inner) else { return false }
+        }
+        return true
     }
 
     /// Returns the text of the v2 store for the `.snap` file.
     private func restoreDatabase(_ input: borrowing SnapshotInput, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> Bytes {
-        let path = building + "/snap/lmdb"
-        let mapBytes = input.bytes * 3 + (1 << 30)
+        let path = snap + "/lmdb"
+        let mapBytes = Engine.mapBytes(forFileOf: input.bytes)
         var work = try BoltImport(input.path, to: path, mapBytes: mapBytes)
         let total = digest == nil ? input.bytes : 2 * input.bytes
         while try work.step() == .more {
@@ -205,7 +242,7 @@ struct SnapshotRestore {
             configuration: ConfigurationState(
                 voters: founders.filter { !$0.isLearner }.map(\.id.rawValue), learners: founders.filter(\.isLearner).map(\.id.rawValue)),
             data: v2)
-        try SnapFiles(building + "/snap").save(snapshot)
+        try SnapFiles(snap).save(snapshot)
         var wal = try WALWriter.create(
             logWhileBuilding, metadata: WALMetadata(memberID: me.id, clusterID: log.clusterID), entries: log.entries,
             state: state)

@@ -43,7 +43,7 @@ struct StoppedMember {
     /// The database, with address space for twice its size.
     func openDatabase() throws(ToolError) -> Backend {
         do {
-            return try Backend(try Engine.open(path: database, mapBytes: try FileDescriptor(database).size() * 2 + (1 << 30)))
+            return try Backend(try Engine.open(path: database, mapBytes: Engine.mapBytes(forFileOf: try FileDescriptor(database).size())))
         } catch { throw ToolError("\(error)") }
     }
 }

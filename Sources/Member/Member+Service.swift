@@ -25,8 +25,8 @@ extension Member {
         guard let started = flags.settings, let latest = latestSettings, let settings = new.settings else { return }
         let different = settings.differences(from: latest)
         latestSettings = settings
-        var kept = security.use(new)
-        if different.contains("quota-backend-bytes"), !setQuota(new) { kept.insert("quota-backend-bytes") }
+        let kept = security.use(new)
+        if different.contains("quota-backend-bytes") { setQuota(new) }
         let changeable = EtcdFlags.changeable.subtracting(kept)
         let changed = different.filter(changeable.contains)
         let later = settings.differences(from: started).filter { !changeable.contains($0) }
@@ -38,16 +38,10 @@ extension Member {
         logger.level = new.log.level
     }
 
-    /// False: the database has no address space for it.
-    private func setQuota(_ new: EtcdConfiguration) -> Bool {
+    private func setQuota(_ new: EtcdConfiguration) {
         let bytes = new.backendQuota ?? -1
-        guard Bootstrap<HTTPRemotePeers>.mapBytes(new) <= Bootstrap<HTTPRemotePeers>.mapBytes(flags) else {
-            logger.warn("a quota of more than 8 GiB, or none, needs a restart", ["quota-backend-bytes": .int(bytes)])
-            return false
-        }
         replicaInbox.post(.quota(bytes))
         metrics.show(quotaBytes: bytes)
-        return true
     }
 
     // MARK: Signs of life

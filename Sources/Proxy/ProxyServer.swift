@@ -51,6 +51,7 @@ struct ProxyServer {
 
     /// Serves on the calling thread until a signal comes. Returns the exit status.
     func run() throws(StartError) -> Int32 {
+        MemoryLimit.adopt(logger)
         do {
             let loop = try EventLoop()
             let metrics = ProxyMetrics()
@@ -117,6 +118,7 @@ struct ProxyServer {
         clients.streamsMax /= 2
         clients.keptBytesMax /= 2
         clients.connectionsMax = descriptors.take(part: 2)
+        clients.fit(to: .ofProcess)
         return (clients, scrapers, descriptors.left)
     }
 }

@@ -28,6 +28,8 @@ package struct Replica: ~Copyable {
     var reads: ReadQueue
     /// Answers that are made piece by piece.
     var longAnswers = LongAnswers()
+    /// The loops have yet to take many answers. Until the driver says otherwise, nothing is made that can wait.
+    package var isBacklogged = false
     /// What the present turn's requests may still read at once.
     var turn: TurnBudget
     /// Calls about leases that wait for the leader, or for this leader to catch up.
@@ -184,7 +186,7 @@ package struct Replica: ~Copyable {
         consider(leadership.nextDeadline)
         consider(monitors.nextDeadline(after: now))
         consider(compactions.nextDeadline)
-        consider(watches.hasWork || longAnswers.hasWork ? now : watches.nextDeadline)
+        consider((watches.hasWork || longAnswers.hasWork) && !isBacklogged ? now : watches.nextDeadline)
         if raft.hasEntriesToApply { consider(now) }
         if !isInstalling {
             if state.store.needsCompactionTurn, !isCompactionHeld { consider(now) }
@@ -198,6 +200,9 @@ package struct Replica: ~Copyable {
 
     /// Whether anything can come of news (`Input.isNews`). If not, the driver may keep it for the next turn, which it would only make longer now.
     package var isNewsAwaited: Bool { raft.isNewsAwaited || snapshots.receiving.hasArrived || isInstalling }
+
+    /// Closes the view of the database while `body` runs, which may enlarge its map. Between two turns.
+    package mutating func withoutReader(_ body: () -> Void) { state.store.backend.withoutReader(body) }
 
     /// What every response header says (etcdserverpb.ResponseHeader), apart from the revision.
     var stamp: ResponseStamp {

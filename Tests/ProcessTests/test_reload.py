@@ -119,12 +119,12 @@ def test_a_file_that_was_emptied_changes_nothing(stopped, settings):
     assert re.search(r"^etcd_server_quota_backend_bytes (3e\+09|3000000000)", http(stopped.endpoint + "/metrics")[2], re.MULTILINE)
 
 
-def test_a_quota_beyond_all_disks_needs_a_restart(stopped, settings):
+def test_a_quota_beyond_all_disks_needs_no_restart(stopped, settings):
     settings()
     stopped.start()
     settings(quota_backend_bytes=2**63 - 1)
     read_again(stopped)
-    assert '"flags":["quota-backend-bytes"]' in stopped.log() and '"changed":[]' in stopped.log()
+    assert '"changed":["quota-backend-bytes"]' in stopped.log() and "need a restart" not in stopped.log()
     stopped.stop()
     stopped.start()
 

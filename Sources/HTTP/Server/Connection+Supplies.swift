@@ -13,6 +13,14 @@ extension Connection {
         }
     }
 
+    /// The connection with the highest is closed first. With lowered bounds a single answer is much, and so it also counts for how long a client has taken
+    /// nothing.
+    func blame(for supply: SharedSupply) -> Int {
+        guard supply == .unreadBytes, server.limits.scarceMemory != nil, isBehind else { return held(of: supply) }
+        let idle = server.loop.now - (blockedSince ?? lastWrittenAt)
+        return unreadBytes * (1 + Int(min(max(0, idle.milliseconds), 1000)) / 10)
+    }
+
     var occupant: Occupant {
         let isServed =
             switch state {

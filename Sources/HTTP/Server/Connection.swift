@@ -32,7 +32,7 @@ final class Connection: EventHandler, TimerHandler {
     private var unsent = ByteBuffer()
     private var unsentOffset = 0
     /// Since when the socket takes nothing of what is `unsent`. Nil when nothing is.
-    private var blockedSince: Instant?
+    private(set) var blockedSince: Instant?
     /// Something still waited after the last flush.
     private(set) var isBehind = false
     /// Since when HTTP/2 windows let nothing through of what the streams have queued.
@@ -265,7 +265,13 @@ final class Connection: EventHandler, TimerHandler {
 
     var hasRoomForCall: Bool { pacing.hasRoom(queuedBytes: queuedBytes, server.limits) }
 
-    var unreadBytes: Int { queuedBytes + unsent.count - unsentOffset }
+    var unreadBytes: Int { queuedBytes + unsent.count - unsentOffset + kernelBytes }
+
+    /// What a full socket holds, where that counts.
+    private var kernelBytes: Int { blockedSince == nil ? 0 : server.limits.scarceMemory?.fullSocketBytes ?? 0 }
+
+    /// The kernel would keep what a full socket holds for minutes after it is closed.
+    func dropUnsent() { if blockedSince != nil { Socket.dropUnsentOnClose(stream.descriptor) } }
 
     /// Keeps the time since which the client's windows let nothing through, though much waits.
     private func noteProgress(_ isAny: Bool) {
@@ -312,8 +318,9 @@ final class Connection: EventHandler, TimerHandler {
 
     private func keep(_ output: borrowing ByteBuffer, from start: Int) {
         unsent.append(output.span._extracting(unchecked: start, count: output.count - start))
-        server.unsentBytes += output.count - start
+        server.unsentBytes += output.count - start - kernelBytes
         blockedSince = server.loop.now
+        server.unsentBytes += kernelBytes
         updateWaiting()
         arm()
     }
@@ -332,6 +339,7 @@ final class Connection: EventHandler, TimerHandler {
         }
         unsent.removeAll(keepingCapacity: false)
         unsentOffset = 0
+        server.unsentBytes -= kernelBytes
         blockedSince = nil
         // The flush that follows tells whether the windows are shut.
         shutSince = nil
@@ -428,7 +436,7 @@ final class Connection: EventHandler, TimerHandler {
         guard !isClosed else { return }
         let last = state
         state = .closed
-        server.unsentBytes -= unsent.count - unsentOffset
+        server.unsentBytes -= unsent.count - unsentOffset + kernelBytes
         server.waitingCalls -= pacing.count
         server.loop.cancel(timer)
         stream.close()

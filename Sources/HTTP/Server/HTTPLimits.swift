@@ -1,4 +1,5 @@
 import Base
+import Platform
 
 /// Every bound and timeout of the servers and connections, in one value (CONTRIBUTING H15).
 package struct HTTPLimits: Sendable {
@@ -95,6 +96,15 @@ package struct HTTPLimits: Sendable {
     /// --grpc-keepalive-min-time: clients that ping more often are cut off.
     package var keepaliveMinTime = Interval.seconds(5)
 
+    // MARK: Memory
+
+    /// Nil: it is ample, and the bounds are not lowered (`fit`).
+    package internal(set) var scarceMemory: MemoryLimit?
+    /// For so long, lowered bounds may be passed while the process uses little (`HTTPServer+ScarceMemory`).
+    var shortagePatience = Interval.seconds(2)
+    /// A stream keeps a buffer of this size for its next request.
+    var spareRequestBytesMax = 64 << 10
+
     package init() {}
 
     /// For listeners that serve only metrics and health.
@@ -106,6 +116,7 @@ package struct HTTPLimits: Sendable {
         limits.receiveBufferBytesMax = 16 << 20
         limits.outputBytesMax = 64 << 20
         limits.keptBytesMax = 16 << 20
+        limits.fit(to: MemoryLimit.ofProcess.part(4))
         return limits
     }
 

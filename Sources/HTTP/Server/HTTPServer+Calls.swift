@@ -300,6 +300,8 @@ extension HTTPServer {
         guard let http, stream.connection?.traffic != .grpc else {
             return respond(stream.handle, status: 404, headers: [], body: Bytes("404 page not found\n"))
         }
+        // One read may bring thousands of requests for a long page.
+        guard !isOutOfMemory else { return refuseForMemory(stream, "clients have left too many answers unread") }
         didCall = true
         stream.connection?.hasAsked = true
         keepLong(stream, body.count)

@@ -23,6 +23,7 @@ extension HTTPServer {
 
     /// Part of every turn: a piece of one that waits, and more as long as there is time.
     func translateWaiting() {
+        if due.hasOrphans { dropOrphans() }
         let end = Clock.now + limits.translationTimePerTurn
         repeat {
             guard var next = due.untranslated.popFirst() else { return }
@@ -33,6 +34,14 @@ extension HTTPServer {
             }
         } while Clock.now < end
         if !due.untranslated.isEmpty { loop.waker.wake() }
+    }
+
+    /// Their memory must not wait for their turn.
+    private func dropOrphans() {
+        due.hasOrphans = false
+        var waiting = due.untranslated
+        waiting.removeAll { stream($0.stream) == nil }
+        due.untranslated = waiting
     }
 
     /// There is room in the stream. False: nothing of it was postponed, and the room is the service's.

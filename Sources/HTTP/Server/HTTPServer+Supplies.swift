@@ -85,7 +85,7 @@ extension HTTPServer {
             }
         }
         stream.reservation = .none
-        stream.pending.removeAll(keepingCapacity: stream.pending.capacity <= 64 << 10)
+        stream.pending.removeAll(keepingCapacity: stream.pending.capacity <= limits.spareRequestBytesMax)
     }
 
     func countUnfinished(_ bytes: Int, of connection: Connection) {
@@ -119,6 +119,7 @@ extension HTTPServer {
         let supply: SharedSupply = if case .heldMost(let supply) = reason { supply } else { .unreadBytes }
         let client = DisconnectedClient(address: connection.address.string, reason: reason, held: connection.held(of: supply))
         isDisconnecting = true
+        if limits.scarceMemory != nil { connection.dropUnsent() }
         connection.close()
         isDisconnecting = false
         group.turnedAway.add(reason)
@@ -157,8 +158,21 @@ extension HTTPServer {
     /// Frees what is scarce.
     @inline(__always)
     func relieve() {
-        if unreadBytes > limits.bound(of: .unreadBytes) { relieve(.unreadBytes) }
         if openStreams > limits.bound(of: .streams) { relieve(.streams) }
+        if unreadBytes > limits.bound(of: .unreadBytes) || unfinishedBytes > limits.bound(of: .unfinishedBytes)
+            || rememberedBytes > limits.bound(of: .keptBytes)
+        {
+            relieveBytes()
+        } else {
+            patienceEnd = nil
+        }
+    }
+
+    private func relieveBytes() {
+        guard !bearsShortage() else { return }
+        relieveAtOnce()
+        returnFreedMemory()
+        if unreadBytes > limits.bound(of: .unreadBytes) { relieve(.unreadBytes) }
         if unfinishedBytes > limits.bound(of: .unfinishedBytes) { relieve(.unfinishedBytes) }
         if rememberedBytes > limits.bound(of: .keptBytes) { relieve(.keptBytes) }
     }
@@ -171,7 +185,7 @@ extension HTTPServer {
             return
         case .close(let host):
             let ofHost = connections.compactMap { $0 }.filter { ObjectIdentifier($0.host) == host }
-            if let largest = ofHost.max(by: { $0.held(of: supply) < $1.held(of: supply) }) { disconnect(largest, .heldMost(supply)) }
+            if let largest = ofHost.max(by: { $0.blame(for: supply) < $1.blame(for: supply) }) { disconnect(largest, .heldMost(supply)) }
         }
         publish()
         loop.waker.wake()

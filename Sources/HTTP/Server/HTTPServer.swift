@@ -38,6 +38,8 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         var writable: [StreamHandle] = []
         /// Long answers that are to become text.
         var untranslated = Queue<Untranslated>()
+        /// Some of them are of calls that have ended, and count for no client.
+        var hasOrphans = false
     }
 
     // As in `ServerStream`: accesses never overlap, and checking that costs more than the access.
@@ -92,6 +94,10 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     var awaitedBytes = 0
     /// Bytes that are remembered of open calls.
     var keptBytes = 0
+    /// Nil while no bound on bytes is passed (`bearsShortage`).
+    var patienceEnd: Instant?
+    /// `returnFreedMemory` does nothing before.
+    var nextMemoryReturn = Instant(nanoseconds: 0)
     /// The turn produced calls.
     var didCall = false
     var date = DateText()
@@ -237,6 +243,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
             CSystem.close(descriptor)
             return
         }
+        limits.scarceMemory?.fit(socket: descriptor)
         let slot = freeConnections.popLast() ?? connections.count
         if slot == connections.count { connections.append(nil) }
         let stream = ByteStream(descriptor, layer: layer, loop: loop)
@@ -309,7 +316,10 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         }
         release(stream)
         if stream.keptBytes != 0 { keep(stream, -stream.keptBytes) }
-        if stream.untranslatedBytes > 0 { countUntranslated(stream, -stream.untranslatedBytes) }
+        if stream.untranslatedBytes > 0 {
+            countUntranslated(stream, -stream.untranslatedBytes)
+            due.hasOrphans = true
+        }
         if stream.queuedBytes > 0 { discount(stream, stream.queuedBytes) }
         if !stream.ended, stream.isKnownToService {
             stream.ended = true
@@ -398,6 +408,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     package func timerFired(_ tag: UInt64, now: Instant) {
         switch tag {
         case Self.drainTag: for connection in connections { connection?.close() }
+        case Self.patienceTag: break
         case Self.sweepTag:
             sweep()
             sweepTimer = connectionCount > 0 ? loop.schedule(nextSweep, self, tag: Self.sweepTag) : .none

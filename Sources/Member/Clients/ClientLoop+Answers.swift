@@ -90,6 +90,7 @@ extension ClientLoop {
 
     /// All that the watches of a stream have to say in this turn.
     private func sendWatched(_ stream: StreamHandle, _ messages: Bytes, rest: Bytes?) {
+        server.relieveAtOnce()
         guard case .watch(let unreported) = streams[stream] else { return }
         let queued = server.send(stream, framed: messages, shared: rest)
         let bytes = unreported + messages.count + (rest?.count ?? 0)
@@ -102,6 +103,7 @@ extension ClientLoop {
     // MARK: Snapshots
 
     private func beginSnapshot(_ stream: StreamHandle, _ file: SnapshotFile) {
+        server.relieveAtOnce()
         guard case .snapshot = streams[stream] else { return }
         guard let transfer = SnapshotTransfer(file) else {
             forget(stream)
@@ -169,7 +171,10 @@ extension ClientLoop {
     func continueAwaitingSnapshots() {
         let waiting = snapshotsAwaitingBytes
         snapshotsAwaitingBytes.removeAll(keepingCapacity: true)
-        for stream in waiting { if case .snapshot(let transfer?) = streams[stream] { continueSnapshot(stream, transfer) } }
+        for stream in waiting {
+            server.relieveAtOnce()
+            if case .snapshot(let transfer?) = streams[stream] { continueSnapshot(stream, transfer) }
+        }
     }
 
     func continueSnapshot(_ stream: StreamHandle, _ transfer: SnapshotTransfer) {

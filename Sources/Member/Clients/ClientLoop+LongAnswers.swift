@@ -15,6 +15,8 @@ extension ClientLoop {
         }
         guard let queued = server.beginResponse(stream, length: length, part) else { return add(stream, .answerDropped) }
         bytesToCome[stream] = length - part.count
+        // With lowered bounds a connection has few calls served at a time. One that is read slowly must not take the place of another.
+        if server.limits.scarceMemory != nil { server.setAside(stream) }
         if queued <= server.limits.streamHighWater { add(stream, .partTaken) }
     }
 

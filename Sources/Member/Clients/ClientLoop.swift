@@ -138,8 +138,10 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
     }
 
     /// The default number of client loops. They are the first to be busy, and eight bring more than the replica's thread can deal with
-    /// (ARCHITECTURE §8). One processor is left for the other threads.
-    static func threads(processors: Int) -> Int { min(max(1, processors - 1), 8) }
+    /// (ARCHITECTURE §8). One processor is left for the other threads. Each loop has a stack and freed blocks of its own, and so needs memory too.
+    static func threads(processors: Int, memory: MemoryLimit = .ofProcess) -> Int {
+        min(max(1, processors - 1), memory.bound(8, part: 128 << 20, atLeast: 1))
+    }
 
     var status: ReplicaStatus { shared.value }
 
@@ -160,7 +162,10 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         answers.drain(into: &delivered)
         // Batches are moved out of the array, because a copy counts a reference to each of their parts.
         delivered.reverse()
-        while let batch = delivered.popLast() { deliver(batch) }
+        while let batch = delivered.popLast() {
+            if replica.backlog.remove(batch) { replica.post(.input(.tick)) }
+            deliver(batch)
+        }
         turnEnded()
     }
 

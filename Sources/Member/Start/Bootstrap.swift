@@ -45,6 +45,7 @@ struct Bootstrap<Peers: RemotePeers> {
         if let name = directory.otherFile {
             logger.warn("the data directory holds other files and no member yet", ["data-dir": .string(directory.path), "file": .string(name)])
         }
+        warnOfNetworkFileSystems(directory)
         let walDirectory = flags.walDirectory ?? directory.log
         do {
             if try WALReader.exists(walDirectory) { return try restart(directory, walDirectory, now: now) }
@@ -69,6 +70,17 @@ struct Bootstrap<Peers: RemotePeers> {
         logger.warn(
             "other users of this machine may read the member's data: its directories should have mode 0700, its files 0600",
             ["open": .strings(Array(open.prefix(5))), "count": .int(open.count), "run": .string("chmod -R go-rwx \(roots)")])
+    }
+
+    /// One warning for each kind. A log that is not there yet will be on the file system of the directory above it.
+    private func warnOfNetworkFileSystems(_ directory: DataDirectory) {
+        var kinds: Set<String> = []
+        for path in [directory.snap, Files.stamp(directory.log) == nil ? Files.directory(of: directory.log) : directory.log] {
+            guard let kind = Files.networkFileSystem(of: path), kinds.insert(kind).inserted else { continue }
+            logger.warn(
+                "the member's data is on a network file system, whose syncs and locks may be slow or unreliable; use a local disk or a block device",
+                ["path": .string(path), "file-system": .string(kind)])
+        }
     }
 
     // MARK: A new member
@@ -275,13 +287,11 @@ struct Bootstrap<Peers: RemotePeers> {
         }
     }
 
-    /// Address space for the database: the quota with room for what is written before the alarm takes hold, for the history
-    /// that a compaction has yet to remove, and for LMDB's own pages. It suffices for 8 GiB, so that a smaller quota can be raised while the
-    /// member runs. No file system here has files of more than 16 TiB by default, and a process can map several of twice that.
-    static func mapBytes(_ flags: EtcdConfiguration) -> Int {
-        let quota = flags.backendQuota ?? 0
-        let bytes = quota > 0 ? min(max(quota, 8 << 30), 16 << 40) * 2 : 64 << 30
-        return Int(bytes) + (1 << 30)
+    /// Address space with which a database is opened: its file may grow to twice the quota. The background thread enlarges the map when it is needed, which
+    /// holds up the replica for a moment. Under a limit there has to be room for three: that in use, one from the leader, and its copy.
+    static func mapBytes(_ flags: EtcdConfiguration, addressSpace: Int? = MemoryLimit.addressSpace) -> Int {
+        let bytes = Int(min(flags.backendQuota ?? .max, 32 << 30)) * 2 + 64 << 20
+        return min(bytes, (addressSpace ?? .max) / 8)
     }
 
     func assemble(

@@ -68,6 +68,7 @@ package enum EtcdProgram {
                 "advertise-client-urls": .strings(flags.advertiseClientURLs.map(\.text)),
                 "initial-cluster": .string(flags.initialClusterText),
             ])
+        MemoryLimit.adopt(logger)
         do throws(StartError) {
             try RestoreWatch.begin(flags.dataDirectory, logger)
             let member = try Member(flags, logger: logger) { () throws(UsageError) in

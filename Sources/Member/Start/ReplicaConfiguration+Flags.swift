@@ -40,6 +40,7 @@ extension ReplicaConfiguration {
         stopwatch = { Clock.now }
         isV2Open = flags.isV2Open
         setClusterRules(flags)
+        fit(to: .ofProcess)
     }
 
     private mutating func setClusterRules(_ flags: EtcdConfiguration) {
@@ -77,6 +78,7 @@ extension HTTPLimits {
         if flags.keepAliveInterval > .zero, flags.keepAliveTimeout > .zero {
             (keepaliveInterval, keepaliveTimeout) = (flags.keepAliveInterval, flags.keepAliveTimeout)
         }
+        fit(to: .ofProcess)
     }
 }
 
@@ -86,5 +88,6 @@ extension PeerLimits {
         connectionsMax = connections
         readTimeout = flags.raftReadTimeout
         writeTimeout = flags.raftWriteTimeout
+        fit(to: .ofProcess, requestBytes: flags.maxRequestBytes)
     }
 }

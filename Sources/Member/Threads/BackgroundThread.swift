@@ -46,6 +46,8 @@ struct BackgroundThread: ~Copyable {
     private var presentSnapshot: UInt64?
     /// When `current` began.
     private var begunAt = Instant(nanoseconds: 0)
+    /// A map of this size could not be enlarged ahead of need.
+    private var largestMapBytes = 0
 
     init(
         writer: BackendWriter, mapBytes: Int, directory: String, inbox: Inbox<Work>, replica: ReplicaInbox, logger: Logger,
@@ -75,7 +77,7 @@ struct BackgroundThread: ~Copyable {
                     presentSnapshot = nil
                     do throws(BackendError) {
                         let start = Clock.now
-                        try writer.commit(batch)
+                        try commit(batch)
                         metrics.disk.commit.observe((Clock.now - start).seconds)
                         if isFinal { try writer.sync() }
                         replica.post(.input(.committed(batch.id)))
@@ -94,11 +96,40 @@ struct BackgroundThread: ~Copyable {
             }
             work.removeAll(keepingCapacity: true)
             runSlice(&nextSlice)
+            if writer.isMapShort, writer.mapBytes != largestMapBytes, !writer.hasOtherReaders, !enlargeMap() { largestMapBytes = writer.mapBytes }
             if hasJob != (current != nil) {
                 hasJob.toggle()
                 Thread.setComputesLong(hasJob)
             }
         }
+    }
+
+    private mutating func commit(_ batch: CommitBatch) throws(BackendError) {
+        while true {
+            do throws(BackendError) { return try writer.commit(batch) } catch {
+                guard case .full = error else { throw error }
+                // A job that has a view of the database has to end first.
+                while writer.hasOtherReaders, current != nil || !queue.isEmpty {
+                    var atOnce = Instant(nanoseconds: 0)
+                    runSlice(&atOnce)
+                }
+                presentSnapshot = nil
+                guard enlargeMap() else { throw error }
+            }
+        }
+    }
+
+    /// The replica waits meanwhile. False: the process has no address space left.
+    private func enlargeMap() -> Bool {
+        let isDone = replica.withoutReader { [writer] in writer.enlargeMap() }
+        if isDone {
+            logger.info("enlarged the map of the database", ["bytes": .int(writer.mapBytes)])
+        } else {
+            logger.warn(
+                "the map of the database is nearly full and cannot be enlarged; raise ulimit -v, or LimitAS= of the unit",
+                ["bytes": .int(writer.mapBytes)])
+        }
+        return isDone
     }
 
     /// Writes a file for clients that shows all that is committed now, or will. Twenty that ask at once must not get twenty files.
@@ -122,7 +153,7 @@ struct BackgroundThread: ~Copyable {
 
     /// LMDB calls a short write an input/output error; what is wrong then is that the disk is full.
     private var fullDiskHint: String {
-        guard let space = try? Files.space(directory), space.available < 1 << 20 else { return "" }
+        guard let free = try? Files.freeBytes(directory), free < 1 << 20 else { return "" }
         return ". No space left on device: free space on the file system of \(directory) and start the member again; nothing is lost"
     }
 

@@ -83,7 +83,7 @@ struct ReplicaDriver: ~Copyable {
         inbox.inbox.drain(into: &inputs)
         let now = Clock.now
         isBusy = size > ReplicaInput.shortSize
-        takeTurn(now)
+        takeTurn(now, inbox.backlog)
         inbox.isNewsAwaited.store(replica.isNewsAwaited, ordering: .relaxed)
         if isBusy { inbox.busyUntil.store((now + Self.busyInterval).nanoseconds, ordering: .relaxed) }
         for receiver in receivers { receiver.wake() }
@@ -116,7 +116,7 @@ struct ReplicaDriver: ~Copyable {
         guard size <= ReplicaInput.shortSize, inputs.indices.allSatisfy({ inputs[$0].size != nil }) else { return false }
         let now = Clock.now
         isBusy = false
-        takeTurn(now)
+        takeTurn(now, inbox.backlog)
         inbox.isNewsAwaited.store(replica.isNewsAwaited, ordering: .relaxed)
         if isBusy { inbox.busyUntil.store((now + Self.busyInterval).nanoseconds, ordering: .relaxed) }
         for receiver in self.receivers where !receivers.contains(where: { $0 === receiver }) { receivers.append(receiver) }
@@ -125,7 +125,14 @@ struct ReplicaDriver: ~Copyable {
         return inbox.alarm.set(nextDeadline, looksUntil: commitNews.expectedUntil) && !hasEnded && now < nextCount
     }
 
-    private mutating func takeTurn(_ now: Instant) {
+    mutating func withoutReader(_ body: @Sendable () -> Bool) -> Bool {
+        var result = false
+        replica.withoutReader { result = body() }
+        return result
+    }
+
+    private mutating func takeTurn(_ now: Instant, _ backlog: AnswerBacklog) {
+        replica.isBacklogged = backlog.isFull
         // Taken out one by one, which moves them. A loop over the array would copy each.
         inputs.reverse()
         while let input = inputs.popLast() {
@@ -145,9 +152,10 @@ struct ReplicaDriver: ~Copyable {
         if let fatal = effects.fatal { return fail(fatal) }
         if let status = effects.status.take() { publish(status) }
         noteSlowness(now: now)
-        carryOut(now)
+        carryOut(now, backlog)
+        replica.isBacklogged = backlog.isFull
         endsAt = departure.end(isLeader: status.isLeader, hasLeader: status.hasLeader, now: now) ?? now
-        if isStopping, endsAt <= now { close() }
+        if isStopping, endsAt <= now { close(backlog) }
     }
 
     private mutating func fail(_ reason: String) {
@@ -184,17 +192,17 @@ struct ReplicaDriver: ~Copyable {
         }
     }
 
-    private mutating func close() {
+    private mutating func close(_ backlog: AnswerBacklog) {
         hasEnded = true
         replica.close(into: &effects)
-        carryOut(Clock.now)
+        carryOut(Clock.now, backlog)
         log.post(.stop)
         background.post(.stop)
         peers.post(.stop)
         audit?.stop()
     }
 
-    private mutating func carryOut(_ now: Instant) {
+    private mutating func carryOut(_ now: Instant, _ backlog: AnswerBacklog) {
         carryOutWrites(now)
         if !effects.background.isEmpty {
             for work in effects.background { background.post(.work(work)) }
@@ -202,6 +210,8 @@ struct ReplicaDriver: ~Copyable {
         }
         for (index, responses) in effects.responses.enumerated() where !responses.isEmpty {
             for batch in responses.take() {
+                // The last loop is that of the peers.
+                if index < loops.count - 1 { backlog.add(batch) }
                 guard batch.responses.count > ReplicaInput.shortSize else {
                     hand(batch, to: loops[index])
                     continue

@@ -71,6 +71,7 @@ final class ReplicaInbox: Sendable {
     /// Until then much is going on, and all turns belong to the replica's own thread. Nanoseconds.
     let busyUntil = Atomic<Int64>(0)
     let alarm = ReplicaAlarm()
+    let backlog = AnswerBacklog(.ofProcess)
     /// A thread takes at most so many turns in a row for others.
     private static let turnsMax = 3
 
@@ -118,6 +119,13 @@ final class ReplicaInbox: Sendable {
             // The loop in whose turn this is takes its answers in the same turn.
             if loop?.isHelped == true || receiver === loop?.waker { receiver.wake() } else { receiver.help() }
         }
+    }
+
+    /// Runs `body` between two turns, while the replica has no view of the database.
+    func withoutReader(_ body: @Sendable () -> Bool) -> Bool {
+        // Others may have left their turns to the thread that had the lock.
+        defer { inbox.waker.wake() }
+        return driver.withLock { $0?.withoutReader(body) ?? body() }
     }
 
     /// The replica's thread, until the member ends.

@@ -1,4 +1,5 @@
 import Base
+import Platform
 import Synchronization
 
 /// Memory for a part of a snapshot that its reader will soon take. All snapshots of the process share a budget of such blocks.
@@ -7,7 +8,7 @@ import Synchronization
 final class SnapshotBlock: Sendable {
     /// Blocks of all snapshots together.
     final class Budget: Sendable {
-        static let ofProcess = Budget(blocks: 48)
+        static let ofProcess = Budget(blocks: MemoryLimit.ofProcess.bound(48, part: 16 * bytesMax))
 
         fileprivate let left: Atomic<Int>
 

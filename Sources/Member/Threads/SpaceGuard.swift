@@ -26,8 +26,8 @@ struct SpaceGuard {
 
     /// Whether so much may be reserved ahead without taking what writes need next.
     func hasRoom(for bytes: Int) -> Bool {
-        guard let space = try? Files.space(directory) else { return true }
-        return space.available >= Int64(bytes) + 2 * Self.reserveBytes
+        guard let free = try? Files.freeBytes(directory) else { return true }
+        return free >= Int64(bytes) + 2 * Self.reserveBytes
     }
 
     /// Notes a write. When it is time to look at the disk again, returns how much must be free.
@@ -43,9 +43,9 @@ struct SpaceGuard {
 
     /// Looks whether so much is free. The new state when it has changed.
     mutating func look(for needed: Int64) -> Bool? {
-        guard let space = try? Files.space(directory) else { return nil }
+        guard let free = try? Files.freeBytes(directory) else { return nil }
         // Removed files return their space little by little. While they do, half is enough until the next look.
-        let low = space.available < (isLow ? 2 * needed : isOfData && SpaceReturn.isRunning ? needed / 2 : needed)
+        let low = free < (isLow ? 2 * needed : isOfData && SpaceReturn.isRunning ? needed / 2 : needed)
         guard low != isLow else { return nil }
         isLow = low
         return low

@@ -47,6 +47,8 @@ package struct PeerLimits: Sendable {
     package var snapshotReserveBytes = 32 << 20
     /// Of a raft message in a request of its own.
     package var pipelineBodyBytesMax = 128 << 20
+    /// Of all such requests that are incomplete.
+    package var receiveBufferBytesMax = 256 << 20
     /// Connections of other members, and of strangers.
     package var connectionsMax = 1024
 

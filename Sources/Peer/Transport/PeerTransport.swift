@@ -104,6 +104,7 @@ package final class PeerTransport: TimerHandler {
     private static func serverLimits(_ limits: PeerLimits) -> HTTPLimits {
         var http = HTTPLimits()
         http.bodyBytesMax = limits.pipelineBodyBytesMax
+        http.receiveBufferBytesMax = limits.receiveBufferBytesMax
         http.writeStallTimeout = limits.writeTimeout
         http.bodyTimeout = limits.snapshotStallTimeout
         http.connectionsMax = limits.connectionsMax

@@ -34,6 +34,9 @@ package struct DataDirectory: Sendable {
     /// The layout that this program writes and reads; stored in `member/layout`, which etcd ignores.
     package static let layout = 1
 
+    /// The directory in which a restore works. No member starts while it is there.
+    package static let restoring = "member.restoring"
+
     /// Opens or creates the data directory at `path`. Its log is at `log`, or at the default place if that is nil or empty. `files` are those
     /// that this program writes besides, perhaps into the same directory: they are no other data.
     package static func open(_ path: String, log: String? = nil, besides files: [String] = []) throws(DataDirectoryError) -> DataDirectory {
@@ -42,6 +45,8 @@ package struct DataDirectory: Sendable {
         guard Files.isWritable(path) else { throw .notWritable(path) }
         let member = path + "/member"
         let names = try inDirectory { () throws(FileError) in try Files.list(path) }
+        let unfinished = "\(names.contains("member") ? member : path)/\(restoring)"
+        if (try? Files.kind(unfinished)) != nil { throw .unfinishedRestore(unfinished) }
         var otherFile: String?
         if !names.contains("member") {
             guard !names.contains("snap") || !names.contains("wal") else { throw .memberFolder(path) }

@@ -142,6 +142,8 @@ package struct FileDescriptor: ~Copyable, Sendable {
         while true {
             let code = posix_fallocate(descriptor, 0, off_t(size))
             if code == 0 { return }
+            // A file system that cannot reserve space gets a file with a hole.
+            if [EOPNOTSUPP, ENOSYS, EINVAL].contains(code) { return try truncate(to: Swift.max(size, try self.size())) }
             guard code == EINTR else { throw FileError("reserve \(size) bytes for", path, code: code) }
         }
     }

@@ -177,16 +177,6 @@ package enum Files {
         return buffer.span.array
     }
 
-    /// The bytes that are available to a process without privileges on the file system of `path`, and the size of that file
-    /// system.
-    package static func space(_ path: String) throws(FileError) -> (available: Int64, total: Int64) {
-        var status = statvfs()
-        while unsafe statvfs(path, &status) != 0 {
-            guard errno == EINTR else { throw .last("read the free space of", path) }
-        }
-        return (Int64(status.f_bavail) * Int64(status.f_frsize), Int64(status.f_blocks) * Int64(status.f_frsize))
-    }
-
     package static func directory(of path: String) -> String {
         guard let slash = path.utf8.lastIndex(of: UInt8(ascii: "/")) else { return "." }
         let head = String(path[..<slash])

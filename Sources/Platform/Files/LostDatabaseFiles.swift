@@ -15,7 +15,7 @@ package enum LostDatabaseFiles {
     /// Removes all of them in `directory` if fewer than `bytes` are free on its disk. Returns their names.
     @discardableResult
     package static func giveWay(to bytes: Int64, in directory: String) throws(FileError) -> [String] {
-        guard try Files.space(directory).available < bytes else { return [] }
+        guard try Files.freeBytes(directory) < bytes else { return [] }
         let names = try Files.list(directory).filter { $0.hasPrefix("lmdb.damaged") || $0.hasPrefix("db.damaged") }
         for name in names { try Files.removeLarge("\(directory)/\(name)") }
         return names

@@ -15,6 +15,7 @@ extension WALWriter {
         } catch {
             // Frees the disk space; the next attempt removes what remains.
             try? Files.removeTree(directory + ".tmp")
+            try? Files.remove(directory + "/0.tmp")
             throw .file(error)
         }
     }
@@ -22,13 +23,20 @@ extension WALWriter {
     private static func make(
         _ directory: String, metadata: WALMetadata, entries: [WALEntry], state: WALHardState, limits: WALLimits, unsafeNoSync: Bool
     ) throws(FileError) -> WALWriter {
+        // A directory that is there may be a mount point or a link, which no rename can replace. Then the segment is what gets its name last.
+        let isInPlace = try Files.kind(directory) == .directory
         let temporary = directory + ".tmp"
-        try Files.makeDirectories(Files.directory(of: directory))
-        try Files.removeTree(temporary)
-        try Files.makeDirectory(temporary)
+        if isInPlace {
+            try? Files.removeTree(temporary)
+        } else {
+            try Files.makeDirectories(Files.directory(of: directory))
+            try Files.removeTree(temporary)
+            try Files.makeDirectory(temporary)
+        }
         let name = WALSegmentName(sequence: 0, index: .zero)
-        var file = try FileDescriptor("\(temporary)/\(name)", [.write, .create, .exclusive])
+        var file = try FileDescriptor(isInPlace ? "\(directory)/0.tmp" : "\(temporary)/\(name)", [.write, .create])
         guard try file.lockExclusively() else { throw FileError("lock", file.path, code: EAGAIN) }
+        if isInPlace { try file.truncate(to: 0) }
         try file.allocate(limits.segmentBytes)
 
         let metadataBytes = WALEncoder.message(metadata)
@@ -38,11 +46,14 @@ extension WALWriter {
         try file.write(records.span, at: 0)
         if !unsafeNoSync {
             try file.sync()
-            try Files.syncDirectory(temporary)
+            if !isInPlace { try Files.syncDirectory(temporary) }
         }
-        // The rename replaces an empty directory of that name, if there is one.
-        try Files.rename(temporary, to: directory)
-        if !unsafeNoSync { try Files.syncDirectory(Files.directory(of: directory)) }
+        if isInPlace { try Files.rename(file.path, to: "\(directory)/\(name)") } else { try Files.rename(temporary, to: directory) }
+        if !unsafeNoSync {
+            if isInPlace { try Files.syncDirectory(directory) }
+            // The directory above a mount point may be one that cannot be synced.
+            do throws(FileError) { try Files.syncDirectory(Files.directory(of: directory)) } catch { if !isInPlace { throw error } }
+        }
         file.path = "\(directory)/\(name)"
         let segment = WALSegmentFile(name: name, file: file)
         return WALWriter(

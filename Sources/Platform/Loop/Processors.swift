@@ -2,12 +2,8 @@
 package enum Processors {
     /// The processors that the process may run on, less where its control group allows fewer (`docker run --cpus`). At least 1.
     package static var count: Int {
-        let permitted = read("/proc/self/status").flatMap(permitted) ?? 1
-        return min(permitted, read("/sys/fs/cgroup/cpu.max").flatMap(quota) ?? permitted)
-    }
-
-    private static func read(_ path: String) -> String? {
-        (try? Files.readStream(path)).map { String(decoding: $0, as: UTF8.self) }
+        let permitted = Files.systemText("/proc/self/status").flatMap(permitted) ?? 1
+        return min(permitted, ControlGroup.ofProcess.processors ?? permitted)
     }
 
     /// From the line `Cpus_allowed`: a hexadecimal mask with commas.
@@ -21,6 +17,6 @@ package enum Processors {
     static func quota(_ text: String) -> Int? {
         let numbers = text.split { $0 == " " || $0 == "\n" }.map { Int($0) }
         guard numbers.count == 2, let allowed = numbers[0], let period = numbers[1], allowed > 0, period > 0 else { return nil }
-        return (allowed + period - 1) / period
+        return (allowed - 1) / period + 1
     }
 }

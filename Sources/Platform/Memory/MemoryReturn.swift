@@ -21,7 +21,8 @@ package final class MemoryReturn: TimerHandler {
     package init(on loop: EventLoop) {
         self.loop = loop
         // Larger blocks go back when they are freed. By itself the library raises this bound up to 32 MiB, as such blocks are freed.
-        _ = mallopt(M_MMAP_THRESHOLD, 1 << 20)
+        // Each thread keeps its own freed blocks, which adds up where memory is scarce.
+        _ = mallopt(M_MMAP_THRESHOLD, Int32(MemoryLimit.ofProcess.bound(1 << 20, part: 1024, atLeast: 128 << 10)))
         timer = loop.schedule(loop.now + Self.interval, self)
     }
 
@@ -32,6 +33,9 @@ package final class MemoryReturn: TimerHandler {
         // The library does not raise this bound by itself any more once the other is set.
         _ = mallopt(M_MMAP_THRESHOLD, 1 << 20)
     }
+
+    /// For a process that is short of memory, however busy it is.
+    package static func now() { malloc_trim(0) }
 
     package func stop() { loop.cancel(timer) }
 

@@ -11,9 +11,9 @@ package enum ProcessMetrics {
         registry.sampled("process_max_fds", help: "Files and connections that may be open at once.") { limit(RLIMIT_NOFILE.rawValue) }
         registry.sampled("os_fd_used", help: "The same as process_open_fds, under etcd's name.", openDescriptors)
         registry.sampled("os_fd_limit", help: "The same as process_max_fds, under etcd's name.") { limit(RLIMIT_NOFILE.rawValue) }
-        registry.sampled("process_resident_memory_bytes", help: "Memory that this process holds.") { memoryPages(1) * 4096 }
+        registry.sampled("process_resident_memory_bytes", help: "Memory that this process holds.") { memoryPages()[1] * pageBytes }
         registry.sampled("process_virtual_memory_bytes", help: "Address space in use; most of it is the room that the database may grow into.") {
-            memoryPages(0) * 4096
+            memoryPages()[0] * pageBytes
         }
         registry.sampled("process_virtual_memory_max_bytes", help: "Address space that this process may use.") { limit(RLIMIT_AS.rawValue) }
         registry.sampled("process_start_time_seconds", help: "When this process started, in seconds since 1970.") { started }
@@ -54,12 +54,17 @@ package enum ProcessMetrics {
     }
 
     /// Resident memory without pages of files.
-    static func privateBytes() -> Int { Int(memoryPages(1) - memoryPages(2)) * 4096 }
+    static func privateBytes() -> Int {
+        let pages = memoryPages()
+        return Int((pages[1] - pages[2]) * pageBytes)
+    }
 
-    /// A field of /proc/self/statm: 0 all, 1 resident, 2 resident pages of files.
-    private static func memoryPages(_ field: Int) -> Double {
+    private static var pageBytes: Double { Double(sysconf(Int32(_SC_PAGESIZE))) }
+
+    /// The first fields of /proc/self/statm: 0 all, 1 resident, 2 resident pages of files.
+    private static func memoryPages() -> [Double] {
         let fields = text("/proc/self/statm", bytesMax: 128).split(separator: " ")
-        return fields.count > field ? Double(fields[field]) ?? 0 : 0
+        return (0..<3).map { fields.count > $0 ? Double(fields[$0]) ?? 0 : 0 }
     }
 
     /// A number of the two lines `IpExt:` in /proc/self/net/netstat: the first has the names, the second the values.

@@ -1,6 +1,7 @@
 import Base
 import CCAres
 import CSystem
+import Glibc
 
 /// Operations on non-blocking stream sockets. Descriptors are plain numbers here: a connection owns its own and closes it.
 package enum Socket {
@@ -65,9 +66,13 @@ package enum Socket {
 
     /// Closes a socket so that the other side sees a broken connection instead of an orderly end.
     package static func breakOff(_ descriptor: Int32) {
+        dropUnsentOnClose(descriptor)
+        close(descriptor)
+    }
+
+    package static func dropUnsentOnClose(_ descriptor: Int32) {
         var option = linger(l_onoff: 1, l_linger: 0)
         unsafe _ = setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &option, socklen_t(MemoryLayout<linger>.size))
-        close(descriptor)
     }
 
     package enum Peeked: Equatable, Sendable {

@@ -19,8 +19,9 @@ struct ReadCache {
     private let ageMax: Interval
     /// What an entry takes beside its bytes.
     private static let entryBytes = 200
+    static let ampleBytes = 64 << 20
 
-    init(bytesMax: Int = 64 << 20, ageMax: Interval = .milliseconds(500)) {
+    init(bytesMax: Int = ampleBytes, ageMax: Interval = .milliseconds(500)) {
         self.bytesMax = bytesMax
         self.ageMax = ageMax
     }

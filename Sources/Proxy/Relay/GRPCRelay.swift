@@ -45,7 +45,7 @@ final class GRPCRelay: GRPCService, TimerHandler {
 
     // Of the reads.
     var reads = SharedReads()
-    var cache = ReadCache()
+    var cache = ReadCache(bytesMax: MemoryLimit.ofProcess.bound(ReadCache.ampleBytes, part: 16))
     /// The newest revision that any client has seen.
     var newestRevision: Int64 = 0
     var isTimerSet = false
@@ -78,7 +78,8 @@ final class GRPCRelay: GRPCService, TimerHandler {
 
     private func makeWatches() -> WatchRelay {
         let translate = namespace.map { namespace in { (message: Bytes) in try? namespace.translated(message.span, as: .watchResponse, .response) } }
-        return WatchRelay(channel, server, metrics: watchMetrics, translate: translate) { [unowned self] stream, revision in
+        return WatchRelay(channel, server, SharedWatchLimits(.ofProcess), metrics: watchMetrics, translate: translate) {
+            [unowned self] stream, revision in
             note(revision, seenBy: ClientTable.host(of: stream, server))
         }
     }

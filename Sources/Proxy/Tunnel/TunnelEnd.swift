@@ -25,6 +25,7 @@ final class TunnelEnd: EventHandler {
         self.descriptor = descriptor
         self.tunnel = tunnel
         self.loop = loop
+        MemoryLimit.ofProcess.fit(socket: descriptor)
     }
 
     func ready(_ readiness: Readiness) { tunnel.ready(self, readiness) }

@@ -14,8 +14,11 @@ extension TunnelServer {
             let loop = try EventLoop()
             // Each client costs two descriptors.
             var descriptors = try Listeners.descriptors()
+            MemoryLimit.adopt(logger)
+            // The kernel's buffers of both sockets may be full.
+            let tunnelsMax = MemoryLimit.ofProcess.bound(descriptors.take(part: 2), part: 512 << 10, atLeast: 64)
             let server = try TunnelServer(
-                loop, listeners, settings.targets, own, retryDelay: settings.retryDelay, tunnelsMax: descriptors.take(part: 2), logger: logger)
+                loop, listeners, settings.targets, own, retryDelay: settings.retryDelay, tunnelsMax: tunnelsMax, logger: logger)
             let discovery = try settings.records.map { records in
                 try TunnelDiscovery(records, authoritiesFile: settings.authoritiesFile, loop, logger: logger) { server.use($0) }
             }

@@ -1,4 +1,5 @@
 import Base
+import Platform
 
 /// Every bound and interval of shared watches, in one value (CONTRIBUTING H15).
 struct SharedWatchLimits: Sendable {
@@ -35,4 +36,9 @@ struct SharedWatchLimits: Sendable {
     var positionInterval = Interval.seconds(30)
 
     init() {}
+
+    init(_ memory: MemoryLimit) {
+        historyBytesMax = memory.bound(historyBytesMax, part: 16, atLeast: feedHistoryBytesMax)
+        requestedBytesMax = memory.bound(requestedBytesMax, part: 64, atLeast: fragmentBytes)
+    }
 }

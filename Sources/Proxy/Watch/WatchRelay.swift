@@ -22,7 +22,7 @@ final class WatchRelay: TurnHandler, TimerHandler {
     private let saw: (StreamHandle, Int64) -> Void
 
     /// What clients of all kinds may leave unread before watchers have to wait. Well below the bound at which the server disconnects clients.
-    private static let unreadBytesMax = 256 << 20
+    private var unreadBytesMax: Int { server.limits.outputBytesMax / 3 }
     private static let restlessInterval = Interval.milliseconds(20)
     private static let (restlessTag, positionTag): (UInt64, UInt64) = (0, 1)
 
@@ -80,7 +80,7 @@ final class WatchRelay: TurnHandler, TimerHandler {
     // MARK: - Turns
 
     func turn(now: Instant) {
-        watches.room = Self.unreadBytesMax - server.unreadBytes
+        watches.room = unreadBytesMax - server.unreadBytes
         watches.proceed()
         if watches.isRestless { watches.tend(now) }
         carryOut()

@@ -49,7 +49,9 @@ extension Replica {
 
     private mutating func startSnapshotIfDue(into effects: inout Effects) {
         // etcd's rule: strictly more than the count.
-        guard state.applied > state.consistentIndex, state.applied.rawValue - snapshots.own.index.rawValue > configuration.snapshotCount,
+        guard state.applied > state.consistentIndex,
+            state.applied.rawValue - snapshots.own.index.rawValue > configuration.snapshotCount
+                || raft.logBytes - snapshots.own.logBytes > configuration.logBytesMax,
             snapshots.own.underWay == nil, !snapshots.receiving.hasArrived
         else { return }
         // The file shortens the log, from which v2 keys of a Go member's directory could be had until now.
@@ -69,9 +71,21 @@ extension Replica {
         precondition(index <= state.applied, "a member's own snapshot holds what it has applied")
         snapshots.own.index = max(index, snapshots.own.index)
         snapshots.own.underWay = nil
-        if index.rawValue > configuration.catchUpEntries, !isLogNeededForSnapshots() {
-            raft.compact(through: LogIndex(index.rawValue - configuration.catchUpEntries))
+        let kept = entriesKept(behind: index)
+        if index.rawValue > kept, !isLogNeededForSnapshots() { raft.compact(through: LogIndex(index.rawValue - kept)) }
+        snapshots.own.logBytes = raft.logBytes
+    }
+
+    /// For slow followers: as many as the flag says, or as fit into `logBytesMax`.
+    private func entriesKept(behind index: LogIndex) -> UInt64 {
+        guard configuration.logBytesMax < .max else { return configuration.catchUpEntries }
+        var (count, bytes) = (UInt64(0), 0)
+        while count < configuration.catchUpEntries, index.rawValue - count >= raft.firstIndex.rawValue {
+            bytes += raft.entry(at: LogIndex(index.rawValue - count)).data.count
+            guard bytes <= configuration.logBytesMax else { return count }
+            count += 1
         }
+        return configuration.catchUpEntries
     }
 }
 

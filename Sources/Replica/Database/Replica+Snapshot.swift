@@ -21,6 +21,8 @@ struct SnapshotTracking {
 struct OwnSnapshot {
     /// Index of the newest snapshot that is on disk.
     var index: LogIndex
+    /// What the log kept in memory after it.
+    var logBytes = 0
     /// The snapshot that waits for batch `batch`, then for the log thread.
     var underWay: (snapshot: RaftSnapshot, batch: CommitBatch.ID?)?
 }

@@ -38,6 +38,8 @@ package struct ReplicaConfiguration: Sendable {
     package var snapshotCount: UInt64 = 10_000
     /// Entries kept in memory behind a snapshot for slow followers (`--snapshot-catchup-entries`).
     package var catchUpEntries: UInt64 = 5_000
+    /// A snapshot is also made after so many bytes of entries, and no more of them are kept behind it.
+    package var logBytesMax = Int.max
     /// While a follower gets the database, the log keeps the entries that it will need up to this size, or the database's if that is larger.
     package var catchUpBytes = 64 << 20
     /// One raft tick (`--heartbeat-interval`).
@@ -104,6 +106,12 @@ package struct ReplicaConfiguration: Sendable {
     package var answerPartBytes = 1 << 20
     /// Memory for all answers that are being made and not sent yet. Above that, they keep hardly more than where they are.
     package var answerBytesInMaking = 64 << 20
+    /// When one turn has made so much for a loop, even single rows are read later, in fair turns.
+    package var answerBytesPerTurn = Int.max
+    /// Bytes of events that one turn encodes, and that it copies for their watchers.
+    package var eventBytesPerTurn = 8 << 20
+    /// So many watchers get a slice of the history together. For clients of JSON it becomes a copy each.
+    package var watchersPerSlice = WatchLimits().sliceWatchers
     /// Bytes of a watch stream's responses that may be on their way to the client.
     package var watchStreamBytes = 1 << 20
 

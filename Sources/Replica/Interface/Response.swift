@@ -69,6 +69,9 @@ package struct ResponseBatch: Sendable {
     /// For streams whose watches have changed.
     package var kept: [KeptBytes] = []
 
+    /// What several responses share counts for each.
+    package var byteCount: Int { shared.reduce(block.count) { $0 + $1.count } }
+
     /// What `response` goes on with.
     package func continuation(of response: Response) -> Bytes? {
         switch response.kind {
@@ -121,6 +124,9 @@ package final class ResponseBuilder {
     var queuedBytes = 0
     /// Bytes of all answers so far.
     var producedBytes: Int { handedOver + bytes.count }
+    /// `producedBytes` when the answers were last taken.
+    private var takenBytes = 0
+    var bytesOfTurn: Int { producedBytes - takenBytes }
     /// About how many bytes of answers no client has read yet.
     var outstandingBytes: Int { handedOver + bytes.count - deliveredBytes + queuedBytes }
 
@@ -229,6 +235,7 @@ package final class ResponseBuilder {
 
     /// Hands over the answers in order, and starts again without any.
     package func take() -> ResponseBatches {
+        takenBytes = producedBytes
         guard !finished.isEmpty else { return ResponseBatches(full: [], last: takeBlock()) }
         defer { finished = [] }
         return ResponseBatches(full: finished[...], last: batch.responses.isEmpty ? nil : takeBlock())

@@ -15,7 +15,7 @@ extension Replica {
     // MARK: Beginning
 
     /// What the next request may read at once.
-    var budgetAtOnce: AnswerBudget { turn.forNext(isMemoryScarce: longAnswers.heldBytes >= configuration.answerBytesInMaking) }
+    var budgetAtOnce: AnswerBudget { turn.forNext(isMemoryScarce: isBacklogged || longAnswers.heldBytes >= configuration.answerBytesInMaking) }
 
     /// Makes the rest of an answer piece by piece. `isApplied`: the request has changed something.
     mutating func beginLongAnswer(
@@ -69,7 +69,7 @@ extension Replica {
     /// A piece of one answer, or several answers that lack only a few rows. More is not done in a turn, since other requests wait meanwhile.
     mutating func continueLongAnswers(into effects: inout Effects) {
         var left = Self.rowsPerPiece
-        while left > 0, longAnswers.hasWork { left -= continueLongAnswer(into: &effects) }
+        while left > 0, !isBacklogged, longAnswers.hasWork { left -= continueLongAnswer(into: &effects) }
     }
 
     /// Returns what it has cost, in rows.

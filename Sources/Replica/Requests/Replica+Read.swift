@@ -35,10 +35,11 @@ extension Replica {
         let start = responses.bytes.count
         let access = state.access(user)
         let isBroad = !range.rangeEnd.isEmpty
-        // One row is sent at once, whatever its length.
-        var budget = isBroad ? budgetAtOnce : .message
+        // One row is sent at once, whatever its length, as long as there is memory for it.
+        let isMemoryScarce = isBacklogged || responses.bytesOfTurn > configuration.answerBytesPerTurn
+        var budget = isMemoryScarce ? turn.forNext(isMemoryScarce: true) : isBroad ? budgetAtOnce : .message
         let rest = try state.range(range, access, in: message, stamp: stamp, &budget, into: &responses.bytes)
-        if isBroad { turn.took(budget) }
+        if isBroad, !isMemoryScarce { turn.took(budget) }
         guard let rest else { return responses.finishMessage(request.ticket, from: start) }
         let outline = AnswerOutline(&responses.bytes, from: start, rest)
         beginLongAnswer(outline, to: ClientStream(loop: responses.loop, ticket: request.ticket), .range, of: client)

@@ -17,6 +17,8 @@ struct WatchDelivery: ~Copyable {
     init(_ configuration: ReplicaConfiguration, revision: Int64, stamp: ResponseStamp, seed: UInt64) {
         var limits = WatchLimits(maxRequestBytes: configuration.maxRequestBytes, progressInterval: configuration.progressInterval)
         limits.streamBytesMax = configuration.watchStreamBytes
+        limits.sliceWatchers = configuration.watchersPerSlice
+        limits.eventBytesPerCall = configuration.eventBytesPerTurn
         hub = WatchHub(revision: revision, stamp: stamp, limits: limits, seed: seed)
     }
 
@@ -129,7 +131,7 @@ extension Replica {
             watches.compactRevision = state.store.compactRevision
             watches.hub.historyCompacted(now)
         }
-        if watches.hub.hasWork { watches.hub.catchUp(store: state.store, into: &watches.outputs) }
+        if watches.hub.hasWork, !isBacklogged { watches.hub.catchUp(store: state.store, into: &watches.outputs) }
         watches.hub.tick(now, into: &watches.outputs)
         if !watches.outputs.isEmpty { sendWatchResponses(into: &effects) }
     }
@@ -137,7 +139,7 @@ extension Replica {
     /// To share an event costs more than to copy one of so many bytes.
     private static var copiedEventBytesMax: Int { 512 }
     /// So many watchers may get the same short event that the copies of one turn would fill the memory. The rest share it.
-    private static var copiedBytesMax: Int { 8 << 20 }
+    private var copiedBytesMax: Int { configuration.eventBytesPerTurn }
 
     /// Everything for one stream leaves together, so that the client loop has the work of one message with it.
     private mutating func sendWatchResponses(into effects: inout Effects) {
@@ -152,7 +154,7 @@ extension Replica {
                 place = item.next
                 responses.bytes.beginMessage(count: item.messageBytes)
                 responses.bytes.append(heads.span.subscripted(item.head))
-                if item.shared.count <= Self.copiedEventBytesMax, copiedBytes < Self.copiedBytesMax {
+                if item.shared.count <= Self.copiedEventBytesMax, copiedBytes < copiedBytesMax {
                     responses.bytes.append(events.span.subscripted(item.shared))
                     copiedBytes += item.shared.count
                 } else {

@@ -45,7 +45,7 @@ extension BackendError: CustomStringConvertible {
         case .locked(let path):
             "another process has \(path) open; stop it first, or use another data directory"
         case .full(let path, let mapBytes):
-            "\(path) has used up its \(mapBytes) bytes of address space; raise --quota-backend-bytes, or compact and defragment"
+            "\(path) has used up its \(mapBytes) bytes of address space; raise ulimit -v, or LimitAS= of the unit"
         case .system(let path, let operation, let reason):
             "\(path): \(operation) failed: \(reason)"
         case .bolt(let error): error.description

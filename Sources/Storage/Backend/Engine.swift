@@ -14,16 +14,17 @@ package enum Engine: Sendable {
     case memory(MemoryDisk)
 
     /// Opens the store at `path` (the file `lmdb` in the member's `snap` directory), or creates an empty one. `mapBytes` limits
-    /// its size while it is open: the quota plus a reserve. It costs only address space. `closer` closes the file, which another
+    /// its size until `BackendWriter.enlargeMap`. It costs only address space. `closer` closes the file, which another
     /// may have replaced by then.
     ///
-    /// A store of the format before is converted, which takes as much space on the disk as its data. `report` gets the percentage that is done.
+    /// A store of the format before, or with larger pages, is converted, which takes as much space on the disk as its data. `report` gets the percentage that is done.
     /// `receiver` gets the rows while the file is checked, and the engine keeps it for `takeReceiver`.
     package static func open(
         path: String, mapBytes: Int, closingBy closer: @escaping FileCloser = closeFile, receiver: (any RowReceiver)? = nil,
         converting report: (_ percent: Int) -> Void = { _ in }
     ) throws(BackendError) -> Engine {
         let environment = try LMDBEnvironment(path: path, mapBytes: mapBytes, closingBy: closer, receiver: receiver)
+        if environment.hasSums, environment.pageBytes != LMDBFormat.pageBytes { return .lmdb(LMDBStore(try environment.converted { _ in })) }
         return .lmdb(environment.hasSums ? LMDBStore(environment, receiver: receiver) : LMDBStore(try environment.converted(report)))
     }
 

@@ -1,4 +1,6 @@
 import Base
+import CSystem
+import Glibc
 import Wire
 
 /// Copies etcd's bbolt database (a Go member's `db`, a snapshot file, the database part of a leader's snapshot) into a new store,
@@ -35,7 +37,10 @@ package struct BoltImport: ~Copyable {
     package init(
         _ bolt: String, to path: String, mapBytes: Int, isGoMembers: Bool = false, pace: WritingPace = .full, decodesRows: Bool = false
     ) throws(BackendError) {
-        try self.init(bolt, .file(try NewStore(path, mapBytes: mapBytes, pace)))
+        // The file may be larger than this member's quota. Its rows need no map while they are written, but the other buckets do.
+        var status = stat()
+        let fileBytes = unsafe stat(bolt, &status) == 0 ? Int(status.st_size) : 0
+        try self.init(bolt, .file(try NewStore(path, mapBytes: max(mapBytes, 2 * fileBytes), pace)))
         self.decodesRows = decodesRows
         if isGoMembers { buckets.removeAll { Bucket(name: $0.name) == .v2 } }
     }

@@ -1,8 +1,10 @@
 import Base
 import CLMDB
+import CSystem
 import Glibc
 
-/// Writing a store anew, beside its file. A defragmentation does that, and a member that opens a store of the first format, which has no checksums.
+/// Writing a store anew, beside its file. A defragmentation does that, and a member that opens a store of the first format, which has no checksums,
+/// or one with pages of another size.
 extension LMDBEnvironment {
     /// The same data in the present format, in a file that has taken this one's name. `report` gets the percentage that is done. After an error
     /// nothing has changed.
@@ -47,10 +49,8 @@ extension LMDBEnvironment {
 
     /// LMDB would call a write for which there is no space an input/output error, like that of a broken disk.
     static func checkSpace(for bytes: Int64, beside path: String) throws(BackendError) {
-        var status = statvfs()
-        guard unsafe statvfs(path, &status) == 0 else { return }
-        let free = Int64(status.f_bavail) * Int64(status.f_frsize)
-        guard free < bytes else { return }
+        let free = unsafe csystem_free_bytes(path)
+        guard free >= 0, free < bytes else { return }
         throw .system(
             path: path, operation: "writing the database anew",
             reason: "the new file needs \(bytes) bytes beside the old one, and the disk has \(free) free; free some space and try again")

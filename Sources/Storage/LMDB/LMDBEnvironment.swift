@@ -23,14 +23,17 @@ import Synchronization
 final class LMDBEnvironment: Sendable {
     nonisolated(unsafe) let environment: OpaquePointer
     let path: String
-    let mapBytes: Int
+    /// Ours, except in a store that is not converted yet.
+    let pageBytes: Int
     /// Handles of the buckets' databases, by raw value.
     let databases: [MDB_dbi]
     /// Whether each value is followed by its checksum. Only a store that is not converted yet has none.
     let hasSums: Bool
-    /// Where the file is mapped; nil if that could not be determined, and then no memory advice is given.
-    private nonisolated(unsafe) let map: UnsafeMutableRawPointer?
-    private let mapped: MappedFile?
+    /// Changes only in `enlargeMap`.
+    let view: Mutex<View>
+    /// `View.start`, for those that ask with every commit.
+    let mapStart: Atomic<UInt>
+    var mapBytes: Int { view.withLock(\.byteCount) }
     /// Holds the lock on the file.
     private let descriptor: Int32
     let closer: FileCloser
@@ -44,6 +47,22 @@ final class LMDBEnvironment: Sendable {
     /// The file that has replaced this one.
     let successor = Mutex<LMDBEnvironment?>(nil)
 
+    struct View {
+        /// Where the file is mapped; 0 if that could not be determined, and then no memory advice is given.
+        let start: UInt
+        let byteCount: Int
+        let mapped: MappedFile?
+
+        init(_ environment: OpaquePointer, _ path: String, byteCount: Int, pageBytes: Int) {
+            let map = unsafe pageBytes == LMDBFormat.pageBytes ? findMap(environment) : nil
+            let reason = "the disk cannot read a page of the database \(path), or the file was cut off while it was in use"
+            let line = LastLine.format.withLock { $0 }("\(reason); \(wayOut)")
+            start = UInt(bitPattern: map)
+            self.byteCount = byteCount
+            mapped = unsafe map.flatMap { unsafe MappedFile($0, byteCount: byteCount, line: line) }
+        }
+    }
+
     static let formatKey = "etcd store format"
     /// More than a digit, since damage must not make it the one of the format before. A later format has other words too: this one with another
     /// digit is damaged, and not newer.
@@ -51,7 +70,7 @@ final class LMDBEnvironment: Sendable {
     private static let formatNumber = 2
     private static let formatWithoutSums = "1"
 
-    /// Opens the store at `path` or creates one. `mapBytes` limits its size while it is open: the quota plus a reserve. The
+    /// Opens the store at `path` or creates one. `mapBytes` limits its size until the map is enlarged. The
     /// directory must exist. `besideBolt`: creates a new store even if etcd's own database is there. `name`: the path to show in
     /// errors, when the file is about to be renamed. `isChecked`: this process has just written the file itself. `receiver`: gets the rows
     /// during the check.
@@ -65,7 +84,11 @@ final class LMDBEnvironment: Sendable {
             _ = unsafe unlink(path)
             throw .foreignBoltDatabase(path: bolt)
         }
-        if file.byteCount == 0 { try file.writeEmptyStore() } else if !isChecked { try file.checkStructure(file.latestMeta(), receiver: receiver) }
+        if file.byteCount == 0 {
+            try file.writeEmptyStore()
+        } else if !isChecked, !file.hasLargerPages {
+            try file.checkStructure(file.latestMeta(), receiver: receiver)
+        }
         // A store larger than the given map (after a lowered quota) must still be able to delete, which first needs more pages.
         let mapBytes = Swift.max(mapBytes, file.byteCount + file.byteCount / 2)
         let environment = try unsafe Self.openEnvironment(path, mapBytes: mapBytes)
@@ -87,16 +110,17 @@ final class LMDBEnvironment: Sendable {
     /// shared reader table.
     convenience init(reading path: String) throws(BackendError) {
         var file = try LMDBFile(reading: path)
-        _ = try file.latestMeta()
+        let isCheckable = !file.hasLargerPages
+        if isCheckable { _ = try file.latestMeta() }
         // A defragmentation replaces the table first, and then the store.
         let table = Self.fileNumber(path + "-lock")
-        let mapBytes = file.byteCount * 2 + (1 << 30)
+        let mapBytes = Engine.mapBytes(forFileOf: file.byteCount)
         let environment = try unsafe Self.openEnvironment(path, mapBytes: mapBytes, isReading: true)
         do throws(BackendError) {
             guard table == nil || table == Self.fileNumber(path + "-lock") else {
                 throw .system(path: path, operation: "opening", reason: "the member was defragmenting it; try again")
             }
-            try unsafe Self.checkStructure(of: file, whileReading: environment)
+            if isCheckable { try unsafe Self.checkStructure(of: file, whileReading: environment) }
             unsafe self.init(environment, path, mapBytes, try Self.openDatabases(environment, path, isNew: false), file.take(), closeFile)
         } catch {
             unsafe mdb_env_close(environment)
@@ -131,15 +155,15 @@ final class LMDBEnvironment: Sendable {
     ) {
         unsafe self.environment = environment
         self.path = path
-        self.mapBytes = mapBytes
         (databases, hasSums) = contents
         self.descriptor = descriptor
         self.closer = closer
-        let map = unsafe Self.findMap(environment)
-        unsafe self.map = unsafe map
-        let reason = "the disk cannot read a page of the database \(path), or the file was cut off while it was in use"
-        let line = LastLine.format.withLock { $0 }("\(reason); \(Self.wayOut)")
-        mapped = unsafe map.flatMap { unsafe MappedFile($0, byteCount: mapBytes, line: line) }
+        var statistics = MDB_stat()
+        unsafe mdb_env_stat(environment, &statistics)
+        pageBytes = Int(statistics.ms_psize)
+        let view = unsafe View(environment, path, byteCount: mapBytes, pageBytes: pageBytes)
+        mapStart = Atomic(view.start)
+        self.view = Mutex(view)
         unsafe mdb_env_set_userctx(environment, Unmanaged.passUnretained(self).toOpaque())
         unsafe mdb_env_set_assert(environment, Self.endAfterAssertion)
     }
@@ -154,7 +178,7 @@ final class LMDBEnvironment: Sendable {
     }
 
     deinit {
-        mapped?.end()
+        view.withLock { $0.mapped?.end() }
         unsafe mdb_env_close(environment)
         LMDBFile.unlockAndClose(descriptor, by: closer)
     }
@@ -175,6 +199,10 @@ final class LMDBEnvironment: Sendable {
         // Only what is copied from the map has an address that the kernel cannot read.
         case EFAULT: return .corrupt(path: path, reason: "\(operation): a page cannot be read from the disk")
         case EACCES: return .system(path: path, operation: operation, reason: FileAccess.write.reason(code: code, path: path))
+        case ENOMEM where mapBytes > 0 && csystem_has_address_space(mapBytes) == 0:
+            return .system(
+                path: path, operation: operation,
+                reason: "there are no \(mapBytes) bytes of address space for it; raise ulimit -v, or LimitAS= of the unit")
         case MDB_INVALID: return .notOurs(path: path, reason: "not an LMDB file")
         case MDB_VERSION_MISMATCH: return .newerFormat(path: path, found: "unknown to this LMDB", known: format)
         default: return .system(path: path, operation: operation, reason: text)
@@ -183,10 +211,11 @@ final class LMDBEnvironment: Sendable {
 
     /// The address behind the file's last page. What a damaged length names beyond it cannot be read.
     var end: UInt {
-        guard let map = unsafe map else { return .max }
+        let start = mapStart.load(ordering: .relaxed)
+        guard start != 0 else { return .max }
         var info = unsafe MDB_envinfo()
         unsafe mdb_env_info(environment, &info)
-        return unsafe UInt(bitPattern: map) + (UInt(info.me_last_pgno) + 1) * UInt(LMDBFormat.pageBytes)
+        return unsafe start + (UInt(info.me_last_pgno) + 1) * UInt(LMDBFormat.pageBytes)
     }
 
     /// Makes all commits durable, including the last one, and the name that a defragmentation gave the file.
@@ -208,9 +237,13 @@ final class LMDBEnvironment: Sendable {
 
     /// Removes the file's pages from this process's resident memory; they stay in the system's cache.
     func trimResident() {
-        guard let map = unsafe map else { return }
         scannedBytes.store(0, ordering: .relaxed)
-        _ = unsafe madvise(map, mapBytes, MADV_DONTNEED)
+        advise(MADV_DONTNEED)
+    }
+
+    private func advise(_ advice: Int32) {
+        let (start, byteCount) = view.withLock { ($0.start, $0.byteCount) }
+        if start != 0 { _ = unsafe madvise(UnsafeMutableRawPointer(bitPattern: start), byteCount, advice) }
     }
 
     /// Keeps long scans from making the whole store resident.
@@ -220,10 +253,7 @@ final class LMDBEnvironment: Sendable {
     }
 
     /// Reading ahead pays off while rows are scanned in order; otherwise it only loads pages that are not needed.
-    func expectScan(_ isScan: Bool) {
-        guard let map = unsafe map else { return }
-        _ = unsafe madvise(map, mapBytes, isScan ? MADV_SEQUENTIAL : MADV_RANDOM)
-    }
+    func expectScan(_ isScan: Bool) { advise(isScan ? MADV_SEQUENTIAL : MADV_RANDOM) }
 }
 
 extension LMDBEnvironment {

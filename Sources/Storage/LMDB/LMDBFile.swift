@@ -71,6 +71,18 @@ struct LMDBFile: ~Copyable {
         return Array(pages[..<read])
     }
 
+    /// LMDB has made the file itself, on a kernel with larger pages. Both meta pages have to say so: damage does not do that.
+    var hasLargerPages: Bool {
+        func pageBytes(ofMetaAt offset: Int) -> Int? {
+            var page = [UInt8](repeating: 0, count: LMDBFormat.pageBytes)
+            guard unsafe pread(descriptor, &page, LMDBFormat.pageBytes, offset) == LMDBFormat.pageBytes else { return nil }
+            let meta = LMDBMeta(page.rawSpan, page: 0)
+            return meta.magic == LMDBMeta.magic ? Int(meta.pageBytes) : nil
+        }
+        guard let size = pageBytes(ofMetaAt: 0), [8 << 10, 16 << 10, 32 << 10].contains(size) else { return false }
+        return pageBytes(ofMetaAt: size) == size
+    }
+
     /// The state of the store that LMDB will use.
     func latestMeta() throws(BackendError) -> LMDBMeta {
         let start = try start()
@@ -101,8 +113,12 @@ struct LMDBFile: ~Copyable {
         // A file system that cannot do this reads through its cache.
         csystem_set_direct(descriptor, 1)
         defer { csystem_set_direct(descriptor, 0) }
+        let cached = unsafe csystem_open_for_reading(path)
+        defer { if cached >= 0 { close(cached) } }
+        // A look into the cache must not make the system read ahead.
+        posix_fadvise(cached, 0, 0, POSIX_FADV_RANDOM)
         do throws(BackendError) {
-            let pages = unsafe LMDBMap(map, descriptor: descriptor, directBytesMin: directBytesMin)
+            let pages = unsafe LMDBMap(map, descriptor: descriptor, cached: cached, directBytesMin: directBytesMin)
             var structure = try LMDBStructure(
                 unsafe RawSpan(_unsafeStart: map, byteCount: byteCount), meta, path: path, of: pages, receiver: receiver)
             try structure.checkLeaves(pages: 1 << 10)

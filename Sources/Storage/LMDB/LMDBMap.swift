@@ -3,11 +3,13 @@ import CSystem
 import Glibc
 
 /// The map of a store's file while it is checked: which pages the system should load, and which this process needs no more. Any thread. The
-/// caller keeps the map and the descriptor until the check is over.
+/// caller keeps the map and the descriptors until the check is over.
 @safe
 struct LMDBMap {
     private let start: UnsafeMutableRawPointer
     private let descriptor: Int32
+    /// The same file, opened to be read through the system's cache.
+    private let cached: Int32
     private let directBytesMin: Int
 
     /// A file with so many bytes of leaves is read past the system's cache, as far as it is not there yet. Filling the cache can take several times
@@ -15,9 +17,10 @@ struct LMDBMap {
     /// the first requests.
     static let directBytesMin = 4 << 30
 
-    init(_ start: UnsafeMutableRawPointer, descriptor: Int32, directBytesMin: Int = LMDBMap.directBytesMin) {
+    init(_ start: UnsafeMutableRawPointer, descriptor: Int32, cached: Int32, directBytesMin: Int = LMDBMap.directBytesMin) {
         unsafe self.start = start
         self.descriptor = descriptor
+        self.cached = cached
         self.directBytesMin = directBytesMin
     }
 
@@ -38,12 +41,11 @@ struct LMDBMap {
         unsafe madvise(start + bytes.lowerBound, bytes.count, advice)
     }
 
-    /// Whether the system's cache lacks more than a quarter of these pages.
+    /// Whether the system's cache lacks more than a quarter of these pages, judged by a few. `mincore` would tell of all, but systemd ends a service for
+    /// that call: it is not in `@system-service`.
     func isOnDisk(_ pages: Range<Int>) -> Bool {
-        let bytes = bytes(pages)
-        var cached = [UInt8](repeating: 0, count: (bytes.count + Int(getpagesize()) - 1) / Int(getpagesize()))
-        guard unsafe mincore(start + bytes.lowerBound, bytes.count, &cached) == 0 else { return false }
-        return cached.count { $0 & 1 == 0 } * 4 > cached.count
+        let samples = Array(stride(from: pages.lowerBound, to: pages.upperBound, by: max(1, pages.count / 4)))
+        return samples.count { csystem_is_on_disk(cached, Int64($0 * LMDBFormat.pageBytes)) != 0 } * 4 > samples.count
     }
 
     /// Nil: everything is to be read through the map.

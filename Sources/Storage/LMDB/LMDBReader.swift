@@ -58,6 +58,14 @@ struct LMDBReader: ~Copyable {
         return reader.renewed()
     }
 
+    /// Holds nothing of the map while `body` runs. Has to be renewed afterwards.
+    func suspend(_ body: () -> Void) {
+        unsafe mdb_txn_reset(transaction)
+        environment.openReaders.wrappingSubtract(1, ordering: .relaxed)
+        body()
+        environment.openReaders.wrappingAdd(1, ordering: .relaxed)
+    }
+
     private mutating func renew() {
         unsafe mdb_txn_reset(transaction)
         var code = unsafe mdb_txn_renew(transaction)

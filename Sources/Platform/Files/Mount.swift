@@ -1,0 +1,35 @@
+/// A line of /proc/self/mountinfo (proc_pid_mountinfo(5)).
+struct Mount {
+    /// The directory of the file system that is shown at `point`.
+    let root: String
+    let point: String
+    let type: String
+    /// Those of the file system, not of the mount.
+    let options: [Substring]
+
+    /// In the order in which they were mounted.
+    static func all(in text: String) -> [Mount] {
+        text.split(separator: "\n").compactMap { line in
+            let fields = line.split(separator: " ", omittingEmptySubsequences: false)
+            guard let dash = fields.dropFirst(6).firstIndex(of: "-"), dash + 3 < fields.count else { return nil }
+            return Mount(
+                root: unescaped(fields[3]), point: unescaped(fields[4]), type: String(fields[dash + 1]),
+                options: fields[dash + 3].split(separator: ","))
+        }
+    }
+
+    /// The rest of `path` behind `directory`; nil if it does not lie there.
+    static func part(of path: String, below directory: String) -> String? {
+        let (names, above) = (path.split(separator: "/"), directory.split(separator: "/"))
+        return names.starts(with: above) ? names.dropFirst(above.count).joined(separator: "/") : nil
+    }
+
+    /// White space and the backslash are written as a backslash and three octal digits.
+    private static func unescaped(_ field: Substring) -> String {
+        let parts = field.split(separator: "\\", omittingEmptySubsequences: false)
+        return parts.dropFirst().reduce(String(parts[0])) { text, part in
+            guard let code = UInt8(part.prefix(3), radix: 8) else { return text + "\\" + part }
+            return text + String(UnicodeScalar(code)) + part.dropFirst(3)
+        }
+    }
+}

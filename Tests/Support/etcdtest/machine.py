@@ -1,0 +1,58 @@
+"""Gives a program another machine: a control group, mount points, a filter of system calls."""
+
+import contextlib
+import os
+import pathlib
+import shlex
+import subprocess
+from collections.abc import Iterator
+
+from .server import Server
+from .waiting import until
+
+
+def in_namespace(*commands: str) -> list[str]:
+    """Goes before a program, which then runs in a mount namespace of its own after these commands of the shell."""
+    return ["unshare", "--mount", "sh", "-ec", "\n".join([*commands, 'exec "$@"']), "-"]
+
+
+def mock_groups(folder: pathlib.Path, files: dict[str, object], own: str = "0::/\n") -> list[str]:
+    """Goes before a program that is to see `files` under /sys/fs/cgroup, and `own` as /proc/self/cgroup. Nothing is enforced."""
+    for name, content in {**files, "own": own}.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(f"{content}\n")
+    quoted = shlex.quote(str(folder))
+    return in_namespace(f"mount --bind {quoted} /sys/fs/cgroup", f"mount --bind {quoted}/own /proc/$$/cgroup")
+
+
+@contextlib.contextmanager
+def memory_limit(server: Server, byte_count: int) -> Iterator[None]:
+    """The server starts in a control group below that of the tests. Version 2 allows none below a group with processes: there it sees a mock."""
+    groups = [line.split(":", 2) for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines()]
+    own = next((path for _, controllers, path in groups if controllers == "memory"), None)
+    group = pathlib.Path(f"/sys/fs/cgroup/memory{own}/etcd-test-{os.getpid()}-{server.client_port}")
+    if own is None or not os.access(group.parent, os.W_OK):
+        server.prefix = mock_groups(server.directory / "groups", {"memory.max": byte_count})
+        yield
+        return
+    group.mkdir()
+    try:
+        (group / "memory.limit_in_bytes").write_text(str(byte_count))
+        server.prefix = ["sh", "-ec", f'echo $$ >{shlex.quote(str(group))}/cgroup.procs; exec "$@"', "-"]
+        yield
+    finally:
+        server.kill()
+        until(lambda: not (group / "cgroup.procs").read_text(), "the end of the group's processes")
+        group.rmdir()
+
+
+@contextlib.contextmanager
+def mounted(folder: pathlib.Path, kind: str = "tmpfs", options: str = "mode=700") -> Iterator[pathlib.Path]:
+    """A new file system at `folder`, with the directory that a new ext4 has."""
+    folder.mkdir(parents=True, exist_ok=True)
+    subprocess.run(["mount", "-t", kind, "-o", options, "none", str(folder)], check=True)
+    try:
+        (folder / "lost+found").mkdir()
+        yield folder
+    finally:
+        subprocess.run(["umount", "--lazy", str(folder)], check=True)

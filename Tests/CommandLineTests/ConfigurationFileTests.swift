@@ -136,6 +136,7 @@ private func refusal(_ text: String) -> String? {
         ("snapshot-count: 1.5", "expected a whole number"),
         ("snapshot-count: 1e30", "expected a whole number"),
         ("socket-options:\n\treuse-port: true", "indent with spaces"),
+        ("name:\u{A0}a\ndata-dir: b", "no-break space on line 1"),
         ("<<: 3", "<< needs a map"),
         ("a: &a [*a]", "no value before the alias *a"),
         ("name: a\n- b\n", "the configuration file FILE cannot be read: line 2:"),

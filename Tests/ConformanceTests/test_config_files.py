@@ -6,7 +6,6 @@ import re
 import subprocess
 
 import pytest
-
 from etcdtest import paths
 from etcdtest.pair import SEED, http
 from etcdtest.rpc import Client
@@ -36,9 +35,9 @@ FORMS = {
     "further documents": "name: one\n---\nname: two\n...\n[ : }",
     "tags": "name: !!str 010\nquota-backend-bytes: !!int '70000000'\nenable-grpc-gateway: !!bool 'no'\nlog-level: !own info",
     "binary": "name: !!binary b25l",
-    "empty": "".join(f"{key}: ''\n" for key in (
-        "auto-compaction-mode auto-compaction-retention initial-cluster-state advertise-client-urls listen-metrics-urls cors host-whitelist metrics "
-        "proxy discovery discovery-fallback wal-dir log-level tls-min-version v2-deprecation auth-token").split()) + "name: a\nlog-outputs: []",
+    "empty": "name: a\nlog-outputs: []\n" + "".join(f"{key}: ''\n" for key in (
+        "auto-compaction-mode", "auto-compaction-retention", "initial-cluster-state", "advertise-client-urls", "listen-metrics-urls", "cors",
+        "host-whitelist", "metrics", "proxy", "discovery", "discovery-fallback", "wal-dir", "log-level", "tls-min-version", "v2-deprecation")),
     "null": "name: ~\ninitial-cluster: default=PEER\nsnapshot-count: null\npre-vote:\npeer-transport-security:\nlog-outputs: [null]\ncipher-suites:",
     "keys that etcd does not have": "name: a\nversion: 3\ndebug: 5\n1: 2\nlog-package-levels: {a: b}\ncert-file: none\nforeign: [{a: b}]",
     "zero years": "name: a\nself-signed-cert-validity: 0\npeer-transport-security: {auto-tls: true}",
@@ -48,6 +47,10 @@ FORMS = {
         "experimental-watch-progress-notify-interval: 5000000000\nwatch-progress-notify-interval: 5e9\nlog-outputs:\n- stderr\nlogger: zap\n"
         "socket-options:\n  reuse-address: true\n  reuse-port: true\nsnapshot-count: 10000\nquota-backend-bytes: 8.589934592e+09"),
 }
+
+
+def run(*command, **options) -> subprocess.CompletedProcess:
+    return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, check=False, **options)
 
 
 def member(program, text: str, encode=str.encode) -> Server:
@@ -93,11 +96,12 @@ def test_random_spellings_mean_the_same(number):
     choose = random.Random(SEED + number)
     quota = choose.randrange(1 << 26, 1 << 33)
     numbers = [f"{quota:_}", f"{quota:#x}", f"0{quota:o}", f"{quota:#o}", f"{quota:#b}", f"+{quota}", f"{quota}.0", f"{quota:.12e}", f"{quota}e0"]
-    word = choose.choice("y yes on true n no off false".split())
+    word = choose.choice(["y", "yes", "on", "true", "n", "no", "off", "false"])
     values = {
         "quota-backend-bytes": numbers, "enable-grpc-gateway": [word, word.upper(), word.title()],
         "name": ["one", "'1.50'", '"o\\x6ee"', ">-\n  one", "2001-01-01", "one # the first"]}
-    lines = [f"{choose.choice([key, key.upper(), key.title()])}: {choose.choice(values[key])}\n" for key in [*values, *choose.sample(list(values), 2)]]
+    keys = [*values, *choose.sample(list(values), 2)]
+    lines = [f"{choose.choice([key, key.upper(), key.title()])}: {choose.choice(values[key])}\n" for key in keys]
     choose.shuffle(lines)
     alike(ADDRESSES + "".join(lines))
 
@@ -107,8 +111,7 @@ def test_an_empty_kind_of_token_accepts_no_password():
         with member(program, ADDRESSES + "name: a\nauth-token: ''\nbcrypt-cost: 4\n") as server:
             server.start()
             for command in ("user add root:secret", "user grant-role root root", "auth enable", "--user root:secret get a"):
-                done = subprocess.run(
-                    [paths.ETCDCTL, "--endpoints", server.endpoint, *command.split()], capture_output=True, text=True, timeout=PATIENCE)
+                done = run(paths.ETCDCTL, "--endpoints", server.endpoint, *command.split())
                 assert (done.returncode == 0) == ("--user" not in command), done
             assert "authentication failed" in done.stderr
 
@@ -125,21 +128,18 @@ def test_the_settings_of_the_first_start_do_not_matter_later():
 def test_a_member_that_listens_everywhere_advertises_the_address_of_the_default_route():
     network = ("ip link set lo up && ip link add v0 type veth peer name v1 && ip address add 10.9.0.2/24 dev v0 && ip link set v0 up && "
                'ip link set v1 up && ip route add default via 10.9.0.1 && exec "$@"')
-    text = "name: one\nlisten-client-urls: http://0.0.0.0:12379\nlisten-peer-urls: http://0.0.0.0:12380\nheartbeat-interval: 10\nelection-timeout: 100"
+    text = "name: one\nlisten-client-urls: http://0.0.0.0:12379\nlisten-peer-urls: http://0.0.0.0:12380\n"
     for program in (paths.REFERENCE, paths.OURS):
         with member(program, text) as server:
             server.arguments = ["unshare", "--net", "sh", "-c", network, "-", str(program)].copy
             server.spawn()
             until(lambda server=server: server.ready_text in server.log() or not server.running(), server.log_tail)
-            done = subprocess.run(
-                ["nsenter", f"--net=/proc/{server.process.pid}/ns/net", paths.ETCDCTL, "--endpoints=127.0.0.1:12379", "member", "list"],
-                capture_output=True, text=True, timeout=PATIENCE)
+            done = run("nsenter", f"--net=/proc/{server.process.pid}/ns/net", paths.ETCDCTL, "--endpoints=127.0.0.1:12379", "member", "list")
             assert "one, http://10.9.0.2:12380, http://10.9.0.2:12379" in done.stdout, done
 
 
 def test_a_file_may_be_a_pipe(tmp_path):
-    done = subprocess.run(
-        [paths.OURS, "--config-file=/dev/stdin"], input="max-wals: many", capture_output=True, text=True, timeout=PATIENCE, cwd=tmp_path)
+    done = run(paths.OURS, "--config-file=/dev/stdin", input="max-wals: many", cwd=tmp_path)
     assert done.returncode != 0 and '"many" for max-wals' in done.stderr, done
 
 

@@ -3,7 +3,6 @@
 import subprocess
 
 import pytest
-
 from etcdtest import paths
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE
@@ -12,7 +11,7 @@ OFFICIAL = paths.ETCDCTLS["3.5.16"]
 
 
 def run(program, *arguments, cwd=None, **variables):
-    return subprocess.run([program, *map(str, arguments)], capture_output=True, text=True, timeout=PATIENCE, cwd=cwd, env=variables)
+    return subprocess.run([program, *map(str, arguments)], capture_output=True, text=True, timeout=PATIENCE, cwd=cwd, env=variables, check=False)
 
 
 @pytest.fixture(scope="module")

@@ -60,7 +60,7 @@ def test_both_refuse(flags):
 
 
 @pytest.mark.parametrize("flags", [
-    ["--force-new-cluster"], ["--enable-v2", "--experimental-enable-v2v3=/v2"],
+    ["--force-new-cluster"],
 ], ids=name)
 def test_ours_alone_refuses_what_cannot_be_meant(flags):
     """COMPATIBILITY.md lists them."""

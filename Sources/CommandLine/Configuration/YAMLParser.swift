@@ -205,9 +205,18 @@ package struct YAMLParser: ~Copyable {
             return YAMLError(line: text.prefix(offset).count { $0 == UInt8(ascii: "\n") } + 1, reason: problem + "; save the file as UTF-8 text")
         }
         let line = unsafe Int(clamping: parser.pointee.problem_mark.line) + 1
+        return YAMLError(line: line, reason: problem + hint(line: line))
+    }
+
+    /// Names a cause that an editor does not show. libyaml notices some only on the next line.
+    private func hint(line: Int) -> String {
         let lines = text.split(separator: UInt8(ascii: "\n"), maxSplits: line, omittingEmptySubsequences: false)
-        let hasTab = line <= lines.count && lines[line - 1].prefix { $0 <= UInt8(ascii: " ") }.contains(UInt8(ascii: "\t"))
-        return YAMLError(line: line, reason: problem + (hasTab ? "; indent with spaces, not with tabs" : ""))
+        for (index, bytes) in lines.prefix(line).enumerated().suffix(2).reversed() {
+            let characters = String(decoding: bytes, as: UTF8.self)
+            if characters.prefix(while: \.isWhitespace).contains("\t") { return "; indent with spaces, not with tabs" }
+            if characters.contains("\u{A0}") { return "; replace the no-break space on line \(index + 1) with an ordinary one" }
+        }
+        return ""
     }
 
     private mutating func dropEvent() {

@@ -78,8 +78,8 @@ extension FlagSet {
         guard !definition.isObsolete else { return try set(definition, "", origin, in: &settings) }
         let items = try texts(of: entry, definition, path)
         let text = items.joined(separator: ",")
-        // An empty word stands for the default, as in etcd; for a free text or a list, emptiness is a value.
-        if text.isEmpty, definition.kind != .string, definition.kind != .strings || !definition.defaultText.isEmpty { return }
+        // As in etcd, an empty value leaves the default, except for a free text.
+        if text.isEmpty, definition.kind != .string, !definition.defaultText.isEmpty { return }
         if case .withoutEffect(let reason) = definition.support, definition.value(of: text) == nil {
             return settings.warn("\(path), line \(entry.line): \(entry.key) has no effect here: \(reason)")
         }

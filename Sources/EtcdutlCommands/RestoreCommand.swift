@@ -34,11 +34,11 @@ enum RestoreCommand {
         ) { input in
             EtcdutlProgram.reporting { () throws(ToolError) in
                 _ = try ReportFormat(input)
-                guard input.arguments.count == 1 else {
-                    // etcdutl 3.5 misses --data-dir first, for which it has another status.
-                    let lacksFlag = input.path.first == "etcdutl" && !input.flags.isSet("data-dir")
-                    throw ToolError("snapshot restore requires exactly one argument", status: lacksFlag ? 1 : 128)
+                // Only a call that fails anyway gets the answer of etcdutl 3.5; later releases need no --data-dir.
+                if input.arguments.isEmpty, input.path.first == "etcdutl", !input.flags.isSet("data-dir") {
+                    throw ToolError("required flag(s) \"data-dir\" not set")
                 }
+                guard input.arguments.count == 1 else { throw ToolError("snapshot restore requires exactly one argument", status: 128) }
                 try restore(input.arguments[0], input.flags)
             }
         }

@@ -63,7 +63,7 @@ def member(program, text: str, encode=str.encode) -> Server:
 def behaviour(program, text: str, encode) -> dict:
     with member(program, text, encode) as server:
         client = Client(server.start().address)
-        me = client.call("MemberList").members[0]
+        me = until(lambda: [found for found in client.call("MemberList").members if found.clientURLs], "the member has published itself")[0]
         client.close()
         quota = re.search(r"^etcd_server_quota_backend_bytes (\S+)", http(server.endpoint + "/metrics")[2], re.MULTILINE)
         return {
@@ -134,8 +134,10 @@ def test_a_member_that_listens_everywhere_advertises_the_address_of_the_default_
             server.arguments = ["unshare", "--net", "sh", "-c", network, "-", str(program)].copy
             server.spawn()
             until(lambda server=server: server.ready_text in server.log() or not server.running(), server.log_tail)
-            done = run("nsenter", f"--net=/proc/{server.process.pid}/ns/net", paths.ETCDCTL, "--endpoints=127.0.0.1:12379", "member", "list")
-            assert "one, http://10.9.0.2:12380, http://10.9.0.2:12379" in done.stdout, done
+            assert server.running(), server.log_tail()
+            ask = ["nsenter", f"--net=/proc/{server.process.pid}/ns/net", paths.ETCDCTL, "--endpoints=127.0.0.1:12379", "member", "list"]
+            listed = until(lambda ask=ask: re.search(r"one, (\S+), (http\S+),", run(*ask).stdout), "the member has published itself")
+            assert listed.groups() == ("http://10.9.0.2:12380", "http://10.9.0.2:12379")
 
 
 def test_a_file_may_be_a_pipe(tmp_path):

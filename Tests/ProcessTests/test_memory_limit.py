@@ -7,12 +7,12 @@ import os
 import signal
 import socket
 import struct
-import threading
 
 import frames
 import pytest
 from etcdtest import paths, utl
 from etcdtest.machine import memory_limit, mock_groups
+from etcdtest.memory import sampled_memory
 from etcdtest.pair import http
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import Client
@@ -110,23 +110,11 @@ CROWDS = {
 
 @contextlib.contextmanager
 def stays_within_limit(server):
-    peak, done = [0], threading.Event()
-
-    def sample():
-        while not done.wait(0.005):
-            peak[0] = max(peak[0], server.rss_kib("RssAnon") << 10)
-
-    sampler = threading.Thread(target=sample)
-    sampler.start()
-    try:
+    with sampled_memory(server) as peak:
         yield
-    finally:
-        done.set()
-        sampler.join()
-    print(f"at most {peak[0] // MIB} MiB")
     assert server.running(), server.log_tail()
     # The rest is for the kernel's buffers, and for code.
-    assert peak[0] < LIMIT * 3 / 4
+    assert max(peak) << 10 < LIMIT * 3 / 4
 
 
 def crowd(server, kind):

@@ -14,51 +14,49 @@ package struct TransportURL: Hashable, Sendable {
     package var isUnix: Bool { scheme == .unix || scheme == .unixs }
 
     /// The path of a unix socket.
-    package var socketPath: String { host }
+    package var socketPath: String { String(decoding: WebAddress.decoded(host[...]), as: UTF8.self) }
+
+    /// What the certificate behind a unix socket has to be valid for, as in etcd: `localhost` for `unixs://localhost:2380`.
+    package var unixHost: String { String((socketPath.split(separator: "/").last ?? "localhost").prefix { $0 != ":" }) }
+
+    /// Requires a URL that is not of a unix socket.
+    package var hostAndPort: HostAndPort { HostAndPort(host, port) }
 
     /// host:port, with brackets around an IPv6 address.
-    package var address: String {
-        if isUnix { return host }
-        return (host.contains(":") ? "[\(host)]" : host) + ":\(port)"
-    }
+    package var address: String { isUnix ? host : hostAndPort.description }
 
-    package var text: String { "\(scheme.rawValue)://\(address)" }
+    package var text: String { "\(scheme.rawValue)://\(isUnix ? host : hostAndPort.urlText)" }
 
+    /// A login, a query and a fragment mean nothing to etcd, and are dropped.
     package init(_ text: String) throws(TransportURLError) {
         let trimmed = String(text.trimmingPrefix { $0 == " " || $0 == "\t" }.reversed().drop { $0 == " " || $0 == "\t" }.reversed())
         let parts = trimmed.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         guard parts.count == 2, let scheme = Scheme(rawValue: parts[0].lowercased()) else {
             throw TransportURLError(reason: "URL scheme must be http, https, unix, or unixs: \(trimmed)")
         }
-        guard parts[1].hasPrefix("//") else { throw TransportURLError(reason: "URL has no host: \(trimmed)") }
-        let rest = parts[1].dropFirst(2)
         self.scheme = scheme
+        let hasSlashes = parts[1].hasPrefix("//")
+        let rest = parts[1].dropFirst(hasSlashes ? 2 : 0)
         if scheme == .unix || scheme == .unixs {
             guard !rest.isEmpty else { throw TransportURLError(reason: "URL has no socket path: \(trimmed)") }
             host = String(rest)
             port = 0
             return
         }
-        let authority = rest.prefix { $0 != "/" && $0 != "?" && $0 != "#" }
-        guard let (host, port) = TransportURL.hostAndPort(authority) else {
+        guard hasSlashes else { throw TransportURLError(reason: "URL has no host: \(trimmed)") }
+        let (server, hasPath) = TransportURL.server(in: rest)
+        guard let address = HostAndPort(inURL: server) else {
             throw TransportURLError(reason: "URL address does not have the form \"host:port\": \(trimmed)")
         }
-        guard authority.count == rest.count else { throw TransportURLError(reason: "URL must not contain a path: \(trimmed)") }
-        self.host = host
-        self.port = port
+        guard !hasPath else { throw TransportURLError(reason: "URL must not contain a path: \(trimmed)") }
+        host = address.host
+        port = address.port
     }
 
-    private static func hostAndPort(_ authority: Substring) -> (String, UInt16)? {
-        guard let colon = authority.lastIndex(of: ":"), !authority.contains("@") else { return nil }
-        let digits = authority[authority.index(after: colon)...]
-        guard !digits.isEmpty, digits.allSatisfy({ $0.isASCII && $0.isNumber }), let port = UInt16(digits) else { return nil }
-        let host = authority[..<colon]
-        if host.hasPrefix("[") {
-            guard host.hasSuffix("]"), host.count > 2 else { return nil }
-            return (String(host.dropFirst().dropLast()), port)
-        }
-        guard !host.contains(where: { $0 == ":" || $0 == " " || $0 == "[" || $0 == "]" }) else { return nil }
-        return (String(host), port)
+    /// The host and port in what follows `scheme://`.
+    package static func server(in rest: Substring) -> (text: Substring, hasPath: Bool) {
+        let authority = rest.prefix { $0 != "/" && $0 != "?" && $0 != "#" }
+        return (authority.lastIndex(of: "@").map { authority[$0...].dropFirst() } ?? authority, rest[authority.endIndex...].hasPrefix("/"))
     }
 
     /// A comma-separated list without duplicates, sorted by text.

@@ -13,8 +13,10 @@ package struct WebAddress: Hashable, Sendable, CustomStringConvertible {
         }
         let rest = text.dropFirst(scheme.count + 3).prefix { $0 != "#" }
         let authority = rest.prefix { $0 != "/" && $0 != "?" }
+        guard !authority.contains("@") else { throw TransportURLError(reason: "URL must not contain a user or a password") }
         let hasPort = authority.hasSuffix("]") ? false : authority.contains(":")
-        server = try TransportURL("\(scheme)://\(authority)\(hasPort ? "" : scheme == "https" ? ":443" : ":80")")
+        let standardPort = scheme == "https" ? "443" : "80"
+        server = try TransportURL("\(scheme)://\(authority)\(!hasPort ? ":" + standardPort : authority.hasSuffix(":") ? standardPort : "")")
         guard !server.host.isEmpty else { throw TransportURLError(reason: "URL has no host: \(text)") }
         let target = rest.dropFirst(authority.count)
         let raw = target.prefix { $0 != "?" }
@@ -42,6 +44,18 @@ package struct WebAddress: Hashable, Sendable, CustomStringConvertible {
     /// Keeps only what RFC 3986 §2.3 calls unreserved, which signatures of requests demand.
     package static func encoded(strictly text: String, keepingSlashes: Bool = false) -> String {
         encode(text, keeping: keepingSlashes ? "-._~/" : "-._~")
+    }
+
+    /// The bytes that a part of a URL stands for. A percent sign without two hexadecimal digits stands for itself.
+    package static func decoded(_ text: Substring) -> [UInt8] {
+        var rest = text.utf8[...]
+        var out: [UInt8] = []
+        while let byte = rest.popFirst() {
+            let digits = byte == UInt8(ascii: "%") ? rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue } : []
+            out.append(digits.count == 2 ? UInt8(digits[0] << 4 | digits[1]) : byte)
+            if digits.count == 2 { rest.removeFirst(2) }
+        }
+        return out
     }
 
     private static func encode(_ text: String, keeping kept: String) -> String {

@@ -71,16 +71,13 @@ struct DNSSearch {
 
     private func resolve(_ urls: [TransportURL], _ loop: EventLoop) -> [FoundersInDNS.Place] {
         var places = urls.map { FoundersInDNS.Place(url: $0, addresses: []) }
-        guard let resolver = try? Resolver(loop) else { return places }
-        var missing = places.count
+        let resolver = Resolver(loop)
         for index in places.indices {
             resolver.resolve(places[index].url.host, port: places[index].url.port) { outcome in
-                missing -= 1
                 if case .success(let found) = outcome { places[index].addresses = found }
             }
         }
-        let limit = Clock.now + .seconds(10)
-        while missing > 0, Clock.now < limit { loop.turn(until: limit) }
+        resolver.wait()
         return places
     }
 }

@@ -16,6 +16,7 @@ struct KeysRegistry: FounderRegistry {
             let dialer = try ClientSecurity().makeDialer(application: nil)
             client = try KeysClient([address], dialer: dialer, proxy: proxy)
         } catch { throw DiscoveryError("--discovery \(url): \(error)") }
+        client.countsLookups = false
         place = url
         signals = try FounderSearch.endOnSignal(client.loop, logger)
     }

@@ -162,13 +162,14 @@ package final class Member {
     private func openListeners(
         _ urls: [TransportURL], _ credentials: TLSCredentials?, _ purpose: String, flag: String, listensAtOnce: Bool = true
     ) throws(StartError) -> [Listener] {
-        var listeners: [Listener] = []
+        var options = Socket.ListenOptions()
+        options.reusePort = flags.socketReusePort
+        options.listensAtOnce = listensAtOnce
+        let listeners: [Listener]
+        do throws(ListenError) { listeners = try Listeners.open(urls, options, credentials, flag: flag) } catch { throw StartError("\(error)") }
         for url in urls {
-            var options = Socket.ListenOptions()
-            options.reusePort = flags.socketReusePort
-            options.listensAtOnce = listensAtOnce
-            do throws(ListenError) { listeners += try Listeners.open(url, options, credentials, flag: flag) } catch { throw StartError("\(error)") }
-            logger.info("listening for \(purpose)", ["url": .string(url.text)])
+            let listener = listeners[Listeners.position(of: url, among: urls)]
+            logger.info("listening for \(purpose)", ["url": .string(url.text), "address": .string(listener.address.description)])
         }
         return listeners
     }

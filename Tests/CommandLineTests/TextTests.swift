@@ -28,11 +28,17 @@ import Testing
         let socket = try TransportURL("unix:///run/etcd.sock")
         #expect(socket.isUnix && socket.socketPath == "/run/etcd.sock" && socket.text == "unix:///run/etcd.sock")
         #expect(try TransportURL("http://:2379").host == "")
+        for (text, read) in [
+            ("http://u:secret@a:1", "http://a:1"), ("http://a:1?x#y", "http://a:1"), ("http://a:", "http://a:0"), ("unix:/run/s", "unix:///run/s"),
+            ("http://[fe80::1%25eth0]:1", "http://[fe80::1%25eth0]:1"), ("http://[fe80::1%eth0]:1", "http://[fe80::1%25eth0]:1"),
+        ] {
+            #expect(try TransportURL(text).text == read)
+        }
+        #expect(try TransportURL("http://[fe80::1%25eth0]:1").hostAndPort.authority == "[fe80::1]:1")
         for (text, part) in [
             ("ftp://a:1", "scheme"), ("127.0.0.1:2379", "scheme"), ("", "scheme"), ("http:a:1", "no host"), ("http://a", "host:port"),
-            ("http://a:1/", "path"), ("http://a:1/x", "path"), ("http://a:1?x", "path"), ("http://a:x", "host:port"), ("http://a:65536", "host:port"),
-            ("http://::1:80", "host:port"), ("http://[::1]", "host:port"), ("http://u@a:1", "host:port"), ("unix://", "socket path"),
-            ("http://a:", "host:port"),
+            ("http://a:1/", "path"), ("http://a:1/x", "path"), ("http://a:x", "host:port"), ("http://a:65536", "host:port"),
+            ("http://::1:80", "host:port"), ("http://[::1]", "host:port"), ("unix://", "socket path"),
         ] {
             #expect(throws: TransportURLError.self, "\(text)") { try TransportURL(text) }
             do throws(TransportURLError) { _ = try TransportURL(text) } catch { #expect(error.reason.contains(part), "\(text): \(error)") }

@@ -26,9 +26,9 @@ struct ScriptedPeers: RemotePeers {
 /// Names that resolve as a table says, at once.
 func names(_ table: [String: String]) -> PeerURLComparison {
     PeerURLComparison { url in
-        if let numeric = SocketAddress(numericHost: url.host, port: url.port) { return .success(numeric.description) }
+        if let numeric = SocketAddress(numericHost: url.host, port: url.port) { return .success([numeric.description]) }
         guard let host = table[url.host] else { return .failure(ResolveError(name: url.host, reason: "no such host")) }
-        return .success("\(host):\(url.port)")
+        return .success(["\(host):\(url.port)"])
     }
 }
 

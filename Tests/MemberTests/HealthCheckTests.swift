@@ -25,7 +25,7 @@ import Testing
         let secured = try target("--listen-client-urls=https://0.0.0.0:2379")
         #expect(secured.url.text == "https://127.0.0.1:2379" && secured.identity?.certificateFile == "c.pem")
         let measured = try target("--listen-client-urls=https://0.0.0.0:2379", "--listen-metrics-urls=http://[::]:2381")
-        #expect(measured.url.text == "http://[::1]:2381")
+        #expect(measured.url.text == "http://127.0.0.1:2381")
         // The addresses of clients then take gRPC alone.
         let separate = try target("--listen-client-urls=http://0.0.0.0:2379", "--listen-client-http-urls=https://10.0.0.1:2382")
         #expect(separate.url.text == "https://10.0.0.1:2382")

@@ -22,14 +22,14 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     /// Never fails: an endpoint that makes no sense is one that can't be connected to, with the reason in the error.
     public init(_ text: String) {
         self.text = text
-        let parts = Endpoint.split(text)
+        let parts = Endpoint.split(String(text.trimmingPrefix(while: \.isWhitespace)))
         isTLS = parts.scheme == "https" || parts.scheme == "unixs"
         isIndifferentToTLS = parts.scheme.isEmpty || parts.scheme == "unix"
         target = parts.rest
         if parts.scheme == "unix" || parts.scheme == "unixs" {
             place = .unix(path: parts.rest)
         } else {
-            place = Endpoint.place(parts.rest)
+            place = Endpoint.place(parts.rest, isURL: !parts.scheme.isEmpty)
         }
     }
 
@@ -38,14 +38,14 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 
     /// The value of `:authority`.
     package var authority: String {
-        if case .tcp = place { target } else { "localhost" }
+        if case .tcp(let host, let port) = place { HostAndPort(host, port).authority } else { "localhost" }
     }
 
     /// The name or numeric address that a server's certificate has to be valid for. That of a unix socket is the last part of its path
     /// up to a colon, as in etcd's client.
     package var host: String {
         switch place {
-        case .tcp(let host, _): host
+        case .tcp(let host, let port): HostAndPort(host, port).hostWithoutZone
         case .unix(let path): String((path.split(separator: "/").last ?? "localhost").prefix { $0 != ":" })
         case .malformed: ""
         }
@@ -53,25 +53,22 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 
     private static func split(_ text: String) -> (scheme: String, rest: String) {
         for scheme in ["http", "https", "unix", "unixs"] {
-            if text.hasPrefix(scheme + "://") { return (scheme, String(text.dropFirst(scheme.count + 3))) }
+            if text.lowercased().hasPrefix(scheme + "://") { return (scheme, String(text.dropFirst(scheme.count + 3))) }
             if scheme.hasPrefix("unix"), text.hasPrefix(scheme + ":") { return (scheme, String(text.dropFirst(scheme.count + 1))) }
         }
         return ("", text)
     }
 
-    private static func place(_ text: String) -> Place {
-        let address = text.prefix { $0 != "/" }
+    private static func place(_ text: String, isURL: Bool) -> Place {
+        let address = TransportURL.server(in: text[...]).text
+        if let found = isURL ? HostAndPort(inURL: address) : HostAndPort(address), !address.hasSuffix(":") {
+            return .tcp(host: found.host.isEmpty ? "127.0.0.1" : found.host, port: found.port)
+        }
         guard let colon = address.lastIndex(of: ":"), address.hasPrefix("[") == address[..<colon].hasSuffix("]") else {
             return .malformed("dial tcp: address \(address): missing port in address")
         }
-        var host = address[..<colon]
-        let digits = address[address.index(after: colon)...]
-        if host.hasPrefix("[") {
-            host = host.dropFirst().dropLast()
-        } else if host.contains(":") {
-            return .malformed("dial tcp: address \(address): too many colons in address")
-        }
-        guard let port = UInt16(digits) else { return .malformed("dial tcp: address \(digits): invalid port") }
-        return .tcp(host: host.isEmpty ? "127.0.0.1" : String(host), port: port)
+        if !address.hasPrefix("["), address[..<colon].contains(":") { return .malformed("dial tcp: address \(address): too many colons in address") }
+        let digits = address[colon...].dropFirst()
+        return .malformed(UInt16(digits) == nil ? "dial tcp: address \(digits): invalid port" : "dial tcp: address \(address): invalid host")
     }
 }

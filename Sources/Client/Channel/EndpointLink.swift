@@ -4,8 +4,8 @@ import Platform
 
 /// Keeps a connection to one endpoint.
 ///
-/// Decides which addresses to try and the pauses between attempts. Informs its channel when calls can be opened. Loop's thread.
-final class EndpointLink: GRPCClientConnectionDelegate, TimerHandler {
+/// Decides the pauses between attempts. Informs its channel when calls can be opened. Loop's thread.
+final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, TimerHandler {
     let endpoint: Endpoint
     /// Why the last attempt failed, in Go's words; empty before the first failure.
     private(set) var lastError = ""
@@ -19,7 +19,11 @@ final class EndpointLink: GRPCClientConnectionDelegate, TimerHandler {
 
     private unowned let channel: Channel
     private var connection: GRPCClientConnection?
-    private var addresses: [SocketAddress] = []
+    private var connector: Connector?
+    /// Where `connection` leads, until it is ready.
+    private var dialled: SocketAddress?
+    /// Addresses that took a connection and then did not speak gRPC.
+    private var suspectAddresses: Set<SocketAddress> = []
     private var attempts = 0
     private var timer = TimerID.none
     private var isClosed = false
@@ -37,23 +41,35 @@ final class EndpointLink: GRPCClientConnectionDelegate, TimerHandler {
     }
 
     /// An attempt to connect is under way.
-    var isConnecting: Bool { connection?.canOpenCalls == false }
+    var isConnecting: Bool { connector != nil || connection?.canOpenCalls == false }
 
     func isOver(_ connection: GRPCClientConnection?) -> Bool { connection != nil && connection === self.connection }
 
     func start() {
+        let place: Connector.Destination.Place
         switch endpoint.place {
-        case .malformed(let reason): fail(reason)
-        case .unix(let path): connect([.unix(path: path)])
+        case .malformed(let reason): return fail(reason)
+        case .unix(let path): place = .unix(path: path)
         case .tcp(let host, let port):
-            if let address = SocketAddress(numericHost: host, port: port) { return connect([address]) }
-            resolve(host, port)
+            let server = HostAndPort(host, port)
+            do { place = .init(server, through: try ProxyRules.environment.proxyForGRPC(to: server)) } catch { return fail(error.goText) }
         }
+        var destination = Connector.Destination(place, host: endpoint.host, isSecure: isSecure)
+        destination.suspectAddresses = suspectAddresses
+        let resolver = resolver ?? Resolver(channel.loop)
+        self.resolver = resolver
+        let made = Connector(destination, dialer: channel.configuration.dialer ?? .plain, resolver: resolver, timeout: channel.limits.dialTimeout)
+        connector = made
+        made.start(self)
     }
+
+    private var isSecure: Bool { endpoint.isTLS || endpoint.isIndifferentToTLS && channel.configuration.security.isDefault }
 
     func close() {
         isClosed = true
         channel.loop.cancel(timer)
+        connector?.cancel()
+        connector = nil
         resolver = nil
         connection?.close()
     }
@@ -69,61 +85,33 @@ final class EndpointLink: GRPCClientConnectionDelegate, TimerHandler {
         timer = channel.loop.schedule(Clock.now + .seconds(1), self)
     }
 
-    private func resolve(_ host: String, _ port: UInt16) {
-        do throws(ResolveError) {
-            let resolver = try made()
-            resolver.resolve(host, port: port) { [weak self] outcome in
-                switch outcome {
-                case .success(let found): self?.connect(found)
-                case .failure(let error): self?.fail("dial tcp: lookup \(host): \(error.reason)")
-                }
-            }
-        } catch {
-            fail("dial tcp: lookup \(host): \(error.reason)")
-        }
+    // MARK: The connector's side
+
+    func connector(_ connector: Connector, tries address: SocketAddress) { channel.onConnection?(endpoint, "connecting to \(address)") }
+
+    func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) {
+        self.connector = nil
+        let made = GRPCClientConnection(
+            stream, on: channel.loop, address: address.description, authority: endpoint.authority, isSecure: isSecure, limits: channel.limits)
+        made.delegate = self
+        made.writer = channel.writer
+        do throws(SystemError) { try made.start() } catch { return fail(Connector.Failure.connect(address, error).goText) }
+        connection = made
+        dialled = address
     }
 
-    private func made() throws(ResolveError) -> Resolver {
-        if let resolver { return resolver }
-        let made = try Resolver(channel.loop)
-        resolver = made
-        return made
+    func connector(_ connector: Connector, failed failure: Connector.Failure) {
+        self.connector = nil
+        channel.onConnection?(endpoint, "no connection: \(failure)")
+        fail(failure.goText)
     }
-
-    private func connect(_ found: [SocketAddress]) {
-        addresses = found
-        connectNext()
-    }
-
-    private func connectNext() {
-        guard !isClosed, !addresses.isEmpty else { return }
-        let address = addresses.removeFirst()
-        channel.onConnection?(endpoint, "connecting to \(address)")
-        do throws(SystemError) {
-            let isSecure = endpoint.isTLS || endpoint.isIndifferentToTLS && channel.configuration.security.isDefault
-            let stream = try (channel.configuration.dialer ?? .plain).connect(
-                to: Dialer.Target(address, host: endpoint.host, isSecure: isSecure), on: channel.loop)
-            let made = GRPCClientConnection(
-                stream, on: channel.loop, address: address.description, authority: endpoint.authority, isSecure: isSecure,
-                limits: channel.limits)
-            made.delegate = self
-            made.writer = channel.writer
-            connection = made
-            dialled = address
-            try made.start()
-        } catch {
-            connection = nil
-            fail("dial \(address.isTCP ? "tcp" : "unix") \(address): connect: \(error.reason.goLowercased)")
-        }
-    }
-
-    private var dialled: SocketAddress?
 
     // MARK: The connection's side
 
     func ready(_ connection: GRPCClientConnection) {
         attempts = 0
-        addresses = []
+        dialled = nil
+        suspectAddresses = []
         lastError = ""
         channel.onConnection?(endpoint, "connected to \(connection.address)")
         channel.linkIsReady()
@@ -143,9 +131,10 @@ final class EndpointLink: GRPCClientConnectionDelegate, TimerHandler {
         guard !isRetired else { return retire() }
         channel.linkIsLost()
         channel.onConnection?(endpoint, "the connection to \(connection.address) has ended: \(reason)")
-        if !addresses.isEmpty { return connectNext() }
-        guard let dialled, reason.hasPrefix("connect: ") || reason == "i/o timeout" else { return fail(nil, reason) }
-        fail("dial \(dialled.isTCP ? "tcp" : "unix") \(dialled): \(reason)")
+        guard let dialled else { return fail(nil, reason) }
+        // When all addresses have failed, all get their turn again.
+        if !suspectAddresses.insert(dialled).inserted { suspectAddresses = [dialled] }
+        fail(reason == "i/o timeout" ? Connector.Failure.timedOut(dialled).goText : nil, reason)
     }
 
     /// The pauses grow from 50 ms to some seconds: a restarted member is found soon, and an unreachable one costs little.
@@ -158,6 +147,18 @@ final class EndpointLink: GRPCClientConnectionDelegate, TimerHandler {
     }
 
     func timerFired(_ tag: UInt64, now: Instant) { if isRetired { retire() } else { start() } }
+}
+
+extension Connector.Failure {
+    /// In the words of Go's dialer.
+    fileprivate var goText: String {
+        switch self {
+        case .lookup(let error): "dial tcp: \(error)"
+        case .connect(let address, let error): "dial \(address.isTCP ? "tcp" : "unix") \(address): connect: \(error.reason.goLowercased)"
+        case .timedOut(let address): "dial \(address.isTCP ? "tcp" : "unix") \(address): i/o timeout"
+        case .proxy(let text): text
+        }
+    }
 }
 
 extension String {

@@ -60,30 +60,15 @@ package struct ClusterRecords: Sendable {
     }
 
     /// Asks for both sets at once, on a loop that does nothing else.
-    package static func find(
-        _ service: Service, domain: String, suffix: String, on loop: EventLoop, timeout: Interval = .seconds(10)
-    ) -> ClusterRecords {
+    package static func find(_ service: Service, domain: String, suffix: String, on loop: EventLoop) -> ClusterRecords {
         var records = unanswered(service, domain: domain, suffix: suffix)
-        let resolver: Resolver
-        do throws(ResolveError) { resolver = try Resolver(loop) } catch {
-            for index in records.lookups.indices { records.lookups[index].outcome = .failure(error) }
-            return records
-        }
-        records.servers = resolver.servers
-        var missing = records.lookups.count
-        for index in records.lookups.indices {
-            resolver.services(records.lookups[index].name) { outcome in
-                records.lookups[index].outcome = outcome
-                missing -= 1
-            }
-        }
-        let limit = Clock.now + timeout
-        while missing > 0, Clock.now < limit { loop.turn(until: limit) }
+        let resolver = Resolver(loop)
+        ask(service, domain: domain, suffix: suffix, resolver) { records = $0 }
+        resolver.wait()
         return records
     }
 
-    /// The same for a loop that has other things to do. `done` is called once, when both sets have been answered; c-ares ends each query
-    /// after some seconds.
+    /// The same for a loop that has other things to do. `done` is called once, when both lookups have ended.
     package static func ask(
         _ service: Service, domain: String, suffix: String, _ resolver: Resolver, _ done: @escaping (ClusterRecords) -> Void
     ) {

@@ -21,27 +21,25 @@ package final class KeysClient {
     /// The next endpoint to ask. It stays the same as long as it answers.
     private var preferred = 0
     private let context: HTTP1ClientContext
-    private let dialer: Dialer
-    private let proxy: WebAddress?
     /// Goes with every request, as Basic authentication.
     package var login: (user: String, password: String)?
     /// The longest wait for the head of an answer; nil: as long as the request may take.
     package var headTimeout: Interval?
     /// When all requests end.
     package var deadline = Instant.distantFuture
+    /// False: a request has the time until `deadline` in addition to what the lookup of a name takes.
+    package var countsLookups = true
     /// Is called with each attempt, before it is sent: method, URL and body.
     package var onAttempt: ((String, String, String?) -> Void)?
     private static let redirectsMax = 10
     private static let waitMin = Interval.milliseconds(100)
 
-    /// Requires an endpoint.
+    /// Requires an endpoint. `proxy` takes the place of those that the environment names.
     package init(_ endpoints: [WebAddress], dialer: Dialer, proxy: WebAddress? = nil) throws(SystemError) {
         precondition(!endpoints.isEmpty)
         loop = try EventLoop()
         self.endpoints = endpoints
-        self.dialer = dialer
-        self.proxy = proxy
-        context = HTTP1ClientContext(loop, dialer: dialer)
+        context = HTTP1ClientContext(loop, dialer: dialer, proxies: proxy.map { ProxyRules(always: ForwardProxy($0.server)) } ?? .environment)
     }
 
     package func use(_ endpoints: [WebAddress]) {
@@ -135,19 +133,12 @@ package final class KeysClient {
         }
         if !request.waits { http.headTimeout = headTimeout }
         if deadline != .distantFuture { http.deadline = max(deadline - Clock.now, .milliseconds(1)) }
-        var (context, place) = (context, server)
-        if let proxy {
-            (http.host, place) = (server.address, proxy.server)
-            if server.isTLS {
-                context = HTTP1ClientContext(loop, dialer: dialer.tunnel(to: server.host, port: server.port))
-            } else {
-                http.target = server.text + target
-            }
-        }
         let exchange = Exchange()
-        let connection = HTTP1ClientConnection(context, url: place)
+        let connection = HTTP1ClientConnection(context, url: server)
         connection.begin(http, exchange)
-        while !exchange.isOver { loop.turn() }
+        let limit = countsLookups && deadline != .distantFuture ? deadline : nil
+        while !exchange.isOver, Clock.now < limit ?? .distantFuture { loop.turn(until: limit) }
+        if !exchange.isOver { exchange.failed(connection, HTTP1ClientFailure(.timedOut, "no complete response from \(server.text) in time")) }
         connection.close()
         return exchange
     }

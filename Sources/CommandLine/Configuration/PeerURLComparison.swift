@@ -6,10 +6,10 @@ import Platform
 ///
 /// Names are resolved only when needed, by the given closure, which decides how long to wait for the name service.
 package struct PeerURLComparison {
-    /// host:port with a numeric host, or why the name could not be resolved.
-    private let resolve: (TransportURL) -> Result<String, ResolveError>
+    /// The name's addresses as host:port with a numeric host, the best first; or why the name could not be resolved.
+    private let resolve: (TransportURL) -> Result<[String], ResolveError>
 
-    package init(_ resolve: @escaping (TransportURL) -> Result<String, ResolveError>) { self.resolve = resolve }
+    package init(_ resolve: @escaping (TransportURL) -> Result<[String], ResolveError>) { self.resolve = resolve }
 
     /// Asks the name service repeatedly, for `limit` in total.
     package static func asking(limit: Interval) -> PeerURLComparison {
@@ -19,8 +19,7 @@ package struct PeerURLComparison {
                 do throws(ResolveError) {
                     let rest = deadline - Clock.now
                     let found = try Resolver.resolveNow(url.host, port: url.port, timeout: rest > .zero ? rest : .milliseconds(1))
-                    let first = found.first { if case .ipv4 = $0 { true } else { false } } ?? found.first
-                    return .success(first?.description ?? url.address)
+                    return .success(found.map(\.description))
                 } catch {
                     guard Clock.now + .seconds(1) < deadline else { return .failure(error) }
                     Waker().park(until: Clock.now + .seconds(1))
@@ -34,22 +33,21 @@ package struct PeerURLComparison {
         guard a.count == b.count else { return "\(a.count) addresses are not \(b.count)" }
         let texts = [a, b].map { $0.map(\.text).sorted() }
         if texts[0] == texts[1] { return nil }
-        var resolved: [[String]] = []
-        for list in [a, b] {
-            var addresses: [String] = []
-            for url in list {
-                switch address(url) {
-                case .success(let address): addresses.append("\(url.scheme.rawValue)://\(address)")
-                case .failure(let error): return "\(error)"
-                }
-            }
-            resolved.append(addresses.sorted())
+        var found: [TransportURL: [String]] = [:]
+        for url in a + b where found[url] == nil {
+            do throws(ResolveError) { found[url] = try addresses(url).get() } catch { return "\(error)" }
         }
-        if resolved[0] == resolved[1] { return nil }
-        return "resolved urls: \(resolved[0].joined(separator: ",")) != \(resolved[1].joined(separator: ","))"
+        func resolved(choosing choose: ([String]) -> String?) -> [[String]] {
+            [a, b].map { list in list.map { "\($0.scheme.rawValue)://\(found[$0].flatMap(choose) ?? $0.address)" }.sorted() }
+        }
+        // etcd compares the best address of each name. A name with both families also stands for its IPv4 address.
+        let best = resolved { $0.first }
+        let ipv4 = resolved { addresses in addresses.first { !$0.hasPrefix("[") } ?? addresses.first }
+        if best[0] == best[1] || ipv4[0] == ipv4[1] { return nil }
+        return "resolved urls: \(best[0].joined(separator: ",")) != \(best[1].joined(separator: ","))"
     }
 
-    private func address(_ url: TransportURL) -> Result<String, ResolveError> {
-        url.isUnix || url.host == "localhost" ? .success(url.address) : resolve(url)
+    private func addresses(_ url: TransportURL) -> Result<[String], ResolveError> {
+        url.isUnix || url.host == "localhost" ? .success([url.address]) : resolve(url)
     }
 }

@@ -3,7 +3,7 @@ import Platform
 
 /// The client's end of one HTTP/1.1 connection to one URL: connects by itself and carries one exchange after the other. Loop's
 /// thread.
-package final class HTTP1ClientConnection: EventHandler, TimerHandler {
+package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, TimerHandler {
     private enum State {
         case new, resolving, connecting
         /// Connected, without an exchange.
@@ -16,8 +16,9 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
     private let context: HTTP1ClientContext
     private var state = State.new
     private var stream: ByteStream?
-    /// Where to try next, should the present address fail.
-    private var addresses: [SocketAddress] = []
+    private var connector: Connector?
+    /// The proxy that takes the requests and passes them on.
+    private var forwarder: ForwardProxy?
 
     private var request = HTTP1ClientRequest("", "")
     private weak var handler: (any HTTP1ClientHandler)?
@@ -34,7 +35,6 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
     private var timer = TimerID.none
     private var timerAt = Instant.distantFuture
     private var beganAt: Instant
-    private var connectingSince: Instant
     /// The response's head is due from here on.
     private var awaitsSince: Instant
     private var lastReadAt: Instant
@@ -47,7 +47,6 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
         response = HTTP1ClientResponseReader(context.limits)
         let now = context.loop.now
         beganAt = now
-        connectingSince = now
         awaitsSince = now
         lastReadAt = now
         idleSince = now
@@ -90,6 +89,9 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
         hasSent = false
         isPaused = false
         response = HTTP1ClientResponseReader(context.limits)
+        if case .new = state {
+            do { (connector, forwarder) = try context.route(to: url) } catch { return fail(HTTP1ClientFailure(.connect, "\(error)")) }
+        }
         encodeHead()
         switch request.body {
         case .none: isRequestComplete = true
@@ -99,7 +101,9 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
         case .chunked, .streamed: break
         }
         switch state {
-        case .new: connect()
+        case .new:
+            state = .resolving
+            connector?.start(self)
         case .idle:
             state = .exchange
             writeSome()
@@ -110,7 +114,11 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
     }
 
     private func encodeHead() {
-        out.append("\(request.method) \(request.target) HTTP/1.1\r\nHost: \(request.host ?? (url.isUnix ? "localhost" : url.address))\r\n")
+        let server = url.isUnix ? "localhost" : url.hostAndPort.authority
+        // A proxy is told the whole URL, and makes the field Host from it (RFC 9112 §3.2.2).
+        let origin = forwarder == nil ? "" : "http://" + (url.port == 80 && request.host != server ? server.dropLast(3) : server[...])
+        out.append("\(request.method) \(origin)\(request.target) HTTP/1.1\r\nHost: \(request.host ?? server)\r\n")
+        if let forwarder { out.append(forwarder.authorizationLine) }
         for (name, value) in request.headers { out.append("\(name): \(value)\r\n") }
         switch request.body {
         case .none: if request.method != "GET" { out.append("Content-Length: 0\r\n") }
@@ -147,46 +155,25 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
 
     // MARK: Connecting
 
-    private func connect() {
-        state = .resolving
-        connectingSince = beganAt
-        context.resolve(url) { [self] result in
-            guard case .resolving = state else { return }
-            switch result {
-            case .success(let found):
-                addresses = found
-                connectNext(HTTP1ClientFailure(.connect, "\(url.host) has no address"))
-            case .failure(let failure): fail(failure)
-            }
-        }
+    package func connector(_ connector: Connector, tries address: SocketAddress) {
+        guard case .resolving = state else { return }
+        state = .connecting
+        beganAt = Clock.now
+        awaitsSince = beganAt
+        arm()
     }
 
-    private func connectNext(_ failure: HTTP1ClientFailure) {
-        var failure = failure
-        while !addresses.isEmpty {
-            do throws(SystemError) {
-                let address = addresses.removeFirst()
-                var stream = try context.dialer.connect(to: Dialer.Target(address, host: url.host, isSecure: url.isTLS), on: context.loop)
-                try stream.start(.writable, self)
-                self.stream = consume stream
-                state = .connecting
-                connectingSince = Clock.now
-                return arm()
-            } catch {
-                failure = HTTP1ClientFailure(.connect, "\(error)")
-            }
-        }
-        fail(failure)
+    package func connector(_ connector: Connector, failed failure: Connector.Failure) {
+        let reason = forwarder.map { "proxy \($0) for \(url.address) cannot be reached: \(failure)" } ?? "\(failure)"
+        if case .timedOut = failure { fail(HTTP1ClientFailure(.timedOut, reason)) } else { fail(HTTP1ClientFailure(.connect, reason)) }
     }
 
-    private func connected() {
-        if let error = Socket.connectError(stream?.descriptor ?? -1, url.address) {
-            stream = nil
-            return connectNext(HTTP1ClientFailure(.connect, "\(error)"))
-        }
+    package func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) {
+        self.connector = nil
+        do throws(SystemError) { try stream.start(reading, self) } catch { return fail(HTTP1ClientFailure(.connect, "\(error)")) }
+        self.stream = consume stream
         state = .exchange
         lastReadAt = Clock.now
-        stream?.wait(for: reading)
         writeSome()
         arm()
     }
@@ -194,7 +181,6 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
     // MARK: Events
 
     package func ready(_ readiness: Readiness) {
-        if case .connecting = state { return connected() }
         let possible = stream?.progress(readiness) ?? []
         if possible.contains(.writable), !isClosed { writeSome() }
         if !isClosed, possible.contains(.readable) || !possible.isDisjoint(with: .closed) { readSome() }
@@ -314,6 +300,8 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
         state = .closed
         handler = nil
         context.loop.cancel(timer)
+        connector?.cancel()
+        connector = nil
         stream = nil
     }
 
@@ -334,7 +322,8 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
         switch state {
         case .idle: return (idleSince + context.limits.idleTimeout, "idle")
         case .new, .closed: return next
-        case .resolving, .connecting: consider(connectingSince + context.limits.connectTimeout, "connect \(url.address): timed out")
+        case .resolving: return (request.lookupTimeout.map { beganAt + $0 } ?? .distantFuture, "lookup \(url.host): timed out")
+        case .connecting: break
         case .exchange where response.awaitsHead:
             if isRequestComplete, let timeout = request.headTimeout { consider(awaitsSince + timeout, "no response from \(url.text) in time") }
         case .exchange:
@@ -351,10 +340,8 @@ package final class HTTP1ClientConnection: EventHandler, TimerHandler {
         guard next.at <= now else { return arm() }
         switch state {
         case .idle: close()
-        case .connecting where !addresses.isEmpty:
-            stream = nil
-            connectNext(HTTP1ClientFailure(.timedOut, next.reason))
-        case .new, .resolving, .connecting, .exchange: fail(HTTP1ClientFailure(.timedOut, next.reason))
+        case .resolving: fail(HTTP1ClientFailure(.slowLookup, next.reason))
+        case .new, .connecting, .exchange: fail(HTTP1ClientFailure(.timedOut, next.reason))
         case .closed: break
         }
     }

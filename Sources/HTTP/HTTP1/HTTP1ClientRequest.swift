@@ -16,9 +16,11 @@ package struct HTTP1ClientRequest: Sendable {
     package var target: String
     package var headers: [(name: String, value: String)]
     package var body: Body
-    /// What the field Host says; nil: the address that is connected to. A request through a proxy names the server behind it.
+    /// What the field Host says; nil: the address of the connection's URL.
     package var host: String?
 
+    /// For the lookup of the server's name; nil: as long as resolv.conf allows. The other times begin after it.
+    package var lookupTimeout: Interval?
     /// For the whole exchange, from the beginning (connecting included) to the response's last byte.
     package var deadline: Interval?
     /// From the beginning, or the last byte of the request's body, to the response's head.
@@ -41,6 +43,8 @@ package struct HTTP1ClientFailure: Error, Sendable, Equatable, CustomStringConve
     package enum Kind: Sendable {
         /// No connection was made.
         case connect
+        /// The request's `lookupTimeout` has passed.
+        case slowLookup
         /// The server ended the connection before the response was complete.
         case closed
         case timedOut

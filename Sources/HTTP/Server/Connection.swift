@@ -98,7 +98,7 @@ final class Connection: EventHandler, TimerHandler {
     private(set) lazy var address = Bytes(peer?.description ?? "")
     /// From its first request on.
     private(set) lazy var client = ConnectedClient(number: number, address: address, userName: stream.userName)
-    var isSecure: Bool { stream.hasLayer }
+    var isSecure: Bool { stream.isSecure }
 
     /// The number in the server's `CallCounters` of the release that the first call names. A client does not change it on the way.
     private var knownClientVersion: UInt8?

@@ -62,7 +62,7 @@ enum HealthCheck {
         let credentials = TLSCredentials(.client, settings, purpose: "health check", logger: Logger(level: .error))
         var request = HTTP1ClientRequest("GET", "/livez")
         request.deadline = .seconds(4)
-        switch PeerHTTPClient.sendNow(request, to: [url], dialer: .secure(credentials, application: nil)) {
+        switch PeerHTTPClient.sendNow(request, to: [url], dialer: .secure(credentials, application: nil), proxies: .direct) {
         case .failure(let failure) where url.isTLS && failure.reason.hasSuffix("tls: certificate required"):
             StandardStreams.outputLine("\(url.text) is alive: it asks for a certificate")
             return 0
@@ -123,8 +123,8 @@ enum HealthCheck {
 
     /// The same address as seen from its own machine.
     private static func local(_ url: TransportURL) -> TransportURL {
-        guard ["0.0.0.0", "::"].contains(url.host) else { return url }
-        let loopback = url.host == "::" ? "[::1]" : "127.0.0.1"
-        return (try? TransportURL("\(url.scheme.rawValue)://\(loopback):\(url.port)")) ?? url
+        guard SocketAddress(numericHost: url.host, port: 0)?.isWildcard == true else { return url }
+        // Either wildcard takes IPv4, and the machine may have no IPv6.
+        return (try? TransportURL("\(url.scheme.rawValue)://127.0.0.1:\(url.port)")) ?? url
     }
 }

@@ -4,7 +4,7 @@ import HTTP
 import Platform
 
 /// The connection to a collector of traces. It blocks the one thread that uses it, which has nothing else to do.
-final class CollectorLink: GRPCClientConnectionDelegate, GRPCClientCallHandler {
+final class CollectorLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCClientCallHandler {
     enum Failure {
         case none
         /// Later it may work.
@@ -22,6 +22,8 @@ final class CollectorLink: GRPCClientConnectionDelegate, GRPCClientCallHandler {
 
     private let settings: EtcdConfiguration.Tracing
     private let loop: EventLoop
+    private let resolver: Resolver
+    private var connector: Connector?
     private var connection: GRPCClientConnection?
     private var status: GRPCStatus?
     private var lastReason = ""
@@ -30,6 +32,7 @@ final class CollectorLink: GRPCClientConnectionDelegate, GRPCClientCallHandler {
         self.settings = settings
         guard let loop = try? EventLoop() else { return nil }
         self.loop = loop
+        resolver = Resolver(loop)
     }
 
     /// `limit` is asked again while this waits: a member that stops has less time.
@@ -55,39 +58,40 @@ final class CollectorLink: GRPCClientConnectionDelegate, GRPCClientCallHandler {
         return isPassing ? .away(status.message) : .refused("code \(status.code): \(status.message)")
     }
 
-    /// Tries all addresses of the name: a machine without IPv6 cannot use the first one.
+    private var server: HostAndPort { HostAndPort(settings.host.isEmpty ? "localhost" : settings.host, settings.port) }
+
+    /// An attempt that outlasts `limit`, such as one with a slow lookup, goes on at the next call.
     private func connect(until limit: () -> Instant) {
-        drop()
-        let addresses: [SocketAddress]
-        do throws(ResolveError) { addresses = try resolve(until: limit) } catch {
-            lastReason = error.description
-            return
-        }
-        for address in addresses {
-            do {
-                let stream = try Dialer.plain.connect(to: .init(address, host: settings.host, isSecure: false), on: loop)
-                let made = GRPCClientConnection(
-                    stream, on: loop, address: address.description, authority: "\(settings.host):\(settings.port)", isSecure: false,
-                    limits: GRPCClientLimits())
-                made.delegate = self
-                connection = made
-                try made.start()
-                wait(until: limit) { made.state == .connecting || made.state == .handshaking }
-                if made.canOpenCalls { return }
-            } catch {
-                lastReason = "\(address): \(error)"
-            }
+        if connector == nil, !isHandshaking {
             drop()
+            lastReason = "\(server): no connection in time"
+            do throws(Connector.Failure) {
+                let place = Connector.Destination.Place(server, through: try ProxyRules.environment.proxyForGRPC(to: server))
+                let made = Connector(
+                    .init(place, host: settings.host, isSecure: false), dialer: .plain, resolver: resolver, timeout: GRPCClientLimits().dialTimeout)
+                connector = made
+                made.start(self)
+            } catch { lastReason = error.description }
         }
+        wait(until: limit) { connector != nil || isHandshaking }
     }
 
-    private func resolve(until limit: () -> Instant) throws(ResolveError) -> [SocketAddress] {
-        var outcome: Result<[SocketAddress], ResolveError>?
-        let resolver = try Resolver(loop)
-        resolver.resolve(settings.host, port: settings.port) { outcome = outcome ?? $0 }
-        wait(until: limit) { outcome == nil }
-        guard let outcome else { throw ResolveError(name: settings.host, reason: "timed out") }
-        return try outcome.get()
+    private var isHandshaking: Bool { connection?.state == .connecting || connection?.state == .handshaking }
+
+    func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) {
+        self.connector = nil
+        let made = GRPCClientConnection(
+            stream, on: loop, address: address.description, authority: server.authority, isSecure: false, limits: GRPCClientLimits())
+        made.delegate = self
+        do throws(SystemError) {
+            try made.start()
+            connection = made
+        } catch { lastReason = "\(address): \(error)" }
+    }
+
+    func connector(_ connector: Connector, failed failure: Connector.Failure) {
+        self.connector = nil
+        lastReason = failure.description
     }
 
     private func drop() {

@@ -28,7 +28,7 @@ final class TraceExporter: Sendable {
         ) { [queue] in Double(queue.dropped) }
         logger.info(
             "distributed tracing enabled",
-            ["address": .string("\(settings.host):\(settings.port)"), "sampling-rate": .int(settings.samplesPerMillion)])
+            ["address": .string(HostAndPort(settings.host, settings.port).description), "sampling-rate": .int(settings.samplesPerMillion)])
     }
 
     /// One for each client loop.

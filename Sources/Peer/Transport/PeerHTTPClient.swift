@@ -42,11 +42,12 @@ package final class PeerHTTPClient {
 
     /// The same on a loop of its own, waiting for the answer: for start-up, before there are loops.
     package static func sendNow(
-        _ request: HTTP1ClientRequest, to urls: [TransportURL], dialer: Dialer = .plain, bodyBytesMax: Int = 1 << 20
+        _ request: HTTP1ClientRequest, to urls: [TransportURL], dialer: Dialer = .plain, proxies: ProxyRules = .environment,
+        bodyBytesMax: Int = 1 << 20
     ) -> Result<Response, HTTP1ClientFailure> {
         let loop: EventLoop
         do { loop = try EventLoop() } catch { return .failure(HTTP1ClientFailure(.connect, "\(error)")) }
-        let client = PeerHTTPClient(loop, dialer: dialer)
+        let client = PeerHTTPClient(HTTP1ClientContext(loop, dialer: dialer, proxies: proxies))
         var result: Result<Response, HTTP1ClientFailure>?
         var request = request
         request.deadline = request.deadline ?? .seconds(10)

@@ -128,11 +128,8 @@ final class PeerLink {
         return PeerLink.host(present) == known && PeerLink.host(address) != known
     }
 
-    /// An address without its port. A listener for both families shows IPv4 addresses in the form of IPv6.
-    private static func host(_ address: String) -> Substring {
-        let host = address[..<(address.lastIndex(of: ":") ?? address.endIndex)]
-        return host.hasPrefix("[::ffff:") ? host.dropFirst(8).dropLast() : host
-    }
+    /// An address without its port.
+    private static func host(_ address: String) -> Substring { address[..<(address.lastIndex(of: ":") ?? address.endIndex)] }
 
     /// The peer has dialled this member, so that dialling it probably works.
     func isHeardOf() { for reader in readers { reader.dialSoon() } }

@@ -28,8 +28,8 @@ package struct ByteStream: ~Copyable {
         self.loop = loop
     }
 
-    /// The bytes go through a layer: what the socket carries is TLS.
-    package var hasLayer: Bool { layer != nil }
+    /// What the socket carries is TLS.
+    package var isSecure: Bool { layer?.isSecure ?? false }
 
     deinit { if descriptor >= 0 { ByteStream.release(descriptor, registration, loop) } }
 
@@ -112,6 +112,13 @@ package struct ByteStream: ~Copyable {
         registration = .none
     }
 
+    /// Hands the descriptor over to the caller. Requires a stream without a layer that has not been started.
+    package mutating func detach() -> Int32 {
+        precondition(layer == nil && registration == .none)
+        defer { descriptor = -1 }
+        return descriptor
+    }
+
     private static func release(_ descriptor: Int32, _ registration: EventLoop.Registration, _ loop: EventLoop) {
         loop.unregister(registration, descriptor)
         CSystem.close(descriptor)
@@ -135,6 +142,8 @@ package protocol ByteStreamLayer: AnyObject {
     var failure: String? { get }
     /// The user that the other side has proved to be; empty when it has not.
     var userName: String { get }
+    /// It encrypts the bytes.
+    var isSecure: Bool { get }
     /// The owner waits for events from now on. A layer that waits for something besides its socket has the owner called by `callAgain`.
     func started(_ callAgain: @escaping () -> Void)
     /// Says goodbye as far as the socket takes it at once. The descriptor is closed after it.
@@ -143,5 +152,6 @@ package protocol ByteStreamLayer: AnyObject {
 
 extension ByteStreamLayer {
     package var userName: String { "" }
+    package var isSecure: Bool { true }
     package func started(_ callAgain: @escaping () -> Void) {}
 }

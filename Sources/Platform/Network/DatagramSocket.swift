@@ -1,5 +1,6 @@
 import Base
 import CSystem
+import Glibc
 
 /// Sends messages to a socket in the file system, or in Linux's abstract namespace if its name begins with `@`. Any thread may use it.
 package final class DatagramSocket: Sendable {

@@ -12,8 +12,6 @@ package struct Dialer: Sendable {
         package var isSecure: Bool
         /// The own address to connect from; nil: the system chooses it.
         package var source: SocketAddress?
-        /// `host:port` behind the proxy at `address`; nil: `address` is the server's own.
-        package var placeBehindProxy: String?
 
         package init(_ address: SocketAddress, host: String, isSecure: Bool) {
             self.address = address
@@ -44,16 +42,6 @@ package struct Dialer: Sendable {
         Dialer { [self] target, loop throws(SystemError) in
             var target = target
             target.host = host
-            return try open(target, loop)
-        }
-    }
-
-    /// The same, to a server with TLS behind an HTTP proxy, which is what is connected to.
-    package func tunnel(to host: String, port: UInt16) -> Dialer {
-        Dialer { [self] target, loop throws(SystemError) in
-            var target = target
-            (target.host, target.isSecure) = (host, true)
-            target.placeBehindProxy = (host.contains(":") ? "[\(host)]" : host) + ":\(port)"
             return try open(target, loop)
         }
     }

@@ -1,5 +1,4 @@
 import Base
-import CCAres
 import CSystem
 import Glibc
 
@@ -19,6 +18,8 @@ package enum Socket {
         package var backlog: Int32 = 4096
         /// False: the address is taken, and connections are refused until `Listener.listen`.
         package var listensAtOnce = true
+        /// False: `0.0.0.0` stands for IPv4 alone.
+        package var wildcardTakesBothFamilies = true
 
         package init() {}
     }
@@ -104,6 +105,7 @@ package enum Socket {
     /// Begins to connect. The socket is writable once connected or failed; then ask `connectError`. A source of another family than the
     /// address has no effect.
     package static func connect(to address: SocketAddress, from source: SocketAddress? = nil) throws(SystemError) -> Int32 {
+        if case .unix(let path) = address, path.utf8.count > 107 { throw SystemError("connect", path, code: ENAMETOOLONG) }
         let descriptor = socket(address.family, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue), 0)
         guard descriptor >= 0 else { throw .last("socket", address.description) }
         if address.isTCP { tune(descriptor) }
@@ -120,6 +122,18 @@ package enum Socket {
             unsafe address.withKernelAddress { pointer, length in unsafe Int(CSystem.connect(descriptor, pointer, length)) }
         }
         if result == -1, csystem_errno() != EINPROGRESS {
+            let error = SystemError.last("connect", address.description)
+            close(descriptor)
+            throw error
+        }
+        return descriptor
+    }
+
+    /// A UDP socket that sends to this address and takes only what comes from there.
+    static func datagrams(to address: SocketAddress) throws(SystemError) -> Int32 {
+        let descriptor = socket(address.family, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue), 0)
+        guard descriptor >= 0 else { throw .last("socket", address.description) }
+        guard unsafe address.withKernelAddress({ unsafe CSystem.connect(descriptor, $0, $1) }) == 0 else {
             let error = SystemError.last("connect", address.description)
             close(descriptor)
             throw error

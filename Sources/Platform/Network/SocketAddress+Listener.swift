@@ -1,5 +1,5 @@
-import CCAres
 import CSystem
+import Glibc
 
 extension SocketAddress {
     /// Whether a connection to this address ends at a listener that is bound to `listener`.
@@ -14,7 +14,7 @@ extension SocketAddress {
     }
 
     private var loopbackOfFamily: SocketAddress {
-        hostBytes.count == 4 ? .loopback(port: port ?? 0) : .ipv6([UInt8](repeating: 0, count: 15) + [1], scope: 0, port: port ?? 0)
+        hostBytes.count == 4 ? .loopback(port: port ?? 0) : .loopbackIPv6(port: port ?? 0)
     }
 
     /// The system binds sockets to the machine's own addresses only.

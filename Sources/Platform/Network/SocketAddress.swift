@@ -1,5 +1,5 @@
-import CCAres
 import CSystem
+import Glibc
 
 /// Where a socket listens or connects to: numeric, names are resolved before.
 package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
@@ -7,6 +7,7 @@ package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
     case ipv4(UInt32, port: UInt16)
     /// 16 bytes in network order, and the interface's index for link-local ones.
     case ipv6([UInt8], scope: UInt32, port: UInt16)
+    /// In Linux's abstract namespace if it begins with `@`.
     case unix(path: String)
 
     /// From a numeric IPv4 or IPv6 address (the latter with or without brackets and zone); nil when it is a name.
@@ -22,10 +23,27 @@ package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
         var bytes = [UInt8](repeating: 0, count: 16)
         guard let first = parts.first, unsafe inet_pton(AF_INET6, String(first), &bytes) == 1 else { return nil }
         let scope = unsafe parts.count == 2 ? UInt32(parts[1]) ?? if_nametoindex(String(parts[1])) : 0
-        self = .ipv6(bytes, scope: scope, port: port)
+        self.init(hostBytes: bytes, scope: scope, port: port)
+    }
+
+    /// From four or 16 bytes in network order. An IPv4 address in IPv6's form, as a socket for both families reports it, is an IPv4 address.
+    init(hostBytes: [UInt8], scope: UInt32 = 0, port: UInt16) {
+        let bytes = SocketAddress.ipv6(hostBytes, scope: scope, port: port).hostBytes
+        self = bytes.count == 4 ? .ipv4(bytes.reduce(0) { $0 << 8 | UInt32($1) }, port: port) : .ipv6(bytes, scope: scope, port: port)
     }
 
     package static func loopback(port: UInt16) -> SocketAddress { .ipv4(0x7F00_0001, port: port) }
+
+    static func loopbackIPv6(port: UInt16) -> SocketAddress { .ipv6([UInt8](repeating: 0, count: 15) + [1], scope: 0, port: port) }
+
+    /// The same host with another port.
+    package func with(port: UInt16) -> SocketAddress {
+        switch self {
+        case .ipv4(let address, _): .ipv4(address, port: port)
+        case .ipv6(let bytes, let scope, _): .ipv6(bytes, scope: scope, port: port)
+        case .unix: self
+        }
+    }
 
     package var port: UInt16? {
         switch self {
@@ -35,6 +53,11 @@ package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     package var isTCP: Bool { port != nil }
+
+    /// `0.0.0.0` or `::`.
+    package var isWildcard: Bool { isTCP && hostBytes.allSatisfy { $0 == 0 } }
+
+    var isLoopback: Bool { hostBytes.count == 4 ? hostBytes[0] == 127 : hostBytes == SocketAddress.loopbackIPv6(port: 0).hostBytes }
 
     package var description: String {
         switch self {
@@ -49,7 +72,7 @@ package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
     static func text(_ bytes: [UInt8]) -> String {
         var text = [CChar](repeating: 0, count: 64)
         unsafe _ = inet_ntop(bytes.count == 4 ? AF_INET : AF_INET6, bytes, &text, 64)
-        return String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        return String(terminated: text)
     }
 
     /// The numeric address in network order: four or 16 bytes, none of a unix socket. An IPv4 address in IPv6's form has four.
@@ -92,7 +115,11 @@ package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
             var value = sockaddr_un()
             value.sun_family = sa_family_t(AF_UNIX)
             unsafe withUnsafeMutableBytes(of: &value.sun_path) { unsafe $0.copyBytes(from: path.utf8.prefix(107)) }
-            return unsafe SocketAddress.rebound(&value, body)
+            guard path.hasPrefix("@") else { return unsafe SocketAddress.rebound(&value, body) }
+            // An abstract name begins with a zero and ends with the address.
+            value.sun_path.0 = 0
+            let length = socklen_t(MemoryLayout<sa_family_t>.size + min(path.utf8.count, 107))
+            return unsafe SocketAddress.rebound(&value) { pointer, _ in unsafe body(pointer, length) }
         }
     }
 
@@ -112,7 +139,7 @@ package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
         case AF_INET6:
             var value = unsafe withUnsafeBytes(of: &storage) { unsafe $0.load(as: sockaddr_in6.self) }
             let bytes = unsafe withUnsafeBytes(of: &value.sin6_addr) { unsafe [UInt8]($0) }
-            self = .ipv6(bytes, scope: value.sin6_scope_id, port: UInt16(bigEndian: value.sin6_port))
+            self.init(hostBytes: bytes, scope: value.sin6_scope_id, port: UInt16(bigEndian: value.sin6_port))
         case AF_UNIX: self = .unix(path: "")
         default: return nil
         }

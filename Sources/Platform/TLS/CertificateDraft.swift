@@ -44,7 +44,7 @@ struct CertificateDraft {
         guard isNamed else { return false }
         var seen: Set<String> = []
         let names = hosts.filter { !$0.isEmpty && seen.insert($0).inserted }
-            .map { (SocketAddress(numericHost: $0, port: 0) == nil ? "DNS:" : "IP:") + $0 }
+            .map { host in SocketAddress(numericHost: host, port: 0).map { "IP:" + $0.hostText } ?? "DNS:" + host }
         let all = extensions + (names.isEmpty ? [] : [(NID_subject_alt_name, names.joined(separator: ","))])
         return all.allSatisfy { unsafe copenssl_add_extension(made, issuer, $0.kind, $0.value) == 1 }
     }

@@ -122,7 +122,6 @@ extension Dialer {
             do throws(TLSError) { context = try credentials.current() } catch { throw SystemError("use TLS", error.description, code: EINVAL) }
             let descriptor = try Socket.connect(to: target.address, from: target.source)
             do throws(SystemError) {
-                if let place = target.placeBehindProxy { try ProxyTunnel.open(to: place, through: descriptor) }
                 let layer = try TLSLayer(connecting: descriptor, to: target.host, application: application, context, loop: loop)
                 return ByteStream(descriptor, layer: layer, loop: loop)
             } catch {

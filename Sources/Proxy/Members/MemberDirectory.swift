@@ -73,7 +73,7 @@ final class MemberDirectory: TimerHandler {
         timerFired(0, now: Clock.now)
         guard let records = source.records else { return }
         // Records that cannot be read are no reason to forget the members.
-        follower = try RecordsFollower(records, channel.loop) { [weak self] found in self?.use(records.usable(found).map { Endpoint($0) }) }
+        follower = RecordsFollower(records, channel.loop) { [weak self] found in self?.use(records.usable(found).map { Endpoint($0) }) }
         follower?.look()
     }
 

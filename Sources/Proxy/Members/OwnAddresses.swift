@@ -31,7 +31,9 @@ struct OwnAddresses: Sendable {
 
     /// Refuses endpoints that are this proxy. Names that cannot be resolved within some seconds pass: they may be known later.
     func check(_ endpoints: [Endpoint]) throws(StartError) {
-        guard let loop = try? EventLoop(), let resolver = try? Resolver(loop) else { return }
+        guard let loop = try? EventLoop() else { return }
+        let resolver = Resolver(loop)
+        defer { withExtendedLifetime(resolver) {} }
         var missing = endpoints.count
         var found: (endpoint: Endpoint, address: SocketAddress)?
         for endpoint in endpoints {

@@ -13,11 +13,11 @@ final class RecordsFollower: TimerHandler {
     private static let pause = Interval.seconds(10)
 
     /// `found` gets all that the servers answer, failures too.
-    init(_ records: MemberSource.Records, _ loop: EventLoop, _ found: @escaping (ClusterRecords) -> Void) throws(ResolveError) {
+    init(_ records: MemberSource.Records, _ loop: EventLoop, _ found: @escaping (ClusterRecords) -> Void) {
         self.records = records
         self.loop = loop
         self.found = found
-        resolver = try Resolver(loop)
+        resolver = Resolver(loop)
     }
 
     func look() {

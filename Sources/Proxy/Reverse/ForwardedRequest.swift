@@ -20,6 +20,8 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     private var connection: HTTP1ClientConnection?
     private var isOnKeptConnection = false
     private var timer = TimerID.none
+    /// Members whose lookup was given up in favour of the next.
+    private var slowToResolve: [Endpoint] = []
     private var lastFailure: String?
 
     private var response: HTTP1ClientResponse?
@@ -54,8 +56,10 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     }
 
     private func tryNext() {
-        guard !members.isEmpty else { return waitForMembers() }
-        let next = members.removeFirst()
+        guard !members.isEmpty || !slowToResolve.isEmpty else { return waitForMembers() }
+        // The name of a member that is gone may be one that no server answers for. It is waited for when there is no other member.
+        request.lookupTimeout = members.isEmpty || members.count == 1 && slowToResolve.isEmpty ? nil : proxy.times.dial
+        let next = members.isEmpty ? slowToResolve.removeFirst() : members.removeFirst()
         guard let connection = proxy.connection(to: next, isNew: false) else { return tryNext() }
         begin(on: connection, to: next)
     }
@@ -131,6 +135,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         }
         // The member may have closed the connection because it was idle.
         if isOnKeptConnection, let endpoint, let next = proxy.connection(to: endpoint, isNew: true) { return begin(on: next, to: endpoint) }
+        if failure.kind == .slowLookup, let endpoint { slowToResolve.append(endpoint) }
         guard failure.kind != .timedOut || !wasSent else { return refuse(504, failure.reason) }
         tryNext()
     }

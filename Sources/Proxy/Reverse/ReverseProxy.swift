@@ -93,7 +93,7 @@ final class ReverseProxy {
     func url(_ endpoint: Endpoint) -> TransportURL? {
         let isSecure = endpoint.isTLS || endpoint.isIndifferentToTLS && connections.isTLSDefault
         switch endpoint.place {
-        case .tcp: return try? TransportURL("\(isSecure ? "https" : "http")://\(endpoint.target.prefix { $0 != "/" })")
+        case .tcp(let host, let port): return try? TransportURL("\(isSecure ? "https" : "http")://\(HostAndPort(host, port).urlText)")
         case .unix(let path): return try? TransportURL("\(isSecure ? "unixs" : "unix")://\(path)")
         case .malformed: return nil
         }

@@ -6,17 +6,14 @@ import Platform
 ///
 /// Decides which member to try next, and when the tunnel ends. A side that has only ended its own direction still gets what the other sends.
 /// Loop's thread.
-final class Tunnel: TimerHandler {
+final class Tunnel: ConnectorDelegate, TimerHandler {
     private unowned let server: TunnelServer
     private var client: TunnelEnd!
     /// Nil until a member has taken the connection.
     private var member: TunnelEnd?
-    private var connecting: TunnelEnd?
+    /// In the order of their start.
+    private var attempts: [(target: ServiceRecord, connector: Connector)] = []
     private var tried: [ServiceRecord] = []
-    private var target: ServiceRecord?
-    /// Its address is being looked up.
-    private var resolving: ServiceRecord?
-    private var addresses: [SocketAddress] = []
     private var timer = TimerID.none
     /// The client's address and port.
     let address: String
@@ -54,23 +51,14 @@ final class Tunnel: TimerHandler {
 
     func tryNext() {
         guard !isOver else { return }
-        guard let target = server.targets.next(after: tried) else { return waitForMembers() }
-        self.target = target
+        server.loop.cancel(timer)
+        guard let target = server.targets.next(after: tried) else { return attempts.isEmpty ? waitForMembers() : () }
         tried.append(target)
-        resolving = target
-        // The name of a member that is gone may be one that no server answers for.
+        let connector = server.connector(to: target)
+        attempts.append((target, connector))
+        // The name of a member that is gone may be one that no server answers for. Its lookup goes on while the next member is tried.
         timer = server.loop.schedule(server.loop.now + TunnelServer.connectTimeout, self)
-        server.resolve(target) { [weak self] outcome in
-            guard let self, !isOver, resolving == target else { return }
-            server.loop.cancel(timer)
-            resolving = nil
-            switch outcome {
-            case .success(let found):
-                addresses = found
-                connect()
-            case .failure(let error): failed(error.description)
-            }
-        }
+        connector.start(self)
     }
 
     /// All have been tried. They may be about to start, as during an upgrade.
@@ -80,50 +68,37 @@ final class Tunnel: TimerHandler {
         timer = server.loop.schedule(server.loop.now + .milliseconds(200), self)
     }
 
-    private func connect() {
-        guard !addresses.isEmpty else { return failed("no address") }
-        let address = addresses.removeFirst()
-        do throws(SystemError) {
-            guard !server.own.contains(address) else { return failed("it is this gateway itself") }
-            let end = TunnelEnd(try Socket.connect(to: address), self, server.loop)
-            connecting = end
-            try end.wait(for: .writable)
-            timer = server.loop.schedule(server.loop.now + TunnelServer.connectTimeout, self)
-        } catch { failed("\(error)") }
+    func timerFired(_ tag: UInt64, now: Instant) { tryNext() }
+
+    func connector(_ connector: Connector, failed failure: Connector.Failure) {
+        guard let position = attempts.firstIndex(where: { $0.connector === connector }) else { return }
+        server.note(attempts.remove(at: position).target, isReachable: false, failure.description)
+        // Otherwise a later member is being tried already.
+        if position == attempts.count { tryNext() }
     }
 
-    func timerFired(_ tag: UInt64, now: Instant) {
-        guard resolving == nil else { return failed("lookup: timed out") }
-        guard connecting != nil else { return tryNext() }
-        failed("connect: timed out")
-    }
-
-    private func failed(_ reason: String) {
-        server.loop.cancel(timer)
-        resolving = nil
-        connecting?.close(isBroken: false)
-        connecting = nil
-        guard addresses.isEmpty else { return connect() }
-        if let target { server.note(target, isReachable: false, reason) }
-        tryNext()
-    }
-
-    private func connected(_ end: TunnelEnd) {
-        if let error = Socket.connectError(end.descriptor, target?.description ?? "") { return failed("\(error)") }
-        server.loop.cancel(timer)
-        connecting = nil
-        member = end
-        addresses = []
-        tried = []
-        if let target { server.note(target, isReachable: true, "") }
+    func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) {
+        for attempt in attempts {
+            let reason = attempt.connector.isLookingUp ? "lookup: timed out" : "connect: timed out"
+            server.note(attempt.target, isReachable: attempt.connector === connector, reason)
+            if attempt.connector === connector { break }
+        }
+        stopConnecting()
+        member = TunnelEnd(stream.detach(), self, server.loop)
         settle()
+    }
+
+    private func stopConnecting() {
+        server.loop.cancel(timer)
+        for attempt in attempts { attempt.connector.cancel() }
+        attempts = []
+        tried = []
     }
 
     // MARK: Passing bytes on
 
     func ready(_ end: TunnelEnd, _ readiness: Readiness) {
         guard !isOver else { return }
-        guard end !== connecting else { return connected(end) }
         guard let member else { return self.end(isBroken: false) }
         let other = end === client ? member : client!
         let isClosed = !readiness.isDisjoint(with: .closed)
@@ -173,8 +148,7 @@ final class Tunnel: TimerHandler {
     func end(isBroken: Bool) {
         guard !isOver else { return }
         isOver = true
-        server.loop.cancel(timer)
-        connecting?.close(isBroken: false)
+        stopConnecting()
         client.close(isBroken: isBroken)
         member?.close(isBroken: isBroken)
         server.ended(self)

@@ -25,7 +25,7 @@ final class TunnelDiscovery {
         var security = ClientSecurity()
         security.authoritiesFile = authoritiesFile
         client = PeerHTTPClient(loop, dialer: try security.makeDialer(application: nil).expecting(source.domain))
-        follower = try RecordsFollower(source, loop) { [weak self] in self?.check($0) }
+        follower = RecordsFollower(source, loop) { [weak self] in self?.check($0) }
     }
 
     func start() { follower?.look() }

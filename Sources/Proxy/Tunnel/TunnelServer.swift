@@ -33,7 +33,7 @@ final class TunnelServer: EventHandler, TimerHandler {
     private let limits = HTTPLimits()
     let hosts = ConnectionHosts()
     private var tunnels: [ObjectIdentifier: Tunnel] = [:]
-    private var probes: [ServiceRecord: TunnelProbe] = [:]
+    private var probes: [ServiceRecord: Connector] = [:]
     /// Nil while the gateway takes connections.
     private var drainsUntil: Instant?
 
@@ -51,7 +51,7 @@ final class TunnelServer: EventHandler, TimerHandler {
         self.tunnelsMax = tunnelsMax
         self.logger = logger
         turnedAway = TurnedAwayLog(logger, endpoint: "client")
-        resolver = try Resolver(loop)
+        resolver = Resolver(loop)
     }
 
     deinit { unsafe buffer.deallocate() }
@@ -123,8 +123,10 @@ final class TunnelServer: EventHandler, TimerHandler {
 
     // MARK: Members
 
-    func resolve(_ target: ServiceRecord, _ done: @escaping (Result<[SocketAddress], ResolveError>) -> Void) {
-        resolver.resolve(target.target, port: target.port, done)
+    /// As in etcd, the gateway connects without a proxy.
+    func connector(to target: ServiceRecord) -> Connector {
+        let destination = Connector.Destination(.tcp(HostAndPort(target.target, target.port)), host: target.target, isSecure: false)
+        return Connector(destination, dialer: own.refusing(.plain), resolver: resolver, timeout: Self.connectTimeout)
     }
 
     func note(_ target: ServiceRecord, isReachable: Bool, _ reason: String) {
@@ -149,12 +151,13 @@ final class TunnelServer: EventHandler, TimerHandler {
 
     private func probe() {
         for target in targets.unreachable where probes[target] == nil {
-            let probe = TunnelProbe(self, target) { [unowned self] isReachable in
+            let probe = TunnelProbe { [unowned self] isReachable in
                 probes[target] = nil
                 if isReachable { note(target, isReachable: true, "") }
             }
-            probes[target] = probe
-            probe.start()
+            let connector = connector(to: target)
+            probes[target] = connector
+            connector.start(probe)
         }
     }
 
@@ -193,56 +196,11 @@ final class TunnelServer: EventHandler, TimerHandler {
 }
 
 /// Finds out whether a member takes connections again.
-private final class TunnelProbe: EventHandler, TimerHandler {
-    private unowned let server: TunnelServer
-    private let target: ServiceRecord
-    private let done: (Bool) -> Void
-    /// A tunnel tries all of them too.
-    private var addresses: [SocketAddress] = []
-    private var descriptor: Int32 = -1
-    private var registration = EventLoop.Registration.none
-    private var timer = TimerID.none
-    private var isOver = false
+private final class TunnelProbe: ConnectorDelegate {
+    private let done: (_ isReachable: Bool) -> Void
 
-    init(_ server: TunnelServer, _ target: ServiceRecord, _ done: @escaping (Bool) -> Void) {
-        self.server = server
-        self.target = target
-        self.done = done
-    }
+    init(_ done: @escaping (Bool) -> Void) { self.done = done }
 
-    func start() {
-        timer = server.loop.schedule(server.loop.now + TunnelServer.connectTimeout, self)
-        server.resolve(target) { [self] outcome in
-            guard !isOver else { return }
-            server.loop.cancel(timer)
-            addresses = ((try? outcome.get()) ?? []).filter { !server.own.contains($0) }
-            connect()
-        }
-    }
-
-    private func connect() {
-        guard !addresses.isEmpty else { return end(isReachable: false) }
-        do throws(SystemError) {
-            descriptor = try Socket.connect(to: addresses.removeFirst())
-            registration = try server.loop.register(descriptor, .writable, self)
-            timer = server.loop.schedule(server.loop.now + TunnelServer.connectTimeout, self)
-        } catch { tried(isReachable: false) }
-    }
-
-    func ready(_ readiness: Readiness) { tried(isReachable: Socket.connectError(descriptor, "") == nil) }
-    func timerFired(_ tag: UInt64, now: Instant) { tried(isReachable: false) }
-
-    private func tried(isReachable: Bool) {
-        server.loop.cancel(timer)
-        server.loop.unregister(registration, descriptor)
-        registration = .none
-        if descriptor >= 0 { close(descriptor) }
-        descriptor = -1
-        if isReachable { end(isReachable: true) } else { connect() }
-    }
-
-    private func end(isReachable: Bool) {
-        isOver = true
-        done(isReachable)
-    }
+    func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) { done(true) }
+    func connector(_ connector: Connector, failed failure: Connector.Failure) { done(false) }
 }

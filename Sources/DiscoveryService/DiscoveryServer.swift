@@ -27,14 +27,11 @@ struct DiscoveryServer: Sendable {
             do throws(TLSError) { try made.current() } catch { throw StartError(error.description) }
             credentials = made
         }
-        var listeners: [Listener] = []
-        for url in settings.listenURLs {
-            do throws(ListenError) { listeners += try Listeners.open(url, Socket.ListenOptions(), credentials, flag: "listen-urls") } catch {
-                throw StartError(error.description)
-            }
-            logger.info("serving discovery", ["url": .string(url.text)])
+        do throws(ListenError) { listeners = try Listeners.open(settings.listenURLs, Socket.ListenOptions(), credentials, flag: "listen-urls") } catch
+        {
+            throw StartError(error.description)
         }
-        self.listeners = listeners
+        for url in settings.listenURLs { logger.info("serving discovery", ["url": .string(url.text)]) }
     }
 
     /// Serves on a thread of its own, until the process ends.

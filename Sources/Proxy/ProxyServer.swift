@@ -23,13 +23,9 @@ struct ProxyServer {
     }
 
     private static func listen(_ urls: [TransportURL], _ credentials: TLSCredentials?, flag: String) throws(StartError) -> [Listener] {
-        var listeners: [Listener] = []
-        for url in urls {
-            do throws(ListenError) { listeners += try Listeners.open(url, Socket.ListenOptions(), credentials, flag: flag) } catch {
-                throw StartError(error.description)
-            }
+        do throws(ListenError) { return try Listeners.open(urls, Socket.ListenOptions(), credentials, flag: flag) } catch {
+            throw StartError(error.description)
         }
-        return listeners
     }
 
     private static func credentials(_ settings: ProxySettings, _ logger: Logger) throws(StartError) -> TLSCredentials? {
@@ -85,7 +81,7 @@ struct ProxyServer {
                     server.beginDrain(deadline: Clock.now + .seconds(5))
                 }
             }
-            try directory.start()
+            directory.start()
             relay.start()
             for listener in listeners { try server.serve(listener) }
             for listener in metricsListeners { try scrapers.serve(listener) }

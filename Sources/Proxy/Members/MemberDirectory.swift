@@ -69,7 +69,7 @@ final class MemberDirectory: TimerHandler {
         count()
     }
 
-    func start() throws(ResolveError) {
+    func start() {
         timerFired(0, now: Clock.now)
         guard let records = source.records else { return }
         // Records that cannot be read are no reason to forget the members.

@@ -17,7 +17,7 @@ extension TunnelServer {
             MemoryLimit.adopt(logger)
             // The kernel's buffers of both sockets may be full.
             let tunnelsMax = MemoryLimit.ofProcess.bound(descriptors.take(part: 2), part: 512 << 10, atLeast: 64)
-            let server = try TunnelServer(
+            let server = TunnelServer(
                 loop, listeners, settings.targets, own, retryDelay: settings.retryDelay, tunnelsMax: tunnelsMax, logger: logger)
             let discovery = try settings.records.map { records in
                 try TunnelDiscovery(records, authoritiesFile: settings.authoritiesFile, loop, logger: logger) { server.use($0) }

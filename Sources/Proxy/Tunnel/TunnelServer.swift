@@ -42,7 +42,7 @@ final class TunnelServer: EventHandler, TimerHandler {
     init(
         _ loop: EventLoop, _ listeners: [Listener], _ targets: [ServiceRecord], _ own: OwnAddresses, retryDelay: Interval, tunnelsMax: Int,
         logger: Logger
-    ) throws(ResolveError) {
+    ) {
         self.loop = loop
         self.listeners = listeners
         self.targets = TunnelTargets(targets, seed: Entropy.number())

@@ -46,7 +46,7 @@ logs: ## show the end of each member's log
 down: ## stop the cluster and keep its data (VOLUMES=1 removes it, and leaves backups and what restores have kept alone)
 	@$(CLUSTER) down
 
-image: ## build the container image etcd-swift from local executables; no registry is needed
+image: ## build the container images etcd-swift:latest and etcd-swift:compat from local executables; no registry is needed
 	@.ci/setup.sh packages docker
 	@.ci/release.sh etcd-suite
 	@$(CLUSTER) image

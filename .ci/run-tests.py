@@ -78,8 +78,8 @@ def sim_counts(output: str) -> tuple[int, int, int]:
 
 # Compilers and the simulator keep a core busy and have no real time in them, so that they give way to the suites that have.
 YIELDING = ["nice", "-n", "19"]
-# Nobody debugs these builds or edits with them, and the compiler saves time by that.
-LEAN = ["--disable-index-store", "-debug-info-format", "none"]
+# Nobody debugs these builds, and the compiler saves time by that.
+LEAN = ["-debug-info-format", "none"]
 # All that is shipped but the simulator, of which the tests have a build with planted bugs.
 PROGRAMS = ["etcd-suite", "etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-discovery", "etcd-backup", "etcd-proxy"]
 
@@ -107,7 +107,7 @@ STAGES = [
                 "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"]),
         ],
         [
-            Step("build", [*YIELDING, "sh", ".ci/build.sh", "tests", "--build-tests", "--disable-xctest", *LEAN], needed=True),
+            Step("build", [*YIELDING, "sh", ".ci/build.sh", "tests", "--build-tests", *LEAN], needed=True),
             Step("generated code", ["sh", "Sources/wire-generator/generate.sh", "--check"]),
         ],
     ],

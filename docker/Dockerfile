@@ -38,7 +38,7 @@ WORKDIR /etcd-data
 VOLUME ["/etcd-data"]
 EXPOSE 2379 2380
 LABEL org.opencontainers.image.title="etcd-swift" \
-      org.opencontainers.image.description="A drop-in etcd suite in Swift: etcd, etcdctl, etcdutl, etcd-discovery, etcd-proxy, etcd-backup" \
+      org.opencontainers.image.description="A drop-in etcd suite in Swift: etcd, etcdctl, etcdutl, etcd-discovery, etcd-proxy, etcd-backup, etcd-admin" \
       org.opencontainers.image.version="0.1.0"
 # Checks that the member is alive, not that there is a quorum: a member that waits for the others, or still reads its data, must not be restarted or
 # hidden from them.

@@ -3,7 +3,6 @@ id. Where no engine can run, these tests are skipped with the reason, and `test_
 
 import json
 import re
-import shutil
 import subprocess
 import time
 
@@ -155,15 +154,7 @@ def test_the_stories_in_containers(engine, cluster):
 @pytest.fixture
 def official(engine):
     """An image of the official etcd 3.5.16, which runs as root."""
-    tree = engine.directory / "official"
-    (tree / "usr/local/bin").mkdir(parents=True)
-    for program in ("etcd", "etcdctl"):
-        shutil.copy(paths.BUILD / "reference/bin" / program, tree / "usr/local/bin")
-    for library in re.findall(r"/\S+", engine.do("ldd", paths.BUILD / "reference/bin/etcd")):
-        (tree / library[1:]).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(library, tree / library[1:])
-    engine.do("tar", "-C", tree, "-cf", f"{tree}.tar", ".")
-    engine.docker("import", "--change", 'CMD ["/usr/local/bin/etcd"]', "--change", "ENV PATH=/usr/local/bin", f"{tree}.tar", "etcd:3.5.16")
+    engine.build_official("etcd:3.5.16")
     return "etcd:3.5.16"
 
 

@@ -159,14 +159,26 @@ package enum Files {
 
     package static func isWritable(_ path: String) -> Bool { unsafe access(path, W_OK | X_OK | R_OK) == 0 }
 
-    /// Reads the whole file. Refuses a file longer than `bytesMax`.
+    /// Reads the whole file, which may be a pipe. Refuses a file longer than `bytesMax`.
     package static func read(_ path: String, bytesMax: Int = 1 << 30) throws(FileError) -> Bytes {
         let file = try FileDescriptor(path)
         let size = try file.size()
+        guard size > 0 else { return try readToEnd(file, bytesMax: bytesMax) }
         guard size <= bytesMax else { throw FileError("read", path, code: EFBIG) }
         var buffer = ByteBuffer(capacity: size)
         try file.read(size, at: 0, into: &buffer)
         return Bytes(buffer.freeze())
+    }
+
+    private static func readToEnd(_ file: borrowing FileDescriptor, bytesMax: Int) throws(FileError) -> Bytes {
+        var bytes: [UInt8] = []
+        var chunk = [UInt8](repeating: 0, count: 16 << 10)
+        while bytes.count <= bytesMax {
+            let length = unsafe Glibc.read(file.descriptor, &chunk, chunk.count)
+            if length == 0 { return Bytes(bytes) }
+            if length > 0 { bytes += chunk[..<length] } else if errno != EINTR { throw .last("read", file.path) }
+        }
+        throw FileError("read", file.path, code: EFBIG)
     }
 
     /// Reads a file that reports no size, such as those under /proc. At most 1 MiB.

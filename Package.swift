@@ -24,7 +24,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (3, "Coordination", ["Base", "Wire"]),
     (3, "StoreV2", ["Base", "Wire", "Storage"]),
     (4, "Replica", ["Base", "Wire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
-    (5, "Platform", ["Base", "Wire", "Storage", "COpenSSL", "CSystem"]),
+    (5, "Platform", ["Base", "Wire", "Storage", "COpenSSL", "CSystem", "CCAres"]),
     (5, "HTTP", ["Base", "Wire", "Platform", "CNGHTTP2", "CSystem"]),
     (6, "Peer", ["Base", "Wire", "Raft", "Storage", "Cluster", "Replica", "Platform", "HTTP", "CSystem"]),
     (6, "Client", ["Base", "Wire", "Coordination", "Platform", "HTTP"]),
@@ -126,7 +126,7 @@ let isFuzzing = Context.environment["LIBFUZZER"] != nil
 let package = Package(
     name: "etcd",
     products: executables.map { .executable(name: $0.name, targets: [$0.name]) },
-    targets: ["CNGHTTP2", "COpenSSL", "CLMDB", "CYAML", "CCrypt", "CSystem"].map { .systemLibrary(name: $0) }
+    targets: ["CNGHTTP2", "COpenSSL", "CLMDB", "CCAres", "CYAML", "CCrypt", "CSystem"].map { .systemLibrary(name: $0) }
         + modules.map { module in
             .target(
                 name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },

@@ -33,6 +33,10 @@ services:
       AWS_SECRET_ACCESS_KEY:
       AWS_SESSION_TOKEN:
       AWS_REGION:
+      AWS_DEFAULT_REGION:
+      AWS_ENDPOINT_URL:
+      AWS_MAX_ATTEMPTS:
+      ETCD_BACKUP_S3_ADDRESSING_STYLE:
     volumes: ["${ETCD_BACKUP_FOLDER:-backup}:/etcd-data"]
     # A trial restore holds the index of all keys, as a member does.
     deploy: {resources: {limits: {memory: "${ETCD_MEMORY:-4G}", pids: 200}}}

@@ -12,11 +12,8 @@ package struct DNSQuestion: Hashable, Sendable {
     package let name: String
     package let kind: Kind
 
-    static let classInternet: UInt16 = 1
-    private static let wantsRecursion: UInt16 = 0x0100
-    private static let typeOptions: UInt16 = 41
     /// The longest answer that crosses every IPv6 network in one packet.
-    private static let datagramBytes: UInt16 = 1232
+    private static let datagramBytes: Int32 = 1232
 
     package init(_ name: String, _ kind: Kind) {
         precondition(Self.isName(name))
@@ -26,7 +23,8 @@ package struct DNSQuestion: Hashable, Sendable {
 
     /// Whether it can be a host's or a service's name: labels of letters, digits, hyphens and underscores within the lengths of RFC 1035 §2.3.4.
     static func isName(_ text: String) -> Bool {
-        text.utf8.count <= 253
+        // Such names are never asked of DNS (RFC 7686 §2).
+        text.utf8.count <= 253 && !text.lowercased().hasSuffix(".onion")
             && text.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
                 (1...63).contains(label.utf8.count) && label.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-" || $0 == "_") }
             }
@@ -40,11 +38,7 @@ package struct DNSQuestion: Hashable, Sendable {
 
     /// `usesEDNS`: tells the server that answers over UDP may have more than 512 bytes (RFC 6891).
     package func message(id: UInt16, usesEDNS: Bool) -> [UInt8] {
-        var bytes = [id, Self.wantsRecursion, 1, 0, 0, usesEDNS ? 1 : 0].flatMap(\.networkBytes)
-        for label in name.split(separator: ".") { bytes += [UInt8(label.utf8.count)] + label.utf8 }
-        bytes += [0] + kind.rawValue.networkBytes + Self.classInternet.networkBytes
-        if usesEDNS { bytes += [0] + [Self.typeOptions, Self.datagramBytes, 0, 0, 0].flatMap(\.networkBytes) }
-        return bytes
+        DNSMessage.asking(self, id: id, datagramBytes: usesEDNS ? Self.datagramBytes : 0)
     }
 }
 

@@ -224,6 +224,12 @@ def test_the_ca_bundle_counts_for_s3_and_sts(tmp_path, setting):
         assert [request.operation for request in mock.requests] == ["AssumeRoleWithWebIdentity", "ListObjects"]
 
 
+def test_s3_and_sts_go_through_the_proxy(user):
+    # Only the proxy, which the stand-in plays too, knows this name.
+    user.has(WEB | {"AWS_ENDPOINT_URL": "http://far.test", "HTTP_PROXY": "<url>"}).run("list")
+    assert [(r.operation, r.host) for r in user.mock.requests] == [("AssumeRoleWithWebIdentity", "far.test"), ("ListObjects", "far.test")]
+
+
 def fail_first(mock: Mock, answers: dict[str, Answer]) -> None:
     """The first request of each of these operations gets that answer."""
     left = dict(answers)

@@ -177,7 +177,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         pattern = r"Credential=([^/]+)/\d+/([^/]+)/(\w+)/aws4_request, ?SignedHeaders=([^,]+), ?Signature=(\w+)"
         request.key, request.region, service, names, signature = re.search(pattern, request.headers["authorization"]).groups()
         signed = {name: request.headers[name] for name in names.split(";")}
-        copy = AWSRequest(self.command, f"http://{request.host}{self.path}", signed, request.body)
+        copy = AWSRequest(self.command, urllib.parse.urljoin(f"http://{request.host}", self.path), signed, request.body)
         copy.context["timestamp"] = request.headers["x-amz-date"]
         signer = S3SigV4Auth(Credentials(request.key, secret(request.key)), service, request.region)
         is_for_service = service == ("sts" if request.operation == "AssumeRole" else "s3")

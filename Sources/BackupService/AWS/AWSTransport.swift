@@ -12,13 +12,13 @@ final class AWSTransport {
     private var skewSeconds: Int64 = 0
 
     /// `authorities` names a file that takes the place of those that the system trusts.
-    init(_ configuration: AWSConfiguration, authorities: Setting?, logger: Logger) throws(BackupFailure) {
+    init(_ configuration: AWSConfiguration, authorities: Setting?, proxies: ProxyRules = .environment, logger: Logger) throws(BackupFailure) {
         policy = try RetryPolicy(configuration)
         self.logger = logger
         var security = ClientSecurity()
         security.authoritiesFile = authorities.map { configuration.environment.expanded($0.text) }
         do {
-            context = HTTP1ClientContext(try EventLoop(), dialer: try security.makeDialer(application: nil))
+            context = HTTP1ClientContext(try EventLoop(), dialer: try security.makeDialer(application: nil), proxies: proxies)
         } catch { throw authorities?.mistake("\(error)") ?? BackupFailure(.storage, "cannot open connections: \(error)") }
     }
 

@@ -31,7 +31,8 @@ struct ContainerCredentials {
         request.headers = [("Accept", "application/json")]
         request.deadline = .seconds(10)
         if let token = try token() { request.headers.append(("Authorization", token)) }
-        let transport = try AWSTransport(configuration, authorities: nil, logger: logger)
+        // A proxy cannot reach a link-local address, and must not see the token.
+        let transport = try AWSTransport(configuration, authorities: nil, proxies: .direct, logger: logger)
         let reply = try transport.retrying { () throws(BackupFailure) in try transport.exchange(request, with: address) }
         guard reply.isSuccess else {
             throw BackupFailure(

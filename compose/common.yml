@@ -3,6 +3,10 @@
 #
 # No service needs rights on the machine, so a rootless engine can run them (not tested here). It enforces the limits below only with cgroup v2.
 
+# Docker passes the proxies of ~/.docker/config.json into all containers. The services reach each other without them.
+x-direct: &direct
+  NO_PROXY: etcd0,etcd1,etcd2,etcd3,proxy,discovery,.etcd.test,${NO_PROXY:-}
+
 x-program: &program
   image: ${ETCD_IMAGE:-etcd-swift:latest}
   # Also after the machine has started again.
@@ -12,6 +16,7 @@ x-program: &program
   # The root file system is not read-only, so that /tmp is an ordinary folder from which `docker compose cp` can copy; it cannot from a tmpfs.
   # The image's user may write only /tmp, /etcd-data and /etc/etcd.
   cap_drop: [ALL]
+  environment: *direct
   security_opt: ["no-new-privileges:true"]
   logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
 
@@ -25,6 +30,7 @@ x-member: &member
   deploy: {resources: {limits: {memory: "${ETCD_MEMORY:-4G}", pids: 200}}}
 
 x-settings: &settings
+  <<: *direct
   ETCD_DATA_DIR: /etcd-data
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
@@ -125,6 +131,7 @@ services:
     command: [--help]
     env_file: *restored
     environment:
+      <<: *direct
       ETCDCTL_ENDPOINTS: http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
       # With authentication on: root:PASSWORD. It is taken from where the command runs.
       ETCDCTL_USER:

@@ -1,6 +1,7 @@
 """The README's three stories with Docker Compose alone: its commands, one after the other, must print what it shows."""
 
 import json
+import pathlib
 import re
 import shutil
 
@@ -94,3 +95,15 @@ def test_a_snapshot_is_restored_where_all_volumes_are_lost(engine, shell):
     compose("run --rm admin restore-member etcd2")
     compose("up --detach --wait")
     assert compose("exec etcd2 etcdctl get key") == "key\nsaved\n"
+
+
+def test_the_cluster_works_where_docker_passes_a_proxy_into_containers(engine, shell, tmp_path):
+    settings = json.loads(pathlib.Path(engine.environment["DOCKER_CONFIG"], "config.json").read_text())
+    # Nothing listens there.
+    settings["proxies"] = {"default": {"httpProxy": "http://127.0.0.1:9", "httpsProxy": "http://127.0.0.1:9"}}
+    (tmp_path / "config.json").write_text(json.dumps(settings))
+    compose = f"DOCKER_CONFIG={tmp_path} docker compose -f compose/discovery.yml"
+    shell(f"{compose} up --detach --wait")
+    assert "HTTP_PROXY=http://127.0.0.1:9" in engine.docker("inspect", "etcd-etcd0-1")
+    assert shell(f"{compose} exec etcd0 etcdctl --endpoints proxy:2379 put key value") == "OK\n"
+    assert "added to cluster" in shell(f"{compose} run --rm admin add-learner etcd3")

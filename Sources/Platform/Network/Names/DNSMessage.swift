@@ -63,7 +63,7 @@ enum DNSMessage {
         return status
     }
 
-    private static func address(_ value: some BitwiseCopyable) -> DNSRecord {
+    private static func address<Value>(_ value: Value) -> DNSRecord {
         .address(SocketAddress(hostBytes: unsafe withUnsafeBytes(of: value) { unsafe [UInt8]($0) }, port: 0))
     }
 

@@ -6,6 +6,7 @@ import re
 import subprocess
 
 import pytest
+
 from etcdtest import paths
 from etcdtest.pair import SEED, http
 from etcdtest.rpc import Client

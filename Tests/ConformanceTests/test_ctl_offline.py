@@ -3,6 +3,7 @@
 import subprocess
 
 import pytest
+
 from etcdtest import paths
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE

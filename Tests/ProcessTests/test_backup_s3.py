@@ -11,6 +11,7 @@ import unittest.mock
 import botocore.loaders
 import botocore.session
 import pytest
+
 from etcdtest import paths
 from etcdtest.certificates import Authority
 from etcdtest.s3mock import Answer, Mock, error, own_network, secret

@@ -4,6 +4,7 @@ import contextlib
 import subprocess
 
 import pytest
+
 from etcdtest import paths, utl
 from etcdtest.machine import mounted
 from etcdtest.rpc import Client

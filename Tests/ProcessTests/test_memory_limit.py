@@ -8,8 +8,9 @@ import signal
 import socket
 import struct
 
-import frames
 import pytest
+
+import frames
 from etcdtest import paths, utl
 from etcdtest.machine import memory_limit, mock_groups
 from etcdtest.memory import sampled_memory

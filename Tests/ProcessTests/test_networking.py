@@ -4,6 +4,7 @@ import contextlib
 import os
 
 import pytest
+
 from etcdtest import paths
 from etcdtest.certificates import Authority, Security
 from etcdtest.host import AAAA, PTR, REFUSED, SERVFAIL, A, Host, NameServer
@@ -164,7 +165,8 @@ def test_a_proxy_waits_for_slow_lookups(served, mode):
 @pytest.mark.parametrize("program", [paths.OURS, paths.REFERENCE], ids=["ours", "official"])
 def test_every_form_of_address_is_listened_on_and_reached(host, program):
     assert host.run("ip", "address", "add", "fe80::1/64", "dev", "lo", "nodad").returncode == 0
-    urls = ["http://0.0.0.0:2379", "http://[::]:2479", "http://[::ffff:127.0.0.1]:2579", "http://localhost:0", "unix://s:1", f"unix:{host.directory}/t"]
+    urls = ["http://0.0.0.0:2379", "http://[::]:2479", "http://[::ffff:127.0.0.1]:2579", "http://localhost:0"]
+    urls += ["unix://s:1", f"unix:{host.directory}/t"]
     serving(host, ",".join(urls), program=program)
     for endpoint in ["[::1]:2379", "127.0.0.1:2479", "localhost:2579", ":2379", "[::]:2379", "0.0.0.0:2379", "HTTP://u:p@localhost:2379/x?y",
                      "http://[fe80::1%25lo]:2379", "unix:s:1", "unix://s:1", f"unix://{host.directory}/t"]:

@@ -12,6 +12,7 @@ import subprocess
 import sys
 
 import pytest
+
 from etcdtest import paths, utl
 from etcdtest.rpc import Client
 

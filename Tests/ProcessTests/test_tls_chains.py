@@ -10,6 +10,7 @@ import ssl
 import subprocess
 
 import pytest
+
 from etcdtest import chains, paths
 from etcdtest.certificates import Authority, Identity, Security
 from etcdtest.chains import Chain, Workshop, run

@@ -5,6 +5,7 @@ import socket
 import ssl
 
 import pytest
+
 from etcdtest import paths
 from etcdtest.certificates import Authority, Security, context
 from etcdtest.server import Server, free_port

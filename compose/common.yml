@@ -127,6 +127,7 @@ services:
       - --founders=etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380
       - --joiners=etcd3=http://etcd3:2380
       - --data-dirs=/members
+      - --no-wal-dir
       - --owner=${ETCD_OWNER:-65532:65532}
     command: [--help]
     env_file: *restored
@@ -141,7 +142,7 @@ services:
     security_opt: ["no-new-privileges:true", "label:disable"]
     working_dir: /snapshots
     volumes:
-      # The folder in which the command is typed. A shell that sets no PWD, as on Windows, gets the root of the repository.
+      # The folder in which the command is typed. Without a PWD, as with sudo or on Windows, it is the root of the repository.
       - {type: bind, source: "${ETCD_SNAPSHOT_FOLDER:-${PWD:-..}}", target: /snapshots, read_only: true}
       - etcd0:/members/etcd0
       - etcd1:/members/etcd1

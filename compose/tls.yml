@@ -126,6 +126,7 @@ services:
       - --founders=etcd0=https://etcd0:2380,etcd1=https://etcd1:2380,etcd2=https://etcd2:2380
       - --joiners=etcd3=https://etcd3:2380
       - --data-dirs=/members
+      - --no-wal-dir
       - --owner=${ETCD_OWNER:-65532:65532}
     environment:
       ETCDCTL_ENDPOINTS: https://etcd0:2379,https://etcd1:2379,https://etcd2:2379

@@ -153,11 +153,13 @@ class Containers:
             self.stop(place)
         done = self.admin("restore", snapshot=file, check=False, stdout=subprocess.PIPE)
         kept = re.search(r"is kept as (\S+):", done.stdout)
-        if done.returncode != 0 or not kept:
+        if done.returncode != 0:
             for place in running:
                 self.start_again(place)
-            sys.exit(done.returncode or 1)
+            sys.exit(done.returncode)
         before = past.new_folder()
+        if not kept:
+            return before
         for place in self.topology.places:
             self._create(place)
             self._take_out(place, before / place.name, folder=f"/etcd-data/.before-restore/{kept.group(1)}")
@@ -246,7 +248,20 @@ class Containers:
 
     def remove_data(self, place: Place) -> None:
         shutil.rmtree(self.handover / place.name, ignore_errors=True)
+        self._save_kept(place)
         self._remove(place.name)
+
+    def _save_kept(self, place: Place) -> None:
+        """What `admin restore` has kept in the member's volume may be the only copy."""
+        if not self.has_data(place):
+            return
+        self._create(place)
+        copy = self.directory / "kept"
+        shutil.rmtree(copy, ignore_errors=True)
+        copy.mkdir()
+        output(["docker", "cp", f"{self.container(place)}:/etcd-data/.before-restore/.", copy])
+        Past(self.directory).adopt_kept(copy, place.name)
+        shutil.rmtree(copy, ignore_errors=True)
 
     def _remove(self, service: str) -> None:
         """Its container and its volume."""

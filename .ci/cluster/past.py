@@ -5,6 +5,8 @@ import pathlib
 import shutil
 import time
 
+from console import say
+
 
 class Past:
     def __init__(self, directory: pathlib.Path):
@@ -39,6 +41,16 @@ class Past:
                 return folder
             except FileExistsError:
                 time.sleep(0.1)
+
+    def adopt_kept(self, folder: pathlib.Path, member: str) -> None:
+        """Takes what etcd-admin has kept of a member whose data directory is about to be removed. `folder` has it by the restores' names."""
+        for kept in folder.glob("*/member"):
+            target = self.before / f"admin-{kept.parent.name}" / member
+            if not target.exists():
+                target.parent.mkdir(parents=True, exist_ok=True)
+                kept.parent.rename(target)
+                os.sync()
+                say(f"what a restore had kept of {member} is in {target} now")
 
     def forget(self) -> None:
         """Removes what is here of the cluster, the data of local processes too."""

@@ -183,7 +183,7 @@ class Processes:
                 (links / place.name).symlink_to(member.data)
         joiners = initial_cluster((place.name, self.peer_url(place)) for place in self.topology.joiners)
         endpoints = ",".join(map(self.client_url, self.topology.founders))
-        flags = [f"--endpoints={endpoints}", f"--founders={self._initial_cluster()}", f"--joiners={joiners}", f"--data-dirs={links}"]
+        flags = [f"--endpoints={endpoints}", f"--founders={self._initial_cluster()}", f"--joiners={joiners}", f"--data-dirs={links}", "--no-wal-dir"]
         words = ["etcd-admin", *flags, *arguments, *([snapshot] if snapshot else [])]
         run([self._suite, *words], shown=words)
 
@@ -237,6 +237,7 @@ class Processes:
 
     def remove_data(self, place: Place) -> None:
         self.stop(place)
+        Past(self.directory).adopt_kept(self.members[place].data / ".before-restore", place.name)
         show(["rm -r", self.members[place].data])
         shutil.rmtree(self.members[place].data, ignore_errors=True)
 

@@ -30,6 +30,8 @@ struct SnapshotRestore {
     /// Marks all earlier revisions as compacted, so that watchers must start again.
     var marksCompacted: Bool
     var logger: Logger
+    /// Nil: the id follows from the founders, so that each of them can be restored by itself.
+    var chosenClusterID: ClusterID?
 
     private var log: String { walDirectory ?? dataDirectory + "/member/wal" }
     private var member: String { dataDirectory + "/member" }
@@ -226,7 +228,7 @@ struct SnapshotRestore {
         backend.scheduleCompaction(to: bumped)
     }
 
-    private var clusterID: ClusterID { Identity.cluster(founders: founders.map(\.id)) }
+    private var clusterID: ClusterID { chosenClusterID ?? Identity.cluster(founders: founders.map(\.id)) }
 
     /// The founding entries, the `.snap` file that covers them, and its record.
     private func writeLog(_ v2: Bytes) throws {
@@ -244,7 +246,7 @@ struct SnapshotRestore {
             data: v2)
         try SnapFiles(snap).save(snapshot)
         var wal = try WALWriter.create(
-            logWhileBuilding, metadata: WALMetadata(memberID: me.id, clusterID: log.clusterID), entries: log.entries,
+            logWhileBuilding, metadata: WALMetadata(memberID: me.id, clusterID: clusterID), entries: log.entries,
             state: state)
         try wal.save(snapshot.record)
     }

@@ -60,6 +60,22 @@ import Testing
         #expect(try old.start(open(["ETCD_DATA_DIR": old.root + "/own"])).flags.dataDirectory == old.root + "/own")
     }
 
+    @Test func `a container that comes from the unprivileged image keeps its data directory`() throws {
+        let mounted = try Container(["/proc/self/mounts": "overlay / overlay rw 0 0\n/dev/a /etcd-data ext4 rw 0 0\n"])
+        let filled = try Container(["/etcd-data/default.etcd/member/snap/lmdb": ""])
+        for container in [mounted, filled] {
+            for variables in [[:], ["ETCD_ROOT_PASSWORD": "secret"]] {
+                #expect(try container.start(variables).flags.dataDirectory == container.root + "/etcd-data/default.etcd")
+            }
+        }
+    }
+
+    @Test func `a volume of the bitnami image in another image gets a warning`() throws {
+        let container = try Container(["/bitnami/etcd/data/member/snap/db": ""])
+        try Files.removeTree(container.root + "/opt")
+        #expect(try container.start(["ETCD_ROOT_PASSWORD": "secret"]).warnings.contains { $0.contains("etcd-swift:compat") })
+    }
+
     @Test func `the configuration file is read, and variables with CFG change it`() throws {
         let container = try Container(["/opt/bitnami/etcd/conf/etcd.yaml": "name: from-file\nmax-txn-ops: 5\n"])
         let flags = try container.start(open(["ETCD_CFG_MAX_TXN_OPS": "7", "ETCD_CFG_CLIENT_AUTO_TLS": "true"])).flags

@@ -3,6 +3,7 @@
 import fcntl
 import json
 import re
+import shutil
 import struct
 import subprocess
 
@@ -81,6 +82,20 @@ def test_a_restore_stops_the_members_keeps_their_data_and_can_be_undone(admin, t
     admin("discard", kept)
     assert admin("kept").stdout == f"{second}: m1, m2, m3, m4\n"
     assert second in admin("put-back", kept, code=1).stderr
+
+
+def test_each_restore_makes_another_cluster_also_of_a_member_that_has_lost_its_log(admin, three):
+    snapshot = admin.save(three.any())
+    ids = {three.any().call("Status").header.cluster_id}
+    admin("restore", snapshot)
+    admin.restart(*three.members)
+    ids.add(three.any().call("Status").header.cluster_id)
+    three.members[0].kill()
+    shutil.rmtree(three.members[0].data / "member/wal")
+    assert "add --no-wal-dir" in admin("restore", snapshot, code=1).stderr
+    admin("--no-wal-dir", "restore", snapshot)
+    admin.restart(*three.members)
+    assert len(ids | {three.any().call("Status").header.cluster_id}) == 3
 
 
 def test_what_is_refused_stops_nobody(admin, three, tmp_path):

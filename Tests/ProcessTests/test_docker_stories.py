@@ -85,7 +85,7 @@ def test_a_snapshot_is_restored_where_all_volumes_are_lost(engine, shell):
     compose('--profile "*" down --volumes')
     assert engine.docker("ps", "--all", "--quiet") == ""
     compose("run --rm admin restore nosuch.db", code=1)
-    compose("run --rm admin restore 'my backup.db'")
+    assert "No member had data here" in compose("run --rm admin restore 'my backup.db'")
     compose("up --detach --wait")
     assert engine.do(paths.ETCDCTL, "--endpoints=127.0.0.2:2379", "get", "key") == "key\nsaved\n"
     # A member that is started on an empty volume is refused by the others, again and again, until it is restored.

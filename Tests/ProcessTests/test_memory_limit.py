@@ -200,3 +200,29 @@ def test_a_member_with_a_small_quota_takes_a_larger_database_from_the_leader(clu
     until(lambda: call(learner, "Range", key=b"k79", serializable=True).count, learner.log_tail)
     until(lambda: (learner.data / "member/snap/lmdb").stat().st_size > 80 * len(VALUE), learner.log_tail)
     assert learner.running()
+
+
+def test_a_follower_that_stalls_while_it_gets_the_database_cannot_fill_the_memory_of_the_leader(clusters):
+    cluster = clusters("ours", start=False)
+    leader = cluster.members[0]
+    with memory_limit(leader, LIMIT):
+        cluster.start()
+        fill(leader, 64)
+        learner = cluster.join("ours", learner=True, wait=False)
+        until(lambda: "receiving database snapshot" in learner.log(), learner.log_tail, pause=0.001)
+        learner.pause()
+        with stays_within_limit(leader):
+            fill(leader, 250, first=64)
+
+
+def test_a_lost_database_comes_from_the_leader_when_the_log_does_not_fit_in_memory(clusters):
+    cluster = clusters("ours", "ours")
+    for _ in range(4):
+        fill(cluster.leader(), 62)
+    follower = cluster.followers()[0]
+    follower.stop()
+    (follower.data / "member/snap/lmdb").unlink()
+    with memory_limit(follower, LIMIT):
+        follower.start()
+        until(lambda: call(follower, "Range", key=b"k", range_end=b"l", count_only=True).count == 62, follower.log_tail)
+        assert follower.snapshots_received == 1

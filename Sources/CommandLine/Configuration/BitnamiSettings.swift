@@ -59,7 +59,7 @@ struct BitnamiSettings {
         let flag = (["data-dir"] + Self.addresses.map(\.0)).first(where: settings.isSet)
         guard isCompatImage, flag == nil else {
             let reason = isCompatImage ? "--\(flag ?? "") is on the command line" : "this is not the image etcd-swift:compat"
-            guard variables[Self.allowNone] != nil || isCompatImage else { return }
+            guard variables[Self.allowNone] != nil || isCompatImage || Self.exists(root + "/bitnami") else { return }
             return settings.warn(
                 "\(found) is a variable of the bitnami image, whose defaults for --listen-client-urls and --data-dir do not apply: \(reason)")
         }
@@ -109,6 +109,7 @@ struct BitnamiSettings {
 
     /// Applies `ETCD_CFG_…`, then the defaults.
     mutating func complete(_ settings: inout FlagSettings, of flags: FlagSet) throws(UsageError) {
+        if isCompatImage, let directory = directoryOfLatestImage(settings) { try flags.set("data-dir", to: directory, .defaultValue, in: &settings) }
         guard sign != nil else {
             if isCompatImage, hasOnlyOwnVolume(settings) { try useDefault("data-dir", dataDirectory, &settings, flags) }
             return
@@ -130,6 +131,14 @@ struct BitnamiSettings {
     private mutating func useDefault(_ flag: String, _ value: String, _ settings: inout FlagSettings, _ flags: FlagSet) throws(UsageError) {
         try flags.set(flag, to: value, .defaultValue, in: &settings)
         defaultsUsed.append("--\(flag)=\(value)")
+    }
+
+    /// Where etcd-swift:latest has its data, if that is where this container's data or only volume is. Its messages send users to this image.
+    private func directoryOfLatestImage(_ settings: FlagSettings) -> String? {
+        let (name, volume) = (Self.directory(settings), "/etcd-data")
+        guard settings.text("data-dir").isEmpty, !Self.exists(name + "/member"), !Self.exists(dataDirectory + "/member") else { return nil }
+        let isOnlyVolume = isOnVolume(volume) && !hasOfficialVolume(settings) && !isOnVolume(Self.dataPath)
+        return isOnlyVolume || Self.exists("\(root)\(volume)/\(name)/member") ? "\(root)\(volume)/\(name)" : nil
     }
 
     /// With etcd's default the data would be lost with the container, while there is a volume for it.

@@ -12,6 +12,7 @@ struct AdminContext {
         .string("joiners", "members that may be added later: name=URL,..."),
         .string("data-dirs", "folder that holds the data directory of each member, under the member's name"),
         .string("owner", "user:group, as numbers, who gets restored files if no member has data that tells"),
+        .bool("no-wal-dir", "no member has its log outside its data directory, so that one without a log has lost it"),
         .duration("wait", default: "1m0s", "how long to wait for the cluster to take a change, and for members to stop"),
     ]
 
@@ -50,9 +51,11 @@ struct AdminContext {
         let text = command.text("owner")
         let owner = FileOwner(text)
         guard text.isEmpty || owner != nil else { throw .arguments("--owner is \(GoText.quote(text)): write numbers, such as 65532:65532") }
-        return try offline { () throws(ToolError) in
+        var directories = try offline { () throws(ToolError) in
             try MemberDirectories(command.text("data-dirs"), founders: founders.map(\.name), others: joiners.map(\.name), owner: owner)
         }
+        directories.holdTheirLogs = command.bool("no-wal-dir")
+        return directories
     }
 
     /// Refuses a snapshot that is not there. In a container that is easily so, although the user has the file.
@@ -60,19 +63,23 @@ struct AdminContext {
         guard (try? Files.kind(path)) != .file else { return }
         throw ExitError(
             ExitError.Status.error,
-            "there is no file \(GoText.quote(path)). With Docker Compose, name it relative to the folder in which you run the command: no other is mounted"
-        )
+            "there is no file \(GoText.quote(path)). With Docker Compose, one folder is mounted: ETCD_SNAPSHOT_FOLDER, or the current one, or "
+                + "without a PWD (sudo, Windows) the root of the repository. Name the file relative to that")
     }
 
     /// Repeats `step` while it fails for a reason that passes. It may have had its effect before, so it has to look at the members first.
-    func patiently<Value>(_ action: String, _ step: (EtcdClient) throws(ClientError) -> Value) throws(ExitError) -> Value {
+    func patiently<Value>(_ action: String, whenDown: String = "", _ step: (EtcdClient) throws(ClientError) -> Value) throws(ExitError) -> Value {
+        func advice(_ error: ClientError) -> String {
+            if error.known == .userEmpty || error.known == .permissionDenied { return ". Sign in as root: set ETCDCTL_USER=root:PASSWORD" }
+            return error.passes && !whenDown.isEmpty ? ". \(whenDown)" : ""
+        }
         let client = try command.client()
         client.channel.onAttemptFailed = nil
         let limit = Clock.now + wait
         var told: String?
         while true {
             do throws(ClientError) { return try step(client) } catch {
-                guard error.passes, Clock.now < limit else { throw ExitError(error.exit.status, "cannot \(action): \(error)") }
+                guard error.passes, Clock.now < limit else { throw ExitError(error.exit.status, "cannot \(action): \(error)" + advice(error)) }
                 if told != error.description { Terminal.error("waiting to \(action): \(error)\n") }
                 told = error.description
             }

@@ -27,6 +27,7 @@ enum ClusterRestore {
             try admin.checkSnapshot(snapshot)
             let directories = try admin.directories()
             try offline { () throws(ToolError) in
+                let hadData = directories.hasData
                 let replacement = try DataReplacement(directories, directories.names)
                 var learners: [EtcdConfiguration.Member] = []
                 for joiner in admin.joiners where try replacement.isRunning(joiner.name) { learners.append(joiner) }
@@ -36,7 +37,11 @@ enum ClusterRestore {
                 try replacement.stopMembers(timeout: admin.wait)
                 let kept = try replacement.commit()
                 let names = admin.founders.map(\.name) + learners.map { $0.name + " (as a learner)" }
-                Terminal.print("Restored \(names.joined(separator: ", ")) from \(snapshot)\n" + KeptCommands.advice(kept))
+                Terminal.print("Restored \(names.joined(separator: ", ")) from \(snapshot)\n")
+                Terminal.print(
+                    hadData
+                        ? KeptCommands.advice(kept)
+                        : "No member had data here, so this is a new cluster. One that runs elsewhere, as from another compose file, is unchanged\n")
             }
         }
     }

@@ -50,10 +50,7 @@ struct MemberRestore {
     private func findMajority() throws(ExitError) -> (Etcdserverpb.MemberListResponse, Endpoint) {
         let client = try admin.command.client()
         let advice = "Nothing was changed. Start the other members; if their data is lost too, `restore` makes the whole cluster from a snapshot"
-        let list: Etcdserverpb.MemberListResponse
-        do throws(ExitError) { list = try admin.patiently("ask for the members") { client throws(ClientError) in try client.memberList() } } catch {
-            throw ExitError(error.status, "\(error.message). \(advice)")
-        }
+        let list = try admin.patiently("ask for the members", whenDown: advice) { client throws(ClientError) in try client.memberList() }
         let voters = list.members.filter { !$0.isLearner }
         let others = voters.filter { $0.id != list.find(member)?.id }.compactMap { voter in
             voter.clientURLs.map { Endpoint($0) }.first { (try? client.status(of: $0))?.message.header?.memberID == voter.id }

@@ -17,11 +17,13 @@ extension DataReplacement {
             return ClusterMember(id: Identity.member(peerURLs: urls, token: token), name: member.name, peerURLs: urls, isLearner: isLearner)
         }
         guard Set(founders.map(\.id)).count == founders.count else { throw ToolError("two members have the same peer URLs: give each its own") }
+        // A restore begins another history. By the id, backups and members of the earlier one are kept apart from it.
+        let clusterID = ClusterID(Entropy.number())
         for founder in founders {
             let restore = SnapshotRestore(
                 snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
                 founders: founders.sorted { $0.id < $1.id }, token: token, skipsHashCheck: skipsHashCheck, revisionBump: revisionBump,
-                marksCompacted: revisionBump > 0, logger: Logger(level: .error))
+                marksCompacted: revisionBump > 0, logger: Logger(level: .error), chosenClusterID: clusterID)
             try restore.run { _, _ in }
         }
     }

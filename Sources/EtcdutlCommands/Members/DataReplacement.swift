@@ -47,9 +47,8 @@ package final class DataReplacement {
 
     private func claim(_ name: String) throws {
         let (path, folder) = (directories.path(name), marks(name).folder)
-        if try !WALReader.exists(member(name) + "/wal"), try Files.list(path).contains("member"), !SnapFiles(member(name) + "/snap").isEmpty {
-            throw ToolError(
-                "\(path) has no log. If it is elsewhere (--wal-dir), use etcdutl snapshot restore; if it is lost, move \(member(name)) away")
+        if !directories.holdTheirLogs, try !WALReader.exists(member(name) + "/wal"), !SnapFiles(member(name) + "/snap").isEmpty {
+            throw ToolError("\(path) has no log. If it is elsewhere (--wal-dir), use etcdutl snapshot restore; if it is lost, add --no-wal-dir")
         }
         try Files.makeDirectories(folder)
         guard let lock = try HeldFile.lock(folder + "/lock", [.write, .create]) else {

@@ -10,6 +10,8 @@ package struct MemberDirectories {
     package let names: [String]
     /// Of the files that a restore makes. Nil: they stay with the user of this process.
     let owner: FileOwner?
+    /// No member has its log elsewhere, so that a directory without one has lost it.
+    package var holdTheirLogs = false
 
     /// `founders` need a folder, `others` may have one. Existing data says who the members' user is; without any, `owner` does.
     package init(_ root: String, founders: [String], others: [String], owner: FileOwner?) throws(ToolError) {
@@ -20,6 +22,8 @@ package struct MemberDirectories {
         names = founders + others.filter { (try? Files.kind("\(root)/\($0)")) == .directory }
         self.owner = names.lazy.compactMap { FileOwner(of: "\(root)/\($0)/member") }.first ?? owner
     }
+
+    package var hasData: Bool { names.contains { (try? Files.kind(path($0) + "/member")) != nil } }
 
     func path(_ name: String) -> String { "\(root)/\(name)" }
     func keptFolder(_ name: String) -> String { path(name) + "/.before-restore" }

@@ -45,7 +45,11 @@ extension Bootstrap {
         let isAlone = !found.members.contains { $0.id != found.memberID && !$0.isLearner }
         // All of the log is in memory while it is applied. From this size on, the leader's database is the cheaper way.
         let logBytes = try bytes(in: walDirectory)
-        if isAlone || logBytes <= 1 << 30, try WALReader.holdsAllChanges(walDirectory) {
+        let isShort = logBytes <= MemoryLimit.ofProcess.bound(1 << 30, part: 4)
+        if isAlone, !isShort {
+            logger.warn("the database is lost; reading the whole log, which may take as much memory as it has bytes", ["log-bytes": .int(logBytes)])
+        }
+        if isAlone || isShort, try WALReader.holdsAllChanges(walDirectory) {
             logger.warn("the database is lost, and is made again from the log", fields)
             try putAside(directory)
             try makeRoom(for: logBytes, directory)

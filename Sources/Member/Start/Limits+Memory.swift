@@ -11,6 +11,7 @@ extension ReplicaConfiguration {
         let requests = 4 * maxRequestBytes
         logBytesMax = memory.bound(logBytesMax, part: 16, atLeast: requests)
         catchUpBytes = memory.bound(catchUpBytes, part: 16, atLeast: requests)
+        catchUpBytesMax = memory.bound(catchUpBytesMax, part: 4, atLeast: requests)
         uncommittedBytesMax = memory.bound(uncommittedBytesMax, part: 8, atLeast: requests)
         // Reads wait for room instead (`AnswerBacklog`): nobody is refused for what others have left unread.
         answerBytesMax = .max

@@ -15,7 +15,7 @@ enum RestoreWatch {
         if let kept = marks.unfinishedRestore {
             throw StartError(
                 "a restore was interrupted while it replaced the members' data (\(marks.replacingFile)), so that they may not belong together. "
-                    + "Run etcd-admin restore again; the earlier data is kept under the name \(kept)")
+                    + "Run the same command of etcd-admin again; the earlier data is kept under the name \(kept)")
         }
         do throws(SystemError) { try Thread.start(name: "restore-watch", stackBytes: 256 << 10) { watch(marks, logger) }.detach() } catch {
             throw StartError("\(error)")

@@ -196,7 +196,8 @@ extension Replica {
             if match > last.match { snapshots.sending.catchingUp[id] = .init(goal: last.goal, match: match, until: now + Self.logReleaseDelay) }
         }
         // From the database's size on, another snapshot is cheaper. A member that hangs while it gets one must not fill this one's memory.
-        guard raft.isLeader, raft.logBytes <= max(configuration.catchUpBytes, Int(state.store.backend.sizeInUseBytes)) else { return false }
+        let bytesMax = min(max(configuration.catchUpBytes, Int(state.store.backend.sizeInUseBytes)), configuration.catchUpBytesMax)
+        guard raft.isLeader, raft.logBytes <= bytesMax else { return false }
         return snapshots.sending.export != nil || !snapshots.sending.onTheWay.isEmpty || !snapshots.sending.catchingUp.isEmpty
     }
 }

@@ -42,6 +42,8 @@ package struct ReplicaConfiguration: Sendable {
     package var logBytesMax = Int.max
     /// While a follower gets the database, the log keeps the entries that it will need up to this size, or the database's if that is larger.
     package var catchUpBytes = 64 << 20
+    /// And never more than this, however large the database is.
+    package var catchUpBytesMax = Int.max
     /// One raft tick (`--heartbeat-interval`).
     package var tick = Interval.milliseconds(100)
     /// Ticks without a leader before an election (`--election-timeout` / `--heartbeat-interval`).

@@ -78,10 +78,12 @@ test-process: release ## test real processes: kill -9, bad input, full disks, cl
 	$(PYTEST) -n 5 -m "not timed" Tests/ProcessTests
 	$(PYTEST) -m timed Tests/ProcessTests
 
-test-long: release ## test for about an hour: random operations in a mixed cluster, rounds of kill -9, ranges of a gigabyte
+test-long: release ## test for about an hour: random operations in a mixed cluster, rounds of kill -9, ranges of a gigabyte, the stories with every compose file
 	@.ci/setup.sh tests
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/test_mixed_cluster.py Tests/ProcessTests/test_crash.py
 	LARGE_VALUES=1000 $(PYTEST) Tests/ProcessTests/test_long_ranges.py
+	@.ci/setup.sh docker
+	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/test_docker_stories.py Tests/ProcessTests/test_docker.py -k stories
 
 sim: ## simulate whole clusters with injected faults, seed after seed until interrupted (SEED=n: only that seed, with its history)
 	@.ci/setup.sh packages

@@ -183,7 +183,8 @@ class Engine:
     def build_compat(self, tag) -> None:
         """Builds the image that runs as root, as `make image` does."""
         tree = self.directory / "compat"
-        self.do("sh", "docker/compat.sh", tree)
+        # Outside of the engine's network, because it may have to download the shells.
+        subprocess.run(["sh", "docker/compat.sh", tree], check=True, cwd=ROOT)
         self.docker("build", "--quiet", "--file", "docker/Dockerfile.compat.local", "--tag", tag, tree)
 
     def build_official(self, tag) -> None:

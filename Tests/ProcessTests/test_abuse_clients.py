@@ -179,10 +179,12 @@ def attack(server, pieces, attackers: int, reason: str, host="127.0.0.1"):
             one.close()
 
 
+@pytest.mark.timed
 def test_half_open_calls_do_not_keep_others_out(server, bystander):
     attack(server, lambda: half_open_calls(80_000), 4, "disconnected a client with very many open requests")
 
 
+@pytest.mark.timed
 def test_unfinished_messages_do_not_keep_others_out(server, bystander):
     attack(server, lambda: unfinished_messages(1000, 60_000), 5, "disconnected a client that does not complete its requests")
 
@@ -214,6 +216,7 @@ def test_a_client_completes_300_long_puts_that_it_has_begun_together(server):
     client.close()
 
 
+@pytest.mark.timed
 def test_watches_of_long_keys_do_not_fill_the_memory(server):
     """1,500 of them held 1.4 GiB."""
     def memory():
@@ -266,6 +269,7 @@ def calls(question, path=RANGE) -> bytes:
     return hello() + WIDE_WINDOWS + b"".join(call(message, 2 * number + 1, path) for number in range(64))
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("questions", [
     calls(LARGE), calls(kv.TxnRequest(success=[kv.RequestOp(request_range=LARGE)] * 10), "/etcdserverpb.KV/Txn"), calls(SORTED),
 ], ids=["ranges", "transactions", "sorted"])

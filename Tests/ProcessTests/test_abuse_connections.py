@@ -86,6 +86,7 @@ def crowds(*descriptions):
             crowd.leave()
 
 
+@pytest.mark.timed
 def test_strangers_at_the_ports_for_clients_and_peers_leave_a_cluster_alone(clusters):
     """They used up the descriptors, and the member ended."""
     cluster = clusters(KIND, KIND, KIND, start=False)
@@ -209,6 +210,7 @@ DOORS = {
 PLAIN = ("etcd-proxy gateway", "etcd-backup")
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("door, is_secure", [*((door, False) for door in DOORS), *((door, True) for door in DOORS if door not in PLAIN)])
 def test_connections_that_ask_nothing_keep_nobody_out(behind, authority, tmp_path, door, is_secure):
     make, page, places = DOORS[door]

@@ -90,6 +90,7 @@ def writes_resume(cluster) -> float:
     return took
 
 
+@pytest.mark.timed
 def test_writes_resume_within_two_election_timeouts_of_the_leaders_death(clusters):
     """The election timeout is so long that a slow machine hardly matters. A member's own timeout is between one and two of them.
     A split vote, or a pause of the machine, makes an attempt last longer, so only the better two of five attempts count."""
@@ -316,6 +317,7 @@ def test_the_leadership_is_transferred(three):
         assert all(member.get(b"k") == target.name.encode() for member in three.members)
 
 
+@pytest.mark.timed
 def test_a_leader_that_stops_transfers_its_leadership_first(clusters):
     """The others must not wait for an election timeout, which is long here."""
     cluster = clusters(*THREE, heartbeat=1000, election=10_000)

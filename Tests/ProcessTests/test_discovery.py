@@ -129,6 +129,8 @@ def test_of_five_members_with_a_token_for_three_two_say_why_they_end(clusters, t
     cluster.check_serving()
     # One that has lost its data may not found the cluster again.
     lost = cluster.members[0]
+    for other in cluster.others(lost):
+        until(lambda: all(one.clientURLs for one in other.call("MemberList").members), "all members have announced themselves")
     lost.kill()
     lost.forget()
     lost.spawn()

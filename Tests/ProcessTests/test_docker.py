@@ -2,6 +2,7 @@
 id. Where no engine can run, these tests are skipped with the reason, and `test_stories` runs the same stories."""
 
 import json
+import os
 import re
 import subprocess
 import time
@@ -132,7 +133,7 @@ def test_a_cluster_is_soon_healthy(cluster, capsys):
 
 
 @pytest.mark.bounded(1000)
-@pytest.mark.parametrize("cluster", ["static", "tls-discovery", "tls-dns"], indirect=True)
+@pytest.mark.parametrize("cluster", ["static", "tls-dns", *(["tls-discovery"] if os.environ.get("ALL_WAYS") else [])], indirect=True)
 def test_the_stories_in_containers(engine, cluster):
     cluster.up()
     founding, log = FOUNDING[cluster.topology.bootstrap], cluster.log(0)

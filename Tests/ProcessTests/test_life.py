@@ -206,6 +206,7 @@ def test_two_members_cannot_share_a_directory(member):
 
 
 def test_the_log_is_json_lines(member):
+    member.stop()
     entries = member.log_entries()
     lines = [line for line in member.log().splitlines() if line.strip()]
     assert len(entries) == len(lines), "a line is not JSON"

@@ -251,6 +251,7 @@ def test_members_that_are_added_are_found_and_those_that_are_removed_forgotten(c
         assert client.call("Put", key=b"a").header.member_id == second.id
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("mode", ["grpc", "http"])
 def test_without_a_member_calls_wait_a_moment_and_then_fail_at_once(clusters, proxies, mode):
     cluster = clusters("ours")
@@ -376,6 +377,7 @@ def test_the_gateway_leaves_out_a_member_that_is_gone_and_finds_it_again(cluster
     assert "activated" in proxy.log()
 
 
+@pytest.mark.timed
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root gives a program a DNS server of its own")
 def test_the_gateways_clients_hardly_wait_for_a_name_that_no_server_answers_for(clusters, proxies):
     """That of a container that has ended, on a machine without the internet."""

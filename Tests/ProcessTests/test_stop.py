@@ -105,6 +105,7 @@ def ended_call(connection) -> int:
     return stream
 
 
+@pytest.mark.timed
 def test_a_second_signal_does_not_wait(stopped):
     """Only the fastest of several stops counts: a slow machine can delay any of them."""
     assert stop_with_a_call_under_way(stopped, 1) > DRAIN_SECONDS - 0.5, "the stop did not wait for the call"

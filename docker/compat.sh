@@ -50,9 +50,9 @@ ln -s ../run var/run
 mkdir -p opt/bitnami/etcd/bin opt/bitnami/etcd/conf opt/bitnami/scripts/etcd
 for program in etcd etcdctl etcdutl; do ln -s "/usr/local/bin/$program" opt/bitnami/etcd/bin; done
 script() {
-    printf '#!/bin/sh\n%s\n' "$2" >"opt/bitnami/scripts/etcd/$1"
-    chmod 755 "opt/bitnami/scripts/etcd/$1"
+    printf '#!/bin/sh\n%s\n' "$2" >"opt/bitnami/scripts/etcd/$1.sh"
+    chmod 755 "opt/bitnami/scripts/etcd/$1.sh"
 }
-script entrypoint.sh 'exec "$@"'
-script run.sh 'exec etcd "$@"'
-script healthcheck.sh 'exec etcd healthcheck'
+script entrypoint 'exec "$@"'
+script run 'exec etcd "$@"'
+script healthcheck 'exec etcd healthcheck'

@@ -25,7 +25,8 @@ import Testing
         "--auth-token=", "--cert-file=none", "--experimental-enable-v2v3=/v2", "--auth-token=jwt,sign-method=RS256,x=y",
     ])
     func `a value without sense that etcd starts on gets a warning`(flag: String) throws {
-        let found = try warnings(flag)
+        // The largest size of a request that is taken has etcd's warning too.
+        let found = try warnings(flag).filter { !$0.hasPrefix("max-request-bytes exceeds 10 MiB") }
         #expect(found.count == 1 && found[0].hasPrefix(String(flag.prefix { $0 != "=" })), "\(found)")
     }
 

@@ -34,7 +34,7 @@ import Testing
         #expect(!certificate.isValid(for: "first") && !certificate.isValid(for: "żółw") && !certificate.isValid(for: ""))
     }
 
-    private func read(_ text: String) -> [[UInt8]] { PEMBlock.all(in: Array(text.utf8)).map(\.contents) }
+    private func read(_ text: String) -> [[UInt8]] { PEMSection.all(in: Array(text.utf8)).map(\.contents) }
 
     @Test func `a certificate that is cut off is refused, and no changed byte stops the process`() throws {
         let whole = try #require(read(Self.text).first)

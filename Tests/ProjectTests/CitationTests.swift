@@ -63,7 +63,7 @@ import Testing
         var known: Set<String> = []
         for (place, text) in lines(with: ["Sources/", "Tests/", ".swift", ".py", ".sh"]) {
             for match in text.matches(of: path) where !["…", "*", "<", "$", "{"].contains(match.2) {
-                let name = String(match.1)
+                let name = match.1.hasPrefix("../") ? Repository.path(String(match.1), from: place.file.folder) : String(match.1)
                 let isOurs = ["Sources/", "Tests/"].contains { name.hasPrefix($0) } || [".swift", ".py", ".sh"].contains { name.hasSuffix($0) }
                 guard isOurs, known.insert(name).inserted else { continue }
                 #expect(paths.contains { $0.hasSuffix("/" + name) }, "\(place): there is no \(name)")
@@ -75,8 +75,7 @@ import Testing
         let link = #/\]\(([^)#\s]*)(?:#([^)\s]*))?\)/#
         for (place, text) in lines(with: ["]("]) where place.file.isDocument {
             for match in text.matches(of: link) where !match.1.contains("://") {
-                let folder = place.file.folder
-                let path = match.1.isEmpty ? place.file.path : folder.isEmpty ? String(match.1) : "\(folder)/\(match.1)"
+                let path = match.1.isEmpty ? place.file.path : Repository.path(String(match.1), from: place.file.folder)
                 #expect(repository.paths.contains(path), "\(place): there is no \(path)")
                 guard let anchor = match.2, let target = repository.documents[path] else { continue }
                 #expect(target.anchors.contains(String(anchor)), "\(place): \(path) has no heading #\(anchor)")

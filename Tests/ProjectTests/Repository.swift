@@ -51,7 +51,14 @@ struct Repository {
 
     /// The document that `name` means in a file of `folder`: relative to that folder, to the root, or to the contract.
     func document(_ name: String, from folder: String = "") -> Document? {
-        documents[folder.isEmpty ? name : "\(folder)/\(name)"] ?? documents[name] ?? documents["Tests/Contract/\(name)"]
+        documents[Self.path(name, from: folder)] ?? documents[name] ?? documents["Tests/Contract/\(name)"]
+    }
+
+    /// The path from the root of what `name` means in `folder`.
+    static func path(_ name: String, from folder: String) -> String {
+        var (parents, rest) = (folder.split(separator: "/"), name[...])
+        while rest.hasPrefix("../"), parents.popLast() != nil { rest = rest.dropFirst(3) }
+        return (parents + [rest]).joined(separator: "/")
     }
 }
 

@@ -11,7 +11,7 @@ struct CertificateFile {
         do throws(FileError) { contents = try Files.read(path, bytesMax: Self.bytesMax) } catch { throw TLSError("\(error)") }
     }
 
-    var blocks: [PEMBlock] { PEMBlock.all(in: contents.span.array) }
+    var blocks: [PEMSection] { PEMSection.all(in: contents.span.array) }
 
     /// At least one, in the file's order. Other blocks, such as a key, are left out.
     func certificates() throws(TLSError) -> [OpenSSLObject] {

@@ -1,7 +1,7 @@
 import COpenSSL
 
 /// What stands between `-----BEGIN …-----` and `-----END …-----` in a file (RFC 7468).
-struct PEMBlock {
+struct PEMSection {
     let label: String
     /// It has lines such as `Proc-Type: 4,ENCRYPTED` before its data.
     private(set) var hasHeaders = false
@@ -9,15 +9,15 @@ struct PEMBlock {
 
     /// As Go reads them: any text may stand between blocks, lines have any length and may end with CRLF, blanks in the data are ignored,
     /// and a damaged block is left out. A byte order mark before a block is ignored too.
-    static func all(in file: [UInt8]) -> [PEMBlock] {
-        var blocks: [PEMBlock] = []
-        var open: PEMBlock?
+    static func all(in file: [UInt8]) -> [PEMSection] {
+        var blocks: [PEMSection] = []
+        var open: PEMSection?
         var data: [UInt8] = []
         for var line in file.split(separator: UInt8(ascii: "\n")) {
             if line.starts(with: [0xEF, 0xBB, 0xBF]) { line = line.dropFirst(3) }
             while let last = line.last, isBlank(last) { line = line.dropLast() }
             if let label = label(of: line, after: "-----BEGIN ") {
-                open = PEMBlock(label: label)
+                open = PEMSection(label: label)
                 data = []
             } else if var block = open, line.starts(with: "-----END ".utf8) {
                 open = nil

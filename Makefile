@@ -75,7 +75,7 @@ sim-bugs: ## show that the simulator catches each planted bug (its own build, So
 
 test-process: release ## test real processes: kill -9, bad input, full disks, clusters with official members, containers
 	@.ci/setup.sh tests docker
-	$(PYTEST) -n 5 -m "not timed" Tests/ProcessTests
+	$(PYTEST) -n 4 -m "not timed" Tests/ProcessTests
 	$(PYTEST) -m timed Tests/ProcessTests
 
 test-long: release ## test for about an hour: random operations in a mixed cluster, rounds of kill -9, ranges of a gigabyte, the stories with every compose file

@@ -94,7 +94,7 @@ STAGES = [
         ],
     ],
     [
-        [pytest_step("process", "Tests/ProcessTests", "-n", "5", "-m", "not timed", "--durations=15")],
+        [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],
         [
             pytest_step("conformance", "Tests/ConformanceTests", "--durations=5"),
             # All of it would take too long a second time. These files have most commands of etcdctl.

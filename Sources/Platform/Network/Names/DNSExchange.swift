@@ -75,7 +75,7 @@ final class DNSExchange: EventHandler, TimerHandler {
     func timerFired(_ tag: UInt64, now: Instant) { askNextServer(lateReason) }
 
     func ready(_ readiness: Readiness) {
-        switch unsent.isEmpty ? read() : stream?.write(unsent.rawSpan) ?? .ended {
+        switch unsent.isEmpty ? read() : write(unsent) {
         case .wouldBlock: break
         case .ended: askNextServer("cannot be reached")
         case .bytes where unsent.isEmpty: takeAnswer()
@@ -84,6 +84,8 @@ final class DNSExchange: EventHandler, TimerHandler {
             if unsent.isEmpty { stream?.wait(for: .readable) }
         }
     }
+
+    private func write(_ bytes: [UInt8]) -> Socket.Transfer { stream?.write(bytes.rawSpan) ?? .ended }
 
     private func read() -> Socket.Transfer {
         var buffer = [UInt8](repeating: 0, count: Self.readBytes)

@@ -216,13 +216,14 @@ def test_a_follower_that_stalls_while_it_gets_the_database_cannot_fill_the_memor
 
 
 def test_a_lost_database_comes_from_the_leader_when_the_log_does_not_fit_in_memory(clusters):
-    cluster = clusters("ours", "ours")
-    for _ in range(4):
-        fill(cluster.leader(), 62)
-    follower = cluster.followers()[0]
-    follower.stop()
-    (follower.data / "member/snap/lmdb").unlink()
-    with memory_limit(follower, LIMIT):
+    cluster = clusters("ours", "ours", start=False)
+    with memory_limit(cluster.members[0], LIMIT), memory_limit(cluster.members[1], LIMIT):
+        cluster.start()
+        for _ in range(4):
+            fill(cluster.leader(), 62)
+        follower = cluster.followers()[0]
+        follower.stop()
+        (follower.data / "member/snap/lmdb").unlink()
         follower.start()
         until(lambda: call(follower, "Range", key=b"k", range_end=b"l", count_only=True).count == 62, follower.log_tail)
         assert follower.snapshots_received == 1

@@ -95,17 +95,7 @@ STAGES = [
     ],
     [
         [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],
-        [
-            pytest_step("conformance", "Tests/ConformanceTests", "--durations=5"),
-            # All of it would take too long a second time. These files have most commands of etcdctl.
-            pytest_step(
-                "conformance with TLS and users", "Tests/ConformanceTests/test_ctl_differential.py", "Tests/ConformanceTests/test_ctl_auth.py",
-                before=["env", "SECURE=1"]),
-            # `make test-proxy` runs all of it. In these files, clients share most at the proxy.
-            pytest_step(
-                "conformance through etcd-proxy", "Tests/ConformanceTests/test_watch.py", "Tests/ConformanceTests/test_lease.py",
-                "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"]),
-        ],
+        [pytest_step("conformance", "Tests/ConformanceTests", "--durations=5")],
         [
             Step("build", [*YIELDING, "sh", ".ci/build.sh", "tests", "--build-tests", *LEAN], needed=True),
             Step("generated code", ["sh", "Sources/wire-generator/generate.sh", "--check"]),
@@ -115,6 +105,16 @@ STAGES = [
         [
             Step("unit tests", ["swift", "test", "--skip-build", "--disable-xctest"], swift_counts),
             pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed"),
+        ],
+        [
+            # All of it would take too long a second time. These files have most commands of etcdctl.
+            pytest_step(
+                "conformance with TLS and users", "Tests/ConformanceTests/test_ctl_differential.py", "Tests/ConformanceTests/test_ctl_auth.py",
+                before=["env", "SECURE=1"]),
+            # `make test-proxy` runs all of it. In these files, clients share most at the proxy.
+            pytest_step(
+                "conformance through etcd-proxy", "Tests/ConformanceTests/test_watch.py", "Tests/ConformanceTests/test_lease.py",
+                "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"]),
         ],
         [Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "test"], sim_counts)],
         # With the same build, which holds the planted bugs switched off.

@@ -68,7 +68,7 @@ test-proxy: release ## compare ours with the official etcd again, with etcd-prox
 	@.ci/setup.sh tests
 	for mode in grpc http gateway; do THROUGH=$$mode $(PYTEST) Tests/ConformanceTests || exit 1; done
 
-sim-bugs: ## show that the simulator catches each planted bug (its own build, Sources/Base/PlantedBug.swift)
+sim-bugs: ## show that the simulator catches each planted bug (its own build, Sources/EtcdBase/PlantedBug.swift)
 	@.ci/setup.sh packages tests
 	@.ci/sim.sh build
 	$(PYTEST) --noconftest Tests/SimulatorTests
@@ -118,12 +118,12 @@ fix: ## format what `make check` complains about
 	@.ci/setup.sh venv
 	@.ci/format.sh fix
 
-generate: ## make Sources/Wire/Generated from Sources/Wire/Protos
+generate: ## make Sources/EtcdWire/Generated from Sources/EtcdWire/Protos
 	@.ci/setup.sh packages
 	@.ci/build.sh wire-generator --product wire-generator
 	Sources/wire-generator/generate.sh
 
-check-generated: ## fail if Sources/Wire/Generated is not what the .proto files make
+check-generated: ## fail if Sources/EtcdWire/Generated is not what the .proto files make
 	@.ci/setup.sh packages
 	@.ci/build.sh wire-generator --product wire-generator
 	Sources/wire-generator/generate.sh --check

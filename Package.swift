@@ -12,106 +12,158 @@ let settings: [SwiftSetting] = [
 ]
 
 // The module table of ARCHITECTURE §3. A module may depend only on modules of lower layers; `ModuleTableTests` checks it.
+// The names of all that a client needs begin with `Etcd`: two modules of one name cannot be in one application.
 let modules: [(layer: Int, name: String, dependencies: [String])] = [
-    (1, "Base", ["CSystem"]),
-    (1, "Wire", ["Base"]),
-    (2, "Raft", ["Base", "Wire"]),
-    (2, "Storage", ["Base", "Wire", "CLMDB", "COpenSSL", "CSystem"]),
-    (3, "MVCC", ["Base", "Wire", "Storage", "CSystem"]),
-    (3, "Cluster", ["Base", "Wire", "Storage", "COpenSSL"]),
-    (3, "Lease", ["Base", "Wire", "Storage"]),
-    (3, "Auth", ["Base", "Wire", "Storage", "COpenSSL", "CCrypt"]),
-    (3, "Coordination", ["Base", "Wire"]),
-    (3, "StoreV2", ["Base", "Wire", "Storage"]),
-    (4, "Replica", ["Base", "Wire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
-    (5, "Platform", ["Base", "Wire", "Storage", "COpenSSL", "CSystem", "CCAres"]),
-    (5, "HTTP", ["Base", "Wire", "Platform", "CNGHTTP2", "CSystem"]),
-    (6, "Peer", ["Base", "Wire", "Raft", "Storage", "Cluster", "Replica", "Platform", "HTTP", "CSystem"]),
-    (6, "Client", ["Base", "Wire", "Coordination", "Platform", "HTTP"]),
-    (6, "Gateway", ["Base", "Wire", "HTTP"]),
-    (6, "APIV2", ["Base", "Wire", "Cluster", "Auth", "StoreV2", "HTTP"]),
-    (6, "CommandLine", ["Base", "Wire", "Platform", "CSystem", "CYAML"]),
-    (6, "Discovery", ["Base", "Wire", "Platform", "Client", "CommandLine", "CSystem"]),
-    (7, "Simulation", ["Base", "Wire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica"]),
-    (7, "EtcdutlCommands", ["Base", "Wire", "Storage", "MVCC", "Cluster", "StoreV2", "Replica", "Platform", "CommandLine", "CSystem"]),
+    (1, "EtcdBase", ["CEtcdSystem"]),
+    (2, "EtcdWire", ["EtcdBase"]),
+    (2, "EtcdPlatform", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
+    (3, "Raft", ["EtcdBase", "EtcdWire"]),
+    (3, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (3, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
+    (3, "EtcdHTTP", ["EtcdBase", "EtcdPlatform", "CEtcdNGHTTP2", "CEtcdSystem"]),
+    (3, "CommandLine", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "CYAML"]),
+    (4, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
+    (4, "Cluster", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
+    (4, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
+    (4, "Auth", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL", "CCrypt"]),
+    (4, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
+    (4, "DataFiles", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CEtcdSystem"]),
+    (4, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdCoordination", "EtcdHTTP"]),
+    (4, "Gateway", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP"]),
+    (4, "MemberFlags", ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"]),
+    (4, "Service", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (5, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
+    (5, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
+    (5, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
+    (6, "Simulation", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica"]),
+    (6, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
     (
-        7, "EtcdctlCommands",
-        ["Base", "Wire", "Storage", "Coordination", "Platform", "HTTP", "Client", "CommandLine", "EtcdutlCommands", "CSystem"]
+        6, "MemberPages",
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "Replica", "APIV2"]
+    ),
+    (
+        6, "Offline",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags", "Replica",
+            "CEtcdSystem",
+        ]
     ),
     (
         7, "Member",
         [
-            "Base", "Wire", "Raft", "Storage", "MVCC", "Cluster", "Auth", "Coordination", "StoreV2", "Replica", "Platform", "HTTP", "Peer",
-            "Gateway", "APIV2", "CommandLine", "Discovery", "CSystem",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
+            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "CEtcdSystem",
         ]
     ),
-    (7, "DiscoveryService", ["Base", "Wire", "StoreV2", "Platform", "HTTP", "Client", "APIV2", "CommandLine", "Member", "CSystem"]),
+    (
+        7, "Proxy",
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "CEtcdSystem"]
+    ),
     (
         7, "BackupService",
-        ["Base", "Wire", "Storage", "Platform", "HTTP", "Client", "CommandLine", "EtcdutlCommands", "Member", "COpenSSL", "CSystem"]
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "Offline", "CEtcdOpenSSL",
+            "CEtcdSystem",
+        ]
     ),
-    (7, "Proxy", ["Base", "Wire", "Auth", "Platform", "HTTP", "Peer", "Client", "Gateway", "CommandLine", "Discovery", "Member", "CSystem"]),
+    (
+        7, "EtcdutlCommands",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags", "Replica",
+            "Offline", "CEtcdSystem",
+        ]
+    ),
+    (
+        8, "EtcdctlCommands",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "EtcdClientCore", "MemberFlags",
+            "Offline", "EtcdutlCommands", "CEtcdSystem",
+        ]
+    ),
+    (
+        8, "DiscoveryService",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "StoreV2", "EtcdClientCore", "MemberFlags", "Service", "APIV2",
+            "Member", "CEtcdSystem",
+        ]
+    ),
 ]
 
 let executables: [(name: String, dependencies: [String])] = [
-    ("etcd", ["Member", "Platform", "Proxy"]),
+    ("etcd", ["EtcdPlatform", "Member", "Proxy"]),
     ("etcdctl", ["EtcdctlCommands"]),
     ("etcdutl", ["EtcdutlCommands"]),
     ("etcd-admin", ["EtcdctlCommands"]),
-    ("etcd-discovery", ["DiscoveryService", "Platform"]),
-    ("etcd-backup", ["BackupService", "Platform"]),
-    ("etcd-proxy", ["Proxy", "Platform"]),
+    ("etcd-discovery", ["EtcdPlatform", "DiscoveryService"]),
+    ("etcd-backup", ["EtcdPlatform", "BackupService"]),
+    ("etcd-proxy", ["EtcdPlatform", "Proxy"]),
     // All of these in one file, for the container image.
     (
         "etcd-suite",
         [
-            "Platform", "CommandLine", "EtcdctlCommands", "EtcdutlCommands", "Member", "DiscoveryService", "BackupService", "Proxy", "CSystem",
+            "EtcdPlatform", "CommandLine", "Member", "Proxy", "BackupService", "EtcdutlCommands", "EtcdctlCommands", "DiscoveryService",
+            "CEtcdSystem",
         ]
     ),
-    ("etcd-sim", ["Base", "Platform", "Simulation", "CSystem"]),
+    ("etcd-sim", ["EtcdBase", "EtcdPlatform", "Simulation", "CEtcdSystem"]),
     ("wire-generator", []),
 ]
 
 let tests: [(name: String, dependencies: [String])] = [
-    ("BaseTests", ["Base"]),
-    ("WireTests", ["Base", "Wire"]),
-    ("RaftTests", ["Base", "Wire", "Raft"]),
-    ("StorageTests", ["Base", "Wire", "Storage", "Platform", "CLMDB", "CSystem", "TestSupport"]),
-    ("MVCCTests", ["Base", "Wire", "Storage", "MVCC", "TestSupport"]),
-    ("LeaseTests", ["Base", "Wire", "Storage", "Lease"]),
-    ("AuthTests", ["Base", "Wire", "Storage", "Auth"]),
-    ("ClusterTests", ["Base", "Wire", "Storage", "Cluster"]),
-    ("CoordinationTests", ["Base", "Wire", "Coordination"]),
-    ("StoreV2Tests", ["Base", "Wire", "Storage", "StoreV2"]),
-    ("ReplicaTests", ["Base", "Wire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "TestSupport"]),
-    ("PlatformTests", ["Base", "Wire", "Storage", "Platform", "CSystem", "TestSupport"]),
-    ("HTTPTests", ["Base", "Wire", "Platform", "HTTP", "CNGHTTP2", "CSystem", "TestSupport"]),
-    ("PeerTests", ["Base", "Wire", "Raft", "Replica", "Platform", "HTTP", "Peer", "CSystem", "TestSupport"]),
-    ("ClientTests", ["Base", "Wire", "Platform", "HTTP", "Client", "CSystem"]),
-    ("GatewayTests", ["Base", "Wire", "Platform", "HTTP", "Gateway", "CSystem", "TestSupport"]),
-    ("APIV2Tests", ["Base", "Wire", "Cluster", "Auth", "StoreV2", "HTTP", "APIV2"]),
-    ("CommandLineTests", ["Base", "Platform", "CommandLine"]),
-    ("DiscoveryTests", ["Base", "Platform", "CommandLine", "Discovery", "TestSupport"]),
-    ("BackupServiceTests", ["Base", "Platform", "CommandLine", "BackupService", "TestSupport"]),
-    ("EtcdctlTests", ["Base", "Wire", "CommandLine", "EtcdctlCommands"]),
+    ("BaseTests", ["EtcdBase"]),
+    ("WireTests", ["EtcdBase", "EtcdWire"]),
+    ("RaftTests", ["EtcdBase", "EtcdWire", "Raft"]),
+    ("StorageTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CLMDB", "CEtcdSystem", "TestSupport"]),
+    ("MVCCTests", ["EtcdBase", "EtcdWire", "Storage", "MVCC", "TestSupport"]),
+    ("LeaseTests", ["EtcdBase", "EtcdWire", "Storage", "Lease"]),
+    ("AuthTests", ["EtcdBase", "EtcdWire", "Storage", "Auth"]),
+    ("ClusterTests", ["EtcdBase", "EtcdWire", "Storage", "Cluster"]),
+    ("CoordinationTests", ["EtcdBase", "EtcdWire", "EtcdCoordination"]),
+    ("StoreV2Tests", ["EtcdBase", "EtcdWire", "Storage", "StoreV2"]),
+    ("ReplicaTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "TestSupport"]),
+    ("PlatformTests", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "TestSupport"]),
+    ("DataFilesTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CEtcdSystem", "TestSupport"]),
+    ("HTTPTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CEtcdNGHTTP2", "CEtcdSystem", "TestSupport"]),
+    ("PeerTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "DataFiles", "Replica", "Peer", "CEtcdSystem", "TestSupport"]),
+    ("ClientTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore", "CEtcdSystem"]),
+    ("GatewayTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "Gateway", "CEtcdSystem", "TestSupport"]),
+    ("APIV2Tests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2", "APIV2"]),
+    ("CommandLineTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags"]),
+    ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
+    ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
+    ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "BackupService", "TestSupport"]),
+    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "CommandLine", "EtcdctlCommands"]),
     (
         "MemberTests",
-        ["Base", "Wire", "Storage", "Raft", "Replica", "Cluster", "Platform", "CommandLine", "Discovery", "Peer", "Member", "CSystem", "TestSupport"]
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "DataFiles", "MemberFlags",
+            "Service", "Replica", "Discovery", "Peer", "MemberPages", "Member", "CEtcdSystem", "TestSupport",
+        ]
     ),
-    ("ProxyTests", ["Base", "Wire", "Platform", "HTTP", "Client", "CommandLine", "Member", "Proxy", "CSystem", "TestSupport"]),
-    ("SimulationTests", ["Base", "Wire", "Raft", "Storage", "MVCC", "StoreV2", "Replica", "Simulation"]),
+    (
+        "ProxyTests",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Proxy",
+            "CEtcdSystem",
+            "TestSupport",
+        ]
+    ),
+    ("SimulationTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Replica", "Simulation"]),
     // Holds the code against the tables of Tests/Contract.
     (
         "ContractTests",
         [
-            "Base", "Wire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Replica", "Platform", "HTTP", "Peer", "Gateway", "CommandLine",
-            "EtcdctlCommands", "EtcdutlCommands", "Member", "Proxy",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Lease", "Gateway",
+            "MemberFlags", "Service", "Replica", "Peer", "MemberPages", "Member", "Proxy", "EtcdutlCommands", "EtcdctlCommands",
         ]
     ),
     ("ProjectTests", []),
     (
         "FuzzTests",
-        ["Base", "Wire", "Raft", "Storage", "MVCC", "Platform", "HTTP", "Peer", "CommandLine", "CSystem", "TestSupport"]
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "DataFiles", "MemberFlags", "Peer",
+            "CEtcdSystem", "TestSupport",
+        ]
     ),
 ]
 
@@ -125,12 +177,13 @@ let isFuzzing = Context.environment["LIBFUZZER"] != nil
 
 let package = Package(
     name: "etcd",
-    products: executables.map { .executable(name: $0.name, targets: [$0.name]) },
-    targets: ["CNGHTTP2", "COpenSSL", "CLMDB", "CCAres", "CYAML", "CCrypt", "CSystem"].map { .systemLibrary(name: $0) }
+    // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
+    products: [],
+    targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CEtcdSystem"].map { .systemLibrary(name: $0) }
         + modules.map { module in
             .target(
                 name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },
-                exclude: module.name == "Wire" ? ["Protos"] : [], swiftSettings: settings)
+                exclude: module.name == "EtcdWire" ? ["Protos"] : [], swiftSettings: settings)
         }
         + executables.map { executable in
             .executableTarget(
@@ -139,12 +192,13 @@ let package = Package(
         }
         // What tests share, and programs for measuring and probing the transport alone; not shipped.
         + [
-            .target(name: "TestSupport", dependencies: ["Base", "Platform", "CSystem"], path: "Tests/TestSupport", swiftSettings: settings),
+            .target(
+                name: "TestSupport", dependencies: ["EtcdBase", "EtcdPlatform", "CEtcdSystem"], path: "Tests/TestSupport", swiftSettings: settings),
             .executableTarget(
-                name: "transport-echo", dependencies: ["Base", "Platform", "HTTP", "CSystem"], path: "Tests/TransportEcho",
+                name: "transport-echo", dependencies: ["EtcdBase", "EtcdPlatform", "EtcdHTTP", "CEtcdSystem"], path: "Tests/TransportEcho",
                 swiftSettings: settings),
             .executableTarget(
-                name: "store-bench", dependencies: ["Base", "Wire", "Storage", "MVCC", "StoreV2", "CSystem"], path: "Tests/StoreBench",
+                name: "store-bench", dependencies: ["EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "CEtcdSystem"], path: "Tests/StoreBench",
                 swiftSettings: settings),
         ]
         + tests.map { test in

@@ -29,7 +29,7 @@ for name in $shipped; do
     *"not a dynamic executable"*) ;;
     *) echo "release: $name is not static: $linked" >&2; exit 1 ;;
     esac
-    # glibc's name service loads shared libraries at run time, which a static executable cannot count on. Platform/Network/Names resolves names here.
+    # glibc's name service loads shared libraries at run time, which a static executable cannot count on. EtcdPlatform/Network/Names resolves names here.
     # OpenSSL and Swift's runtime bring calls of getaddrinfo and dlopen that are never reached.
     if nm "$built" | grep -E ' (getpw(nam|uid|ent)|getgr(nam|gid|ent)|initgroups)(_r)?$' >&2; then
         echo "release: $name uses these functions, which do not work in a static executable" >&2

@@ -1,8 +1,8 @@
 import Auth
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 import StoreV2
-import Wire
 
 /// The records of users and roles in the tree.
 extension Conversation.Dialogue {

@@ -1,7 +1,7 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 import StoreV2
-import Wire
 
 /// A call that needs answers of the replica before it can be answered itself.
 ///

@@ -1,5 +1,5 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
 import StoreV2
 
 /// What a client gets of the replica's answer to a v2 request.

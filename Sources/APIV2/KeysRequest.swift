@@ -1,7 +1,7 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 import StoreV2
-import Wire
 
 /// A request under `/v2/keys`, as the log and the tree know it.
 package struct KeysRequest {

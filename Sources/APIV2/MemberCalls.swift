@@ -1,7 +1,7 @@
-import Base
 import Cluster
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// `/v2/members` and `/v2/machines`: the cluster's members, as this one knows them, and changes of the membership.
 package struct MemberCalls {

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// Answers of `/v2/members`, `/v2/auth` and `/v2/stats`.
 enum MessageAnswer {

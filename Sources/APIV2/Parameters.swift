@@ -1,5 +1,5 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
 import StoreV2
 
 /// The parameters of a request: those of its form, then those of its query (v2.md §1). The first of a name counts.

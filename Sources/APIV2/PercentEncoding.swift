@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Percent-encoding as Go's `net/url` reads and writes it: what a request means must not depend on which member gets it.
 enum PercentEncoding {

@@ -1,5 +1,5 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
 import StoreV2
 
 /// The path of a request under `/v2/`, decoded: `%2F` separates like a slash.

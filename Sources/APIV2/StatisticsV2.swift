@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// `/v2/stats/self` and `/v2/stats/leader` (http.tsv). Times are nanoseconds since 1970, latencies milliseconds.
 package enum StatisticsV2 {

@@ -1,8 +1,8 @@
 import Auth
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 import StoreV2
-import Wire
 
 /// `/v2/auth`: users, roles, and the switch that puts them in force. Their records are nodes of the tree under `/2`, written by requests
 /// like any other (v2.md §7).

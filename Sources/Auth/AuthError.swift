@@ -1,4 +1,4 @@
-import Wire
+import EtcdWire
 
 /// Why a request about users, or one that needs permissions, is refused.
 package enum AuthError: Error, Equatable, Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A verified backup. Its name holds all that is known of it but the size: the storage needs no index.
 struct Backup: Equatable, Sendable {

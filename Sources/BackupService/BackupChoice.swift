@@ -1,6 +1,6 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// Which backup somebody means who names a moment. Pure functions.
 ///

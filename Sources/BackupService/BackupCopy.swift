@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 
 /// A file that receives a backup. Its owner gives it a name for others when it is complete and, if need be, checked.
 final class BackupCopy {

@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 
 /// Why there is no backup, in words that say what to do.
 struct BackupFailure: Error, CustomStringConvertible {

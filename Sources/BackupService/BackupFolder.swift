@@ -1,6 +1,6 @@
-import Base
-import CSystem
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdPlatform
 
 /// Backups as files of one folder, which may be of another machine. Files with other names are left alone.
 final class BackupFolder: BackupStorage {

@@ -1,7 +1,8 @@
-import Base
-import CSystem
+import CEtcdSystem
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import Service
 
 /// The program `etcd-backup`: makes and verifies backups of a cluster.
 package enum BackupProgram {
@@ -32,24 +33,15 @@ package enum BackupProgram {
             ) { input in serve(input) }, style: .plain)
     }
 
-    private static let version = Command("version", "Print the version of this program") { _ in
-        StandardStreams.output("etcd-backup version: \(Release.version)\n")
-        return 0
-    }
+    private static let version = ServiceProgram.versionCommand(of: "etcd-backup")
 
     private static func serve(_ input: CommandInput) -> Int32 {
         let settings: BackupSettings
         do throws(UsageError) {
             if let word = input.arguments.first { throw UsageError("unknown command \"\(word)\"; see etcd-backup --help", status: 2) }
             settings = try BackupSettings(input.flags, environment: ProcessEnvironment.all)
-        } catch { return refuse(error) }
+        } catch { return ServiceProgram.refuse(error) }
         let logger = Logger(level: settings.logLevel)
-        Logger.bootstrap(logger)
-        return BackupServer(settings, logger: logger).run()
-    }
-
-    static func refuse(_ error: UsageError) -> Int32 {
-        StandardStreams.errorLine("Error: \(error.message)")
-        return error.status
+        return ServiceProgram.run("the backup service", logger: logger) { () throws(StartError) in try BackupServer(settings, logger: logger).run() }
     }
 }

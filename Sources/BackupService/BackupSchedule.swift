@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// Makes backups in time, tries again after failures, and removes those that the rule no longer keeps. A thread of its own.
 struct BackupSchedule {

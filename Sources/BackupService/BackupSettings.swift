@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 /// The settings of a backup and of its storage, from flags and environment variables.
 struct BackupSettings: Sendable {

@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Synchronization
 
 /// What metrics and `/health` show: the thread that makes backups writes it, the one that serves reads it.

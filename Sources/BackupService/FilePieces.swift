@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 extension FileDescriptor {
     /// Reads the file from `offset` on in pieces of a megabyte at most: `count` bytes, or all up to its end.

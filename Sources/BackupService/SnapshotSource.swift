@@ -1,8 +1,8 @@
-import Base
-import Client
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// The cluster, as a source of snapshots. For one thread.
 struct SnapshotSource {

@@ -1,6 +1,6 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// Where backups are kept, from flags and environment variables.
 struct StorageSettings: Sendable {

@@ -1,8 +1,9 @@
-import Base
 import CommandLine
-import EtcdutlCommands
+import EtcdBase
+import EtcdPlatform
 import Glibc
-import Platform
+import Offline
+import Service
 
 /// `etcd-backup list` and `fetch`: what the storage holds.
 enum StoredBackups {
@@ -110,7 +111,7 @@ enum StoredBackups {
                 throw UsageError(error.description)
             }
             return 0
-        } catch { return BackupProgram.refuse(error) }
+        } catch { return ServiceProgram.refuse(error) }
     }
 
     private static func text(_ backups: [Backup], _ format: String) throws(BackupFailure) -> String {

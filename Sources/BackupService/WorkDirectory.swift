@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Synchronization
 
 /// Where a snapshot is downloaded and restored on trial. What is left in it belongs to interrupted work, and goes.

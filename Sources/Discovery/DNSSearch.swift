@@ -1,7 +1,8 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import MemberFlags
 
 /// Looks up a domain's records until they list this member (`--discovery-srv`). Records and the addresses of their hosts often appear
 /// only after the members have been started, and one by one.

@@ -1,4 +1,5 @@
 import CommandLine
+import MemberFlags
 
 /// Why the members of a new cluster cannot be found. The text is for the operator and says what to do.
 package struct DiscoveryError: Error, Equatable, CustomStringConvertible {

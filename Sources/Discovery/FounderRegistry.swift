@@ -1,5 +1,6 @@
-import Base
 import CommandLine
+import EtcdBase
+import MemberFlags
 
 /// The founders that have registered under a token.
 struct FounderList: Equatable {

@@ -1,8 +1,9 @@
-import Base
-import CSystem
-import Client
+import CEtcdSystem
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import MemberFlags
 
 /// Finds the founding members of a cluster for a member without data, when `--initial-cluster` does not list them.
 ///

@@ -1,6 +1,7 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
 
 /// Decides which DNS records are founding members, and which of them is this one (`--discovery-srv`).
 ///

@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 /// Founders in the v2 API of an etcd cluster or a discovery service (`--discovery`): the key `<token>/_config/size`, and a key
 /// `<token>/<member id>` for each of them.

@@ -1,8 +1,9 @@
-import Base
-import Client
 import CommandLine
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import EtcdWire
+import MemberFlags
 
 /// The members of a running cluster, as one of them has answered.
 package struct MemberListing: Sendable {

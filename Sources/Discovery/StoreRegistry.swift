@@ -1,7 +1,8 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import MemberFlags
 
 /// Founders in the v3 API of an etcd cluster or a discovery service (`--discovery-endpoints`), under the keys that members of 3.6 use:
 /// `/_etcd/registry/<token>/_config/size`, and `/_etcd/registry/<token>/members/<member id>` for each of them.

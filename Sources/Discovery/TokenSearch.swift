@@ -1,6 +1,7 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
 
 /// Finds the founding members through a token: this member registers, waits until there are as many as the token is for, and takes those
 /// that came first.

@@ -1,6 +1,6 @@
 import APIV2
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
 import StoreV2
 
 // What the service answers to plain requests. The v2 protocol's JSON has the keys as the public service shows them, below

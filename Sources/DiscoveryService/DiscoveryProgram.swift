@@ -1,10 +1,11 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 import Glibc
-import HTTP
 import Member
-import Platform
+import Service
 
 /// The program `etcd-discovery`: the service with which the members of a new cluster find each other.
 package enum DiscoveryProgram {
@@ -32,28 +33,20 @@ package enum DiscoveryProgram {
             ) { input in serve(input.flags) }, style: .plain)
     }
 
-    private static let version = Command("version", "Print the version of this program") { _ in
-        StandardStreams.output("etcd-discovery version: \(Release.version)\n")
-        return 0
-    }
+    private static let version = ServiceProgram.versionCommand(of: "etcd-discovery")
 
     private static func serve(_ flags: CommandFlags) -> Int32 {
         let settings: ServiceSettings
         do throws(UsageError) { settings = try ServiceSettings(flags, environment: ProcessEnvironment.all) } catch {
-            StandardStreams.errorLine("Error: \(error.message)")
-            return error.status
+            return ServiceProgram.refuse(error)
         }
         let logger = Logger(level: settings.logLevel)
-        Logger.bootstrap(logger)
-        do throws(StartError) {
+        return ServiceProgram.run("the discovery service", logger: logger) { () throws(StartError) in
             let service = try DiscoveryServer(settings, logger: logger)
             guard settings.cluster == nil else { return try service.run(until: .signal) }
             let store = try TokenStore.start(in: settings.dataDirectory, logger: logger)
             try service.start()
             return store.run()
-        } catch {
-            logger.error("the discovery service cannot start", ["error": .string(error.description)])
-            return 1
         }
     }
 }

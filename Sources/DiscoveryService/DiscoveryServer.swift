@@ -1,9 +1,10 @@
-import Base
-import Client
 import CommandLine
-import HTTP
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 import Member
-import Platform
+import Service
 
 /// The service's listeners, and the loop that serves them.
 struct DiscoveryServer: Sendable {
@@ -27,10 +28,7 @@ struct DiscoveryServer: Sendable {
             do throws(TLSError) { try made.current() } catch { throw StartError(error.description) }
             credentials = made
         }
-        do throws(ListenError) { listeners = try Listeners.open(settings.listenURLs, Socket.ListenOptions(), credentials, flag: "listen-urls") } catch
-        {
-            throw StartError(error.description)
-        }
+        listeners = try Listeners.open(settings.listenURLs, Socket.ListenOptions(), credentials, flag: "listen-urls")
         for url in settings.listenURLs { logger.info("serving discovery", ["url": .string(url.text)]) }
     }
 
@@ -50,7 +48,8 @@ struct DiscoveryServer: Sendable {
         // A member in this process has done so.
         if end == .signal { MemoryLimit.adopt(logger) }
         do {
-            let loop = try EventLoop()
+            let service = try ServiceLoop(logger: logger)
+            let loop = service.loop
             let channel = Channel(loop, try configuration())
             let registry = Registry(channel, lifetime: settings.tokenLifetime, keysMax: settings.keysMax)
             let metrics = ServiceMetrics()
@@ -63,13 +62,6 @@ struct DiscoveryServer: Sendable {
                 loop: loop, limits: limits, group: group, grpc: calls, http: requests, delegate: LoggingDelegate(loop, logger))
             requests.server = server
             calls.server = server
-            var signals: Signals?
-            if end == .signal {
-                signals = try Signals(loop) { [logger] number in
-                    logger.info("received signal; shutting down", ["signal": .int(Int64(number))])
-                    server.beginDrain(deadline: loop.now + .seconds(5))
-                }
-            }
             let opening = Opening(registry, loop, settings.fixedTokens, logger) { [listeners, logger] in
                 do throws(SystemError) { for listener in listeners { try server.serve(listener) } } catch {
                     logger.error("the discovery service cannot serve", ["error": .string("\(error)")])
@@ -77,8 +69,7 @@ struct DiscoveryServer: Sendable {
                 }
             }
             opening.goOn()
-            loop.run()
-            signals?.cancel()
+            if end == .signal { try service.run { _ in server.beginDrain(deadline: loop.now + .seconds(5)) } } else { loop.run() }
             channel.close()
             return 0
         } catch { throw StartError("\(error)") }

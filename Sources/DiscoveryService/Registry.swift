@@ -1,8 +1,8 @@
-import Base
-import Client
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// Tokens, and the founders that have registered under them: keys of an etcd cluster, where members of 3.6 look for them.
 ///

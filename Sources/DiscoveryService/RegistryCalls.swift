@@ -1,8 +1,8 @@
-import Base
-import Client
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// The v3 protocol of discovery: members of 3.6 read, register and watch keys of their token as if this were an etcd.
 ///

@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 
 /// What the service counts.
 struct ServiceMetrics {

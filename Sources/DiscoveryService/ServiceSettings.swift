@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 /// The settings of the discovery service, from flags and environment variables.
 struct ServiceSettings: Sendable {

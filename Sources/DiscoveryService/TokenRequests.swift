@@ -1,11 +1,11 @@
 import APIV2
-import Base
-import Client
 import CommandLine
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import StoreV2
-import Wire
 
 /// The service's plain HTTP requests: new tokens, the v2 protocol by which members register, and pages for browsers.
 ///

@@ -1,8 +1,10 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 import Member
-import Platform
+import MemberFlags
+import Service
 
 /// The service's own store: a member without others, which only this process can reach. Its sockets lie beside its data directory.
 enum TokenStore {

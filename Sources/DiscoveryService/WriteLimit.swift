@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// How much each address may write. Loop's thread.
 final class WriteLimit {

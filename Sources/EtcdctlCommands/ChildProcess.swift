@@ -1,6 +1,6 @@
 import CommandLine
+import EtcdPlatform
 import Glibc
-import Platform
 
 /// A program that runs while the client's loop goes on. Its standard input is empty, as with etcd's own tool.
 final class ChildProcess {

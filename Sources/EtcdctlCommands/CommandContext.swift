@@ -1,9 +1,9 @@
-import Base
-import Client
 import CommandLine
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// The context of one run of a command: its arguments and flags, the environment, the output format, and the client.
 ///

@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 /// The endpoints that a domain's DNS records list, for `--discovery-srv`.
 enum DiscoveredEndpoints {

@@ -1,7 +1,7 @@
-import Base
 import CommandLine
+import EtcdBase
+import EtcdPlatform
 import Glibc
-import Platform
 
 /// The tool's commands, and the flags that they have in common.
 package enum EtcdctlProgram {

@@ -1,5 +1,5 @@
-import Base
 import CommandLine
+import EtcdBase
 
 /// A call of a command, with its arguments and flags; the environment may set more flags.
 struct Invocation: Sendable {

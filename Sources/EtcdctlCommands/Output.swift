@@ -1,6 +1,6 @@
-import Base
 import CommandLine
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// How results are printed.
 enum OutputFormat: String {

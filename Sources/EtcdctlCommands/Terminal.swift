@@ -1,4 +1,4 @@
-import CSystem
+import CEtcdSystem
 import CommandLine
 import Glibc
 

@@ -1,5 +1,6 @@
 import CommandLine
-import Platform
+import EtcdPlatform
+import Offline
 
 /// `etcdutl backup`.
 enum BackupCommand {

@@ -1,5 +1,6 @@
 import CommandLine
-import Platform
+import EtcdPlatform
+import Offline
 
 /// `etcdutl certificates`: an authority, and what it signs for the members and clients of a cluster. etcd's tool has no such command.
 enum CertificatesCommand {

@@ -1,6 +1,8 @@
-import Base
 import CommandLine
-import Platform
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import Offline
 import Storage
 import StoreV2
 

@@ -1,6 +1,7 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import Offline
 import Storage
 
 /// `etcdutl defrag`: returns free space in a stopped member's database to the file system.
@@ -24,7 +25,7 @@ enum DefragmentCommand {
     private static func defragment(_ member: borrowing StoppedMember) throws {
         let database = member.database
         let before = try FileDescriptor(database).size()
-        EtcdutlProgram.logger.info(
+        Logger.tool.info(
             "defragmenting",
             [
                 "path": .string(database), "current-db-size-bytes": .int(Int64(before)),
@@ -33,7 +34,7 @@ enum DefragmentCommand {
         let began = Clock.now
         try member.openDatabase().makeWriter().defragment()
         let after = try FileDescriptor(database).size()
-        EtcdutlProgram.logger.info(
+        Logger.tool.info(
             "finished defragmenting directory",
             [
                 "path": .string(database), "current-db-size-bytes-diff": .int(Int64(after - before)),

@@ -1,8 +1,9 @@
-import Base
 import Cluster
 import CommandLine
+import EtcdBase
+import EtcdPlatform
 import Glibc
-import Platform
+import Offline
 
 /// `etcdutl`: works on data directories and snapshot files, never on a running member. It never changes a snapshot file.
 ///
@@ -45,9 +46,6 @@ package enum EtcdutlProgram {
             return error.status
         }
     }
-
-    /// Logs for users, as etcd's tools do: one line of text for each message.
-    static var logger: Logger { Logger(format: .console, outputs: [.standardError]) }
 }
 
 /// How results are printed.

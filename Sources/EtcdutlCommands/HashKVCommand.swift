@@ -1,5 +1,6 @@
-import Base
 import CommandLine
+import EtcdBase
+import Offline
 
 /// `etcdutl hashkv`: the hash that members compare with each other, computed for a snapshot file or a Go member's database.
 enum HashKVCommand {

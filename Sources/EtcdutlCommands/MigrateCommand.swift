@@ -1,7 +1,9 @@
-import Base
 import Cluster
 import CommandLine
-import Platform
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import Offline
 import Storage
 import StoreV2
 
@@ -47,7 +49,7 @@ enum MigrateCommand {
         let version = try Membership(clusterID: .zero, from: backend).version ?? Version(3, 5)
         if let problem = problem(target, cluster: version) {
             guard isForced else { throw ToolError(problem) }
-            EtcdutlProgram.logger.warn("going on because of --force", ["problem": .string(problem)])
+            Logger.tool.warn("going on because of --force", ["problem": .string(problem)])
         }
         if let newest = try member.directory.snapshots.names().last, newest.index > backend.appliedIndex {
             throw ToolError(
@@ -56,7 +58,7 @@ enum MigrateCommand {
         let remains = target < Version(3, 6) ? nil : try V2Remains(MemberFiles(member.directory.path, log: ""), inDatabase: false).problem
         if let problem = try remains ?? problemOfV2Keys(backend, member) {
             guard isForced else { throw ToolError(problem) }
-            EtcdutlProgram.logger.warn("going on because of --force", ["problem": .string(problem)])
+            Logger.tool.warn("going on because of --force", ["problem": .string(problem)])
         }
         let snap = member.directory.snap
         let building = "\(snap)/tmp-migrate.db"
@@ -69,7 +71,7 @@ enum MigrateCommand {
         try Files.syncDirectory(snap)
         for name in try Files.list(snap) where name.hasPrefix("lmdb") { try Files.remove("\(snap)/\(name)") }
         try Files.syncDirectory(snap)
-        EtcdutlProgram.logger.info(
+        Logger.tool.info(
             "the data directory is ready for a Go etcd",
             [
                 "data-dir": .string(member.directory.path), "target-version": .string("\(target.major).\(target.minor)"),

@@ -1,5 +1,6 @@
-import Base
 import CommandLine
+import EtcdBase
+import Offline
 
 /// The commands of `etcdutl` that `etcdctl` has too in release 3.5, where most scripts call them.
 package enum OfflineCommands {

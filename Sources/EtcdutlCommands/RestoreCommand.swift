@@ -1,7 +1,9 @@
-import Base
 import Cluster
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
+import Offline
 
 /// `etcdutl snapshot restore`: its flags, and the new cluster that they describe.
 enum RestoreCommand {
@@ -59,7 +61,7 @@ enum RestoreCommand {
             snapshot: snapshot, name: name, dataDirectory: directory,
             walDirectory: flags.text("wal-dir").isEmpty ? nil : flags.text("wal-dir"), founders: try founders(flags),
             token: flags.text("initial-cluster-token"), skipsHashCheck: flags.bool("skip-hash-check"), revisionBump: bump,
-            marksCompacted: flags.bool("mark-compacted"), logger: EtcdutlProgram.logger)
+            marksCompacted: flags.bool("mark-compacted"), logger: Logger.tool)
         try work.run { done, of in
             total = of
             bar.update(done, of: of) { GoText.size(UInt64(clamping: $0)) }

@@ -1,6 +1,7 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import Offline
 import Storage
 
 /// `etcdutl snapshot salvage`: for a member whose database is damaged when nothing else has its data.

@@ -1,5 +1,6 @@
-import Base
 import CommandLine
+import EtcdBase
+import Offline
 import Storage
 
 /// `etcdutl snapshot status`: what is in a snapshot file, without restoring it.

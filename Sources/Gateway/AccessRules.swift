@@ -1,5 +1,5 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
 
 /// Which web pages may send requests, and under which host names. It protects members that a browser can reach and strangers cannot,
 /// such as one on the developer's own machine.

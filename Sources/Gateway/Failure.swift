@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// How a failed call looks in HTTP: the form and statuses of etcd 3.6 (errors.tsv, "gateway").
 enum Failure {

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// What the operator has decided about plain requests.
 package struct GatewaySettings: Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Finds the end of a JSON object in text that arrives in pieces, by its brackets and quotes alone. Whether it is well formed is for
 /// the reader to say.

@@ -1,9 +1,10 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// A gRPC call made by JSON. Requests of one unary route share one; a stream has its own, which keeps the place in its text.
-final class JSONCall: CallTranslation {
+final class JSONCall {
+    let longTranslations: LongTranslations
     private let route: Route
     /// `?text=1`: keys and values are plain text.
     private let bytesAreText: Bool
@@ -11,16 +12,21 @@ final class JSONCall: CallTranslation {
     /// A stream of answers takes one request. What follows it in the body is ignored.
     private var hasRequest = false
 
-    init(_ route: Route, bytesAreText: Bool) {
+    init(_ route: Route, bytesAreText: Bool, _ longTranslations: LongTranslations) {
+        self.longTranslations = longTranslations
         self.route = route
         self.bytesAreText = bytesAreText
     }
 
     var path: Bytes { route.call }
+    /// Of successful responses.
     var fields: ResponseFields { route.fields }
+    var isUnary: Bool { route.shape == .unary }
 
     // MARK: Requests
 
+    /// Appends the message that `text` stands for: the whole body of a unary call, else one message as `messageEnd` found it. Empty
+    /// text is the body of a streaming call that had no message.
     func message(from text: RawSpan, into message: inout ByteBuffer) throws(GRPCStatus) {
         let isEmpty = blanks(before: text) == text.byteCount
         hasRequest = route.shape == .serverStream
@@ -37,6 +43,7 @@ final class JSONCall: CallTranslation {
         }
     }
 
+    /// How many of the first bytes belong to no message. Called between two messages of a stream.
     func blanks(before text: RawSpan) -> Int {
         if hasRequest { return text.byteCount }
         var count = 0
@@ -44,10 +51,12 @@ final class JSONCall: CallTranslation {
         return count
     }
 
+    /// Where the present message of a stream ends, seen from the start of the next bytes; nil when they all belong to it and it goes on.
     func messageEnd(in text: RawSpan) -> Int? { boundary.end(in: text) }
 
     // MARK: Responses
 
+    /// The body that answers a unary call; nil when it would be much longer than `bytesMax`.
     func response(_ message: Bytes, bytesMax: Int) throws(GRPCStatus) -> Bytes? {
         var json = writer()
         json.bytesMax = bytesMax
@@ -55,7 +64,8 @@ final class JSONCall: CallTranslation {
         return json.isCutOff ? nil : json.take()
     }
 
-    func longAnswer() -> (any LongAnswerTranslation)? {
+    /// For one long answer of a unary call. Nil: it can only be translated at once.
+    func longAnswer() -> LongAnswerText? {
         switch route.call.string {
         case "/etcdserverpb.KV/Range": LongAnswerText(.range, writer())
         case "/etcdserverpb.KV/DeleteRange": LongAnswerText(.deletion, writer())
@@ -64,6 +74,7 @@ final class JSONCall: CallTranslation {
         }
     }
 
+    /// One message of a stream, in one or two parts.
     func part(_ message: Bytes, rest: Bytes?) throws(GRPCStatus) -> Bytes {
         var json = writer()
         json.open()
@@ -93,5 +104,6 @@ final class JSONCall: CallTranslation {
         return Failure.answer(status.code, status.message, lastPart(status))
     }
 
+    /// How a stream that has begun says that it failed.
     func lastPart(_ status: GRPCStatus) -> Bytes { Failure.line(status.code, status.message) }
 }

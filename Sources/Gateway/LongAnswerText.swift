@@ -1,11 +1,11 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// The JSON of a long answer, piece by piece: of a range, a deletion, or a transaction with such in it. Only one piece of it is decoded at a time.
 ///
 /// Relies on the order in which members encode the fields of their answers, that of their numbers.
-final class LongAnswerText: LongAnswerTranslation {
+final class LongAnswerText {
     enum Kind { case range, deletion, transaction, operation }
 
     /// A message of which not all fields are written.
@@ -30,6 +30,7 @@ final class LongAnswerText: LongAnswerTranslation {
     /// Other answers come in parts that do not hold whole fields.
     var takesParts: Bool { levels[0].kind == .range }
 
+    /// The text of the next fields of `part`, about `bytesMax` bytes of them. Moves `position`, to the part's end at last.
     func text(of part: Bytes, from position: inout Int, bytesMax: Int, isLast: Bool) throws(GRPCStatus) -> Bytes {
         levels[0].end = part.count
         let stop = min(position + bytesMax, part.count)

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// A path of the gateway and the gRPC call behind it.
 struct Route {
@@ -47,17 +47,18 @@ struct RouteTable {
         let route: Route
         private let shared: (base64: JSONCall, text: JSONCall)
 
-        init(_ route: Route) {
+        init(_ route: Route, _ long: LongTranslations) {
             self.route = route
-            shared = (JSONCall(route, bytesAreText: false), JSONCall(route, bytesAreText: true))
+            shared = (JSONCall(route, bytesAreText: false, long), JSONCall(route, bytesAreText: true, long))
         }
 
         func translation(bytesAreText: Bool) -> JSONCall {
             switch route.shape {
             case .unary: break
             // A snapshot is no text, whatever its pieces look like.
-            case .serverStream where route.path == "maintenance/snapshot": return JSONCall(route, bytesAreText: false)
-            case .serverStream, .bidirectional: return JSONCall(route, bytesAreText: bytesAreText)
+            case .serverStream where route.path == "maintenance/snapshot":
+                return JSONCall(route, bytesAreText: false, shared.text.longTranslations)
+            case .serverStream, .bidirectional: return JSONCall(route, bytesAreText: bytesAreText, shared.text.longTranslations)
             }
             return bytesAreText ? shared.text : shared.base64
         }
@@ -67,10 +68,11 @@ struct RouteTable {
     private var byLength: [[(path: Bytes, calls: Calls)]] = []
 
     init() {
+        let long = LongTranslations()
         for route in Route.all() {
             let path = Bytes(route.path)
             while byLength.count <= path.count { byLength.append([]) }
-            byLength[path.count].append((path, Calls(route)))
+            byLength[path.count].append((path, Calls(route, long)))
         }
     }
 

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The keys that are attached to each lease: one list for each lease, and a hash table over (lease, key), so that a key is found and
 /// removed in O(1) also if its lease has a hundred thousand keys.

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A lease as the bucket `lease` stores it: the key is the id in big-endian order, the value a leasepb.Lease (formats.md §4.2).
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The leases of a member: ids, deadlines and attached keys.
 ///

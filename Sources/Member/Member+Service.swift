@@ -1,6 +1,7 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
 
 /// What those who operate a running member want of it: other settings (SIGHUP), and signs of life (systemd).
 extension Member {

@@ -1,17 +1,20 @@
 import APIV2
-import Base
-import CSystem
+import CEtcdSystem
 import Cluster
 import CommandLine
+import DataFiles
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Gateway
-import HTTP
 import MVCC
+import MemberFlags
 import Peer
-import Platform
 import Raft
 import Replica
+import Service
 import Storage
-import Wire
 
 /// A running member: its threads, and how they start and stop.
 ///
@@ -71,7 +74,7 @@ package final class Member {
         self.settingsSource = settingsSource
         latestSettings = flags.settings
         logInbox = LogInbox()
-        replicaInbox = ReplicaInbox(log: logInbox)
+        replicaInbox = ReplicaInbox(log: logInbox, sharesTurns: flags.sharesTurns)
         metrics = MemberMetrics(isExtensive: flags.metrics == .extensive)
         do throws(SystemError) { (loop, peerLoop) = (try EventLoop(), try EventLoop()) } catch { throw StartError("\(error)") }
         control = Mailbox(waker: loop.waker)
@@ -97,6 +100,7 @@ package final class Member {
         clients = try makeClientLoops(clientThreads, connections, status, found.clusterID)
         // A process that may use one processor would take the time for polling from its own work.
         if processors > 1 { for own in clients.map(\.loop) + [peerLoop] { own.pollTime = flags.busyPollTime } }
+        if !flags.sharesTurns { for own in clients.map(\.loop) + [peerLoop] { own.keepTurns() } }
         let peers = try start(found, connections, status, security.dialer)
         do throws(SystemError) {
             for listener in peerListeners {
@@ -123,6 +127,7 @@ package final class Member {
             isEnabled: flags.enableGRPCGateway, corsOrigins: flags.corsOrigins, hostWhitelist: flags.hostWhitelist,
             bodyLimitV2: flags.enableV2 ? KeysRequest.bodyLimit : nil,
             pageAccessV2: PageAccessV2(namesAllOrigins: flags.namesAllOrigins, isV2Requested: flags.isV2Open))
+        let pages = MemberRoutes(metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil)
         var clients: [ClientLoop] = []
         // Each turn of a loop asks all its servers whether there is something to do: none is made without a listener.
         for index in 0..<count + (flags.listenMetricsURLs.isEmpty ? 0 : 1) {
@@ -131,14 +136,15 @@ package final class Member {
             let own: EventLoop
             do throws(SystemError) { own = sharesThread ? loop : try EventLoop() } catch { throw StartError("\(error)") }
             let isForClients = index < count
+            let audience: Audience = isForClients ? .clients : .scrapers
             clients.append(
                 ClientLoop(
-                    index: UInt8(index), audience: isForClients ? .clients : .scrapers, loop: own,
+                    index: UInt8(index), audience: audience, loop: own,
                     limits: isForClients ? clientLimits : scraperLimits, group: isForClients ? clientGroup : scraperGroup,
                     replica: replicaInbox, shared: status, metrics: metrics, logger: logger, signedTokens: signedTokens,
                     tracer: isForClients ? tracing?.makeTracer() : nil, gateway: gateway,
-                    settingsV2: flags.enableV2 ? SettingsV2(clusterID: clusterID, name: flags.name) : nil, onDrained: { control.post(.drained) }))
-            clients[index].loginInterval = Interval(nanoseconds: max(flags.authTokenLifetime.nanoseconds / 3, 100_000_000))
+                    routes: { pages.routes(for: audience, $0) }, onDrained: { control.post(.drained) }))
+            clients[index].coordinated.loginInterval = Interval(nanoseconds: max(flags.authTokenLifetime.nanoseconds / 3, 100_000_000))
         }
         return clients
     }
@@ -146,16 +152,16 @@ package final class Member {
     /// Every loop accepts from every listener, so that none depends on another being idle, and gives the connection to the loop that
     /// has the fewest.
     private func serveClients(_ listeners: [Listener], _ httpListeners: [Listener], _ metricsListeners: [Listener]) throws(SystemError) {
-        let serving = clients.filter { $0.audience == .clients }
+        let serving = clients.dropLast(metricsListeners.isEmpty ? 0 : 1)
         for client in serving {
             let others = serving.filter { $0 !== client }.map(\.server.seat)
             for listener in listeners { try client.server.serve(listener, httpListeners.isEmpty ? .all : .grpc, with: others) }
             for listener in httpListeners { try client.server.serve(listener, .http, with: others) }
         }
         for listener in metricsListeners { try clients.last?.server.serve(listener) }
-        for client in serving.dropFirst() {
+        for (index, client) in serving.enumerated().dropFirst() {
             let box = ClientLoopBox(client: client)
-            threads.append(try Thread.start(name: "clients-\(client.index)") { box.client.loop.run() })
+            threads.append(try Thread.start(name: "clients-\(index)") { box.client.loop.run() })
         }
     }
 
@@ -165,8 +171,7 @@ package final class Member {
         var options = Socket.ListenOptions()
         options.reusePort = flags.socketReusePort
         options.listensAtOnce = listensAtOnce
-        let listeners: [Listener]
-        do throws(ListenError) { listeners = try Listeners.open(urls, options, credentials, flag: flag) } catch { throw StartError("\(error)") }
+        let listeners = try Listeners.open(urls, options, credentials, flag: flag)
         for url in urls {
             let listener = listeners[Listeners.position(of: url, among: urls)]
             logger.info("listening for \(purpose)", ["url": .string(url.text), "address": .string(listener.address.description)])

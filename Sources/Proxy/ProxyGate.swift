@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdHTTP
 import Gateway
-import HTTP
 
 /// Turns JSON requests into calls, as a member does. Requests of the v2 API go to members as they are, and members decide which web pages may
 /// send them. The name of the host is checked here for all: members do so only without TLS, and theirs may have it.

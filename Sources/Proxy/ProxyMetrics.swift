@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 
 /// What the proxy counts. Each part registers its own in `registry`.
 struct ProxyMetrics: Sendable {

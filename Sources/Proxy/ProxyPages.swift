@@ -1,7 +1,7 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 
 /// Plain requests: the proxy's own pages, and all others for the members. Loop's thread.
 final class ProxyPages: HTTPService {

@@ -1,8 +1,8 @@
 import CommandLine
+import EtcdHTTP
+import EtcdPlatform
 import Glibc
-import HTTP
-import Member
-import Platform
+import Service
 
 /// The program `etcd-proxy`: one address for all clients of a cluster.
 package enum ProxyProgram {
@@ -25,10 +25,7 @@ package enum ProxyProgram {
                 etcd-proxy gateway --listen-addr 0.0.0.0:2379 --discovery-srv example.com
                 """, subcommands: [grpc(named: "grpc"), http, gateway(named: "gateway"), version]), style: .plain)
 
-    private static let version = Command("version", "Print the version of this program") { _ in
-        StandardStreams.output("etcd-proxy version: \(Release.version)\n")
-        return 0
-    }
+    private static let version = ServiceProgram.versionCommand(of: "etcd-proxy")
 
     /// Also the command `etcd grpc-proxy start`.
     static func grpc(named name: String) -> Command {
@@ -45,31 +42,19 @@ package enum ProxyProgram {
     static func gateway(named name: String) -> Command {
         Command(name, "Pass on connections without looking into them", flags: ProxyFlags.gateway) { input in
             let settings: TunnelSettings
-            do throws(UsageError) { settings = try TunnelSettings(input.flags) } catch { return refuse(error) }
-            return run(Logger()) { logger throws(StartError) in try TunnelServer.run(settings, logger: logger) }
+            do throws(UsageError) { settings = try TunnelSettings(input.flags) } catch { return ServiceProgram.refuse(error) }
+            let logger = Logger()
+            return ServiceProgram.run("the proxy", logger: logger) { () throws(StartError) in try TunnelServer.run(settings, logger: logger) }
         }
     }
 
     private static func serve(_ mode: ProxySettings.Mode, _ flags: CommandFlags) -> Int32 {
         let settings: ProxySettings
-        do throws(UsageError) { settings = try ProxySettings(mode, flags) } catch { return refuse(error) }
+        do throws(UsageError) { settings = try ProxySettings(mode, flags) } catch { return ServiceProgram.refuse(error) }
         return serve(settings, logger: Logger(level: settings.logLevel))
     }
 
     static func serve(_ settings: ProxySettings, logger: Logger) -> Int32 {
-        run(logger) { logger throws(StartError) in try ProxyServer(settings, logger: logger).run() }
-    }
-
-    private static func refuse(_ error: UsageError) -> Int32 {
-        StandardStreams.errorLine("Error: \(error.message)")
-        return error.status
-    }
-
-    private static func run(_ logger: Logger, _ serve: (Logger) throws(StartError) -> Int32) -> Int32 {
-        Logger.bootstrap(logger)
-        do throws(StartError) { return try serve(logger) } catch {
-            logger.error("the proxy cannot start", ["error": .string(error.description)])
-            return 1
-        }
+        ServiceProgram.run("the proxy", logger: logger) { () throws(StartError) in try ProxyServer(settings, logger: logger).run() }
     }
 }

@@ -1,10 +1,10 @@
-import Base
-import CSystem
-import Client
+import CEtcdSystem
 import CommandLine
-import HTTP
-import Member
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import Service
 
 /// A proxy for requests: its listeners, and the loop that serves them.
 struct ProxyServer {
@@ -18,14 +18,8 @@ struct ProxyServer {
         self.settings = settings
         self.logger = logger
         let credentials = try Self.credentials(settings, logger)
-        listeners = try Self.listen(settings.listenURLs, credentials, flag: "listen-addr")
-        metricsListeners = try Self.listen(settings.metricsURLs, credentials, flag: "metrics-addr")
-    }
-
-    private static func listen(_ urls: [TransportURL], _ credentials: TLSCredentials?, flag: String) throws(StartError) -> [Listener] {
-        do throws(ListenError) { return try Listeners.open(urls, Socket.ListenOptions(), credentials, flag: flag) } catch {
-            throw StartError(error.description)
-        }
+        listeners = try Listeners.open(settings.listenURLs, Socket.ListenOptions(), credentials, flag: "listen-addr")
+        metricsListeners = try Listeners.open(settings.metricsURLs, Socket.ListenOptions(), credentials, flag: "metrics-addr")
     }
 
     private static func credentials(_ settings: ProxySettings, _ logger: Logger) throws(StartError) -> TLSCredentials? {
@@ -49,7 +43,8 @@ struct ProxyServer {
     func run() throws(StartError) -> Int32 {
         MemoryLimit.adopt(logger)
         do {
-            let loop = try EventLoop()
+            let service = try ServiceLoop(logger: logger)
+            let loop = service.loop
             let metrics = ProxyMetrics()
             let own = OwnAddresses(listeners + metricsListeners)
             let channel = Channel(loop, try settings.members.connectable(besides: own, logger: logger), writesOncePerTurn: true)
@@ -74,13 +69,6 @@ struct ProxyServer {
             let pagesForScrapers = ProxyPages(settings, metrics, reverse(), isForScrapers: true)
             let scrapers = HTTPServer(loop: loop, limits: scraperLimits, group: scraperGroup, http: pagesForScrapers, delegate: delegate)
             pagesForScrapers.server = scrapers
-            let signals = try Signals(loop) { [logger] number in
-                logger.info("received signal; shutting down", ["signal": .int(Int64(number))])
-                relay.withdraw {
-                    relay.drain()
-                    server.beginDrain(deadline: Clock.now + .seconds(5))
-                }
-            }
             directory.start()
             relay.start()
             for listener in listeners { try server.serve(listener) }
@@ -91,13 +79,14 @@ struct ProxyServer {
                     "mode": .string(settings.mode.rawValue), "listen-addr": .strings(settings.listenURLs.map(\.text)),
                     "endpoints": .strings(channel.configuration.endpoints.map(\.text)),
                 ])
-            let service = ServiceManager(environment: ProcessEnvironment.all, processID: getpid())
-            service.tell(.ready)
             let memoryReturn = MemoryReturn(on: loop)
-            loop.run()
+            try service.run { _ in
+                relay.withdraw {
+                    relay.drain()
+                    server.beginDrain(deadline: Clock.now + .seconds(5))
+                }
+            }
             memoryReturn.stop()
-            service.tell(.stopping)
-            signals.cancel()
             scrapers.shutDown()
             server.shutDown()
             relay.stop()

@@ -1,9 +1,10 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 import Gateway
-import HTTP
-import Platform
+import MemberFlags
 
 extension ProxySettings {
     /// For `etcd --proxy`, and for a member that has come too late for its cluster. `peerURLs` and `dialer` lead to members.

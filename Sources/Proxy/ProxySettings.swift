@@ -1,9 +1,9 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 import Gateway
-import HTTP
-import Platform
 
 /// The settings of a proxy for requests, wherever they come from.
 struct ProxySettings: Sendable {

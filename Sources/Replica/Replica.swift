@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// The member without its I/O: it decides what becomes of requests, messages and time, and says what is to be done.
 ///
@@ -51,6 +51,8 @@ package struct Replica: ~Copyable {
 
     /// Who leads, since when, and what this member has to do about it.
     var leadership: Leadership
+    /// Messages to followers that wait a moment for the next entries.
+    var commitNews: CommitNews
     /// Membership changes, versions and comparisons of the data.
     var monitors = ClusterMonitors()
     /// What the driver was last told about the cluster.
@@ -84,6 +86,7 @@ package struct Replica: ~Copyable {
         compactions = CompactionTracking(configuration.autoCompaction, now: now)
         snapshots = SnapshotTracking(index: self.state.applied)
         leadership = Leadership(now: now)
+        commitNews = CommitNews(wait: configuration.commitNewsWait)
         meter = RequestMeter(clock: configuration.stopwatch)
         self.now = now
         nextTick = now + configuration.tick
@@ -124,6 +127,23 @@ package struct Replica: ~Copyable {
         /// Nothing but time has passed.
         case tick
 
+        /// About how many requests this is worth. Nil: it is rare, or may take long.
+        package var weight: Int? {
+            switch self {
+            case .requests(let batch): batch.weight
+            case .persisted(_, let entries): entries.count
+            case .peer(let messages): Self.weight(of: messages)
+            case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .appendsBegin, .snapshotSent,
+                .callAnswered, .passwordDone, .diskSpace, .tick:
+                nil
+            }
+        }
+
+        static func weight(of messages: [Message]) -> Int { messages.reduce(0) { $0 + ($1.kind == .appendResponse ? 0 : max(1, $1.entries.count)) } }
+
+        /// A turn with no more than this is one for a lone client, or a few.
+        package static var lightWeight: Int { 4 }
+
         /// Says only that entries are durable, here or on other members.
         package var isNews: Bool {
             switch self {
@@ -140,14 +160,19 @@ package struct Replica: ~Copyable {
     package mutating func step(_ input: consuming Input, now: Instant, into effects: inout Effects) {
         advance(to: now)
         switch input {
-        case .requests(let batch): admit(batch, into: &effects)
-        case .persisted(let number, _):
+        case .requests(let batch):
+            commitNews.turnWeight += batch.weight
+            admit(batch, into: &effects)
+        case .persisted(let number, let entries):
+            commitNews.turnWeight += entries.count
             raft.persisted(through: number)
             installIfDurable(through: number, into: &effects)
         case .snapshotSaved(let index): snapshotSaved(index)
         case .committed(let id): databaseCommitted(id, into: &effects)
         case .finished(let job, let result): jobFinished(job, result, into: &effects)
-        case .peer(let messages): receive(messages, isConfirmed: true, into: &effects)
+        case .peer(let messages):
+            commitNews.note(messages, now: self.now)
+            receive(messages, isConfirmed: true, into: &effects)
         case .posted(let messages): receive(messages, isConfirmed: false, into: &effects)
         case .snapshotReceived(let message, let file): receive(message, file, into: &effects)
         case .unreachable(let member): raft.reportUnreachable(member)
@@ -167,6 +192,7 @@ package struct Replica: ~Copyable {
     package mutating func flush(now: Instant, into effects: inout Effects) {
         advance(to: now)
         runPhases(into: &effects)
+        holdBackCommitNews(&effects)
         // Whatever this turn has made may come from the damaged data: answers, entries, messages, rows.
         if state.store.backend.isDamaged { effects.fatal = state.store.backend.fault?.reasonToEnd }
         precondition(state.applied <= raft.committed, "only committed entries may be applied")
@@ -184,6 +210,7 @@ package struct Replica: ~Copyable {
         consider(passwords.nextDeadline)
         consider(leaseCalls.nextDeadline)
         consider(leadership.nextDeadline)
+        consider(commitNews.deadline)
         consider(monitors.nextDeadline(after: now))
         consider(compactions.nextDeadline)
         consider((watches.hasWork || longAnswers.hasWork) && !isBacklogged ? now : watches.nextDeadline)
@@ -200,6 +227,9 @@ package struct Replica: ~Copyable {
 
     /// Whether anything can come of news (`Input.isNews`). If not, the driver may keep it for the next turn, which it would only make longer now.
     package var isNewsAwaited: Bool { raft.isNewsAwaited || snapshots.receiving.hasArrived || isInstalling }
+
+    /// Until then a turn is likely to bring `nextDeadline` forward to `commitNewsWait` after itself, and the next one to take that back.
+    package var earlyDeadlinesUntil: Instant { commitNews.expectedUntil }
 
     /// Closes the view of the database while `body` runs, which may enlarge its map. Between two turns.
     package mutating func withoutReader(_ body: () -> Void) { state.store.backend.withoutReader(body) }
@@ -233,6 +263,13 @@ extension Replica {
         checkForCorruption(into: &effects)
         writeDatabase(into: &effects)
         publish(into: &effects)
+    }
+
+    private mutating func holdBackCommitNews(_ effects: inout Effects) {
+        defer { commitNews.turnWeight = 0 }
+        guard commitNews.wait > .zero, !effects.messages.isEmpty || commitNews.deadline <= now else { return }
+        let hasAnswers = effects.responses.contains { !$0.isEmpty }
+        commitNews.sift(&effects.messages, hasAnswers: hasAnswers, now: now)
     }
 
     private mutating func advance(to time: Instant) {

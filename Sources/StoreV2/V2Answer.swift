@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The head of the replica's answer to a v2 request: what becomes the HTTP status and headers. The rest of the answer's bytes is the body:
 /// the JSON of an event, a listing or an error, with its newline, and with keys as clients know them (without `/1`).
@@ -10,7 +10,7 @@ import Base
 ///   RequestMethod.v2Watch    a stream: first a head without a body, then the text of one event with its newline in each message, to be
 ///                            sent as it is; the stream ends after the first event unless `Stream` is set. A refused watch is answered
 ///                            like `v2`, with one message
-///   RequestMethod.v2WatchClosed   the client has left; no bytes
+///   FlowSignal.v2WatchClosed      the client has left
 ///   RequestMethod.v2Statistics    the text of /v2/stats/store; no bytes
 /// ```
 /// A request without a result, as during an election, fails as a gRPC call does: its text is the cause of an error 300.

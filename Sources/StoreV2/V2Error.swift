@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Why a v2 request was refused: a code and its text (errors.tsv), a cause, and the store's index at that time.
 package struct V2Error: Error, Equatable, Sendable {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// What a request has done to the v2 store: the answer to the client, what watchers see, and what the history keeps.
 package struct V2Event: Equatable, Sendable {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The last 1,000 events, from which a watch can begin in the past (v2.md §5). Decides which of them a watch would have seen.
 struct V2History {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A key or directory as answers and events of the v2 API show it. Plain data, for any thread.
 package struct V2Node: Equatable, Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A path as the v2 store knows it: it begins with a slash and ends without one, and has no empty component, `.` or `..`.
 package struct V2Path: Equatable, Sendable {

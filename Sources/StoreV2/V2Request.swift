@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A request as the log holds it (etcdserverpb.Request). Unlike the generated message it keeps paths and values as bytes: they need not be
 /// text, and members must not take two keys for one.

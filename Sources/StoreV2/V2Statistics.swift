@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// What `/v2/stats/store` counts. Saved with the tree, as in etcd.
 package struct V2Statistics: Equatable, Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 extension V2Store {
     /// The value of a file and the index of its last change; nil where there is none. Statistics do not count this.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What a GET shows: a file, or a directory with its children. Written from the tree without a copy of it, and without recursion.
 extension V2Store {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The operations of v2.md §1 to §4. Each changes the tree, adds one event to the history and wakes who waits for it; or it fails and
 /// changes nothing.

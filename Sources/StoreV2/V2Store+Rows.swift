@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 /// The store as rows of the database's bucket `v2`. A change writes the node's row, its event's and the store's, in the same batch as the
 /// position in the log.

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The store as one JSON text, which `.snap` files and snapshot messages hold (formats.md §8). Neither way recurses: the depth of the tree is
 /// the clients' choice.

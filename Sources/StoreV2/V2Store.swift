@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The keys of the v2 API: a tree of directories and files, which all members build from the same log entries.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The names and the shape of a tree of paths. What belongs to a node is its owner's: the owner keeps it in an array, at the node's slot.
 ///

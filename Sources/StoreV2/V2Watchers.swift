@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A client that waits for an event: its client loop and its stream there.
 package struct V2WatchClient: Hashable, Sendable {

@@ -1,5 +1,5 @@
 import BackupService
-import Platform
+import EtcdPlatform
 
 Signals.block()
 BackupProgram.run(Array(CommandLine.arguments.dropFirst()))

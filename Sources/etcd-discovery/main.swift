@@ -1,5 +1,5 @@
 import DiscoveryService
-import Platform
+import EtcdPlatform
 
 Signals.block()
 DiscoveryProgram.run(Array(CommandLine.arguments.dropFirst()))

@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 import Proxy
 
 Signals.block()

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Simulation
 
 /// The arguments of `etcd-sim run`. The text of an error says what to write instead.

@@ -1,11 +1,11 @@
 import BackupService
 import CommandLine
 import DiscoveryService
+import EtcdPlatform
 import EtcdctlCommands
 import EtcdutlCommands
 import Glibc
 import Member
-import Platform
 import Proxy
 
 /// One executable that contains all programs of the suite. The name under which it is called selects the program; the image holds
@@ -40,7 +40,7 @@ enum SuiteProgram: String, CaseIterable {
         switch self {
         case .etcd:
             Signals.block()
-            EtcdProgram.runWithProxies(arguments)
+            EtcdProgram.run(arguments, commands: ProxyProgram.commandsOfEtcd, proxy: ProxyProgram.serveAsEtcd)
         case .etcdctl: EtcdctlProgram.run(arguments)
         case .etcdutl: EtcdutlProgram.run(arguments)
         case .admin: AdminProgram.run(arguments)

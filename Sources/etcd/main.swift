@@ -1,6 +1,6 @@
+import EtcdPlatform
 import Member
-import Platform
 import Proxy
 
 Signals.block()
-EtcdProgram.runWithProxies(Array(CommandLine.arguments.dropFirst()))
+EtcdProgram.run(Array(CommandLine.arguments.dropFirst()), commands: ProxyProgram.commandsOfEtcd, proxy: ProxyProgram.serveAsEtcd)

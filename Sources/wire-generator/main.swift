@@ -41,7 +41,7 @@ write(head + namespaces.text, to: CommandLine.arguments[2] + "/Namespaces.swift"
 
 for file in files {
     var out = SourceText()
-    out.line("import Base")
+    out.line("import EtcdBase")
     let namespace = Names.namespace(file.package)
     for declared in file.enums { EnumEmitter(declared, inside: namespace).emit(into: &out) }
     for message in file.messages { MessageEmitter(message, in: file, inside: namespace, packages: packages).emit(into: &out) }

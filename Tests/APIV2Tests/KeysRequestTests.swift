@@ -1,9 +1,9 @@
 import APIV2
-import Base
-@testable import HTTP
+import EtcdBase
+import EtcdWire
 import StoreV2
 import Testing
-import Wire
+@testable import EtcdHTTP
 
 func request(_ method: String, _ target: String, _ form: String = "", type: String = "application/x-www-form-urlencoded") -> HTTPRequest {
     HTTPRequest(

@@ -1,11 +1,11 @@
 import APIV2
 import Auth
-import Base
 import Cluster
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 import StoreV2
 import Testing
-import Wire
 
 /// A replica that knows nothing but a few records under `/2`.
 private struct Records {

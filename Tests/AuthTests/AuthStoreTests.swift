@@ -1,8 +1,8 @@
 import Auth
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
 import Testing
-import Wire
 
 /// An `AuthStore` and its rows.
 struct TestStore: ~Copyable {

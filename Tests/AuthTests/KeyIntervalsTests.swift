@@ -1,7 +1,7 @@
 import Auth
-import Base
+import EtcdBase
+import EtcdWire
 import Testing
-import Wire
 
 func permission(_ kind: Authpb.Permission.Kind, _ key: String, _ rangeEnd: String = "") -> Authpb.Permission {
     .with { ($0.permType, $0.key, $0.rangeEnd) = (kind, Array(key.utf8), Array(rangeEnd.utf8)) }

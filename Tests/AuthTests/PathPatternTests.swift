@@ -1,5 +1,6 @@
 import Auth
-import Base
+import EtcdBase
+import EtcdWire
 import Testing
 
 /// Who may do what by the v2 API (v2.md §7).

@@ -1,5 +1,5 @@
 import Auth
-import Base
+import EtcdBase
 import Testing
 
 @Suite struct SimpleTokensTests {

@@ -1,9 +1,9 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Testing
-import Wire
 
 @Suite struct CallTests {
     private static func range(_ value: String) -> [UInt8] {

@@ -1,11 +1,11 @@
 import Foundation
 import Testing
 
-/// `Client` is what programs are written against: its public symbols say what they mean.
+/// `EtcdClientCore` is what programs are written against: its public symbols say what they mean.
 @Suite struct DocumentationTests {
     @Test func `every public symbol of the client has a comment of its own`() throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        let folder = root.appendingPathComponent("Sources/Client")
+        let folder = root.appendingPathComponent("Sources/EtcdClientCore")
         let files = try FileManager.default.subpathsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".swift") }
         #expect(files.count > 10)
         for file in files {

@@ -1,4 +1,4 @@
-import Client
+import EtcdClientCore
 import Testing
 
 @Suite struct EndpointTests {

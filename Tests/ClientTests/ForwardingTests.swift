@@ -1,9 +1,9 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Testing
-import Wire
 
 /// Calls whose messages the client does not interpret, as a proxy makes them.
 @Suite struct ForwardingTests {

@@ -1,9 +1,9 @@
-import Base
-import CSystem
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdPlatform
 import Testing
 
-@testable import Client
+@testable import EtcdClientCore
 
 /// Requests and answers of the v2 API.
 @Suite struct KeysCallTests {

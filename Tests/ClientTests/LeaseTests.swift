@@ -1,9 +1,9 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Testing
-import Wire
 
 @Suite struct LeaseTests {
     private func answering(_ member: ScriptedMember, ttl: Int64) {

@@ -1,9 +1,9 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Testing
-import Wire
 
 @Suite struct LoginTests {
     /// Plays a member with authentication on: it takes the last token that it has given, and no other.

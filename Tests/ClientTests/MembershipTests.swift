@@ -1,10 +1,10 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Testing
-import Wire
 
-@testable import Client
+@testable import EtcdClientCore
 
 /// A channel whose members come and go.
 @Suite struct MembershipTests {

@@ -1,10 +1,10 @@
-import Base
-import CSystem
-import Client
-import HTTP
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Testing
-import Wire
 
 /// A member that answers as its closures say, on the loop of the client under test: one thread, no waiting for others.
 final class ScriptedMember: GRPCService, HTTPServerDelegate {

@@ -1,9 +1,9 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Testing
-import Wire
 
 /// A store of one key per revision, watched through members that break off.
 @Suite struct WatchTests {

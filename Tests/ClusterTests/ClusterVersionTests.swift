@@ -1,7 +1,7 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Testing
-import Wire
 
 private func report(_ minor: Int, max: Int? = nil) -> VersionReport {
     VersionReport(server: Version(3, minor, 4), maxCluster: max.map { Version(3, $0) })

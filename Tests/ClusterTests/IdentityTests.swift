@@ -1,5 +1,5 @@
-import Base
 import Cluster
+import EtcdBase
 import Testing
 
 /// The examples of formats.md §9, taken from a real etcd.

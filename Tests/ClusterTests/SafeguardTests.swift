@@ -1,5 +1,5 @@
-import Base
 import Cluster
+import EtcdBase
 import Testing
 
 private let me = ClusterMember(id: MemberID(1), name: "a", peerURLs: ["http://a:2380"])

@@ -1,5 +1,6 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
 import Testing
 
 @testable import CommandLine

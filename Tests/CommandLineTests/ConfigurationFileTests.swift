@@ -1,6 +1,7 @@
-import Base
 import CommandLine
+import EtcdBase
 import Glibc
+import MemberFlags
 import Testing
 
 /// Writes `text` into a new file, which the caller removes.

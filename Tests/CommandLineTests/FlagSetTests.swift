@@ -1,5 +1,5 @@
-import Base
 import CommandLine
+import EtcdBase
 import Testing
 
 @Suite struct FlagSetTests {

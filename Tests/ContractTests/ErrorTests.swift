@@ -1,5 +1,5 @@
+import EtcdWire
 import Testing
-import Wire
 
 @Suite struct ErrorTests {
     @Test func `each gRPC error of the contract has its text and the code that arrives at a client`() throws {

@@ -1,4 +1,5 @@
 import Foundation
+import MemberFlags
 import Testing
 
 @testable import CommandLine

@@ -1,10 +1,11 @@
-import Base
 import CommandLine
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Lease
 import MVCC
+import MemberFlags
 import Peer
-import Platform
 import Raft
 import Replica
 import Storage

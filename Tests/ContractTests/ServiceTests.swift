@@ -1,5 +1,6 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import Service
 import Testing
 
 @testable import Member

@@ -1,7 +1,7 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
-@testable import Coordination
+@testable import EtcdCoordination
 
 /// The keys of a cluster, as far as locks and elections need them, and the calls that are made on them. Every question and every watch
 /// response waits until the test lets it go on, so that any interleaving can be tried.

@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Testing
-import Wire
 
-@testable import Coordination
+@testable import EtcdCoordination
 
 @Suite struct LockTests {
     private var cluster = Cluster()

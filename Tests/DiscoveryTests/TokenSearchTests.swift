@@ -1,6 +1,7 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
 import TestSupport
 import Testing
 

@@ -1,7 +1,7 @@
-import Base
 import CommandLine
+import EtcdBase
+import EtcdWire
 import Testing
-import Wire
 
 @testable import EtcdctlCommands
 

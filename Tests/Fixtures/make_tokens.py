@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes Tests/AuthTests/TokenFixtures.swift: new keys in all their forms, and tokens that PyJWT has signed with them.
+"""Makes Tests/ServiceTests/TokenFixtures.swift: new keys in all their forms, and tokens that PyJWT has signed with them.
 
 Needs the Python packages `pyjwt` and `cryptography`.
 """

@@ -1,4 +1,4 @@
-import CSystem
+import CEtcdSystem
 
 extension FuzzTarget {
     private static let shortBytes = 8 << 10

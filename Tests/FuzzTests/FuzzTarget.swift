@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A door for bytes that others hand over, and the rules that hold for any bytes.
 ///

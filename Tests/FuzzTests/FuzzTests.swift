@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Testing
 
 /// What `make fuzz` searches for is looked for here with a few thousand inputs, without its guidance. `SEED=n` in the environment chooses others.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 extension FuzzTarget {
     /// gRPC calls. The input says which frames a client sends, so that changes of it lead to other calls, and not only to broken frames, which

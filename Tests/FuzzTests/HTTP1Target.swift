@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
 
-@testable import HTTP
+@testable import EtcdHTTP
 
 extension FuzzTarget {
     /// What an HTTP/1 client sends; and what a server answers, where the input begins with a status line.

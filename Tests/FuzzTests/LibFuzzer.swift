@@ -1,6 +1,6 @@
-import Base
-import CSystem
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdPlatform
 
 // The two functions that libFuzzer's `main` calls. Only `.ci/fuzz.sh` builds this file, and no tests with it.
 

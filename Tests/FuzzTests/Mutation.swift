@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Random changes of inputs, as a fuzzer makes them that does not see what the program does with them.
 struct Mutation {

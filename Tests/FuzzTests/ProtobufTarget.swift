@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
-import Wire
 
 extension FuzzTarget {
     /// Messages as bytes. The first byte chooses the message.

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdPlatform
 import Glibc
-import Platform
 
 /// Calls `body` with the path of a file that has these bytes, in a folder of its own, and removes both.
 func withFile<Value>(_ bytes: [UInt8], _ body: (String) throws(Finding) -> Value) throws(Finding) -> Value {

@@ -1,8 +1,8 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import TestSupport
 
-@testable import HTTP
+@testable import EtcdHTTP
 
 /// What the services of a server are told about one client, in order. Two runs can be compared.
 final class ServedClient: GRPCService, HTTPService {

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 extension FuzzTarget {
     /// The log on disk, and `.snap` files. The input is read as a segment, and then as the content of records and of a file whose checksums are right.

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
 
-@testable import HTTP
+@testable import EtcdHTTP
 
 extension FuzzTarget {
     /// The frames of a web page that calls through a WebSocket.

@@ -1,3 +1,5 @@
+import MemberFlags
+
 @testable import CommandLine
 
 extension FuzzTarget {

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdHTTP
 import Gateway
-import HTTP
 import TestSupport
 import Testing
 

@@ -1,10 +1,10 @@
-import Base
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Gateway
-import HTTP
-import Platform
 import TestSupport
 import Testing
-import Wire
 
 @Suite struct CallTests {
     private typealias Kv = Etcdserverpb
@@ -16,7 +16,7 @@ import Wire
             "Authorization: token.1\r\nGrpc-Metadata-Hasleader: true\r\n")
         #expect(fixture.run { fixture.service.calls.count == 1 })
         let call = fixture.service.calls[0]
-        #expect(call.path == "/etcdserverpb.KV/Put" && call.token == "token.1" && call.hasLeader && call.isFromGateway)
+        #expect(call.path == "/etcdserverpb.KV/Put" && call.token == "token.1" && call.hasLeader && call.isTranslated)
         let request = try Kv.PutRequest(decoding: call.messages[0])
         #expect(request.key == Array("foo".utf8) && request.value == Array("bar".utf8) && request.prevKv)
         fixture.server.respond(call.stream, message: Kv.PutResponse.with { $0.header = .with { $0.revision = 7 } }.encoded())

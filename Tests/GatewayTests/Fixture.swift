@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Gateway
-import HTTP
-import Platform
 import TestSupport
 
 /// A server with the gateway in front of a service that the test plays, and a client on a socket pair.
@@ -16,6 +16,7 @@ final class Fixture {
         var limits = HTTPLimits()
         change(&limits)
         server = HTTPServer(loop: loop, limits: limits, grpc: service, http: service, gate: Gateway(settings))
+        service.server = server
         let (near, far) = try Socket.pair()
         client = RawSocket(near)
         server.adopt(far, layer: isSecure ? PlainLayer(far) : nil)
@@ -79,12 +80,13 @@ final class Service: GRPCService, HTTPService {
         var path: String
         var token: String?
         var hasLeader = false
-        var isFromGateway = false
+        var isTranslated = false
         var messages: [[UInt8]] = []
         var isHalfClosed = false
         var isClosed = false
     }
 
+    unowned var server: HTTPServer!
     var calls: [Call] = []
     var writable = 0
     var plain: [HTTPRequest] = []
@@ -108,7 +110,8 @@ final class Service: GRPCService, HTTPService {
     private func open(_ stream: StreamHandle, _ method: UInt8, _ metadata: borrowing CallMetadata) {
         calls.append(
             Call(
-                stream: stream, path: paths[Int(method)], token: metadata.token, hasLeader: metadata.hasLeader, isFromGateway: metadata.isFromGateway)
+                stream: stream, path: paths[Int(method)], token: metadata.token, hasLeader: metadata.hasLeader,
+                isTranslated: server.isTranslated(stream))
         )
     }
 

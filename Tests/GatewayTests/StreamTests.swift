@@ -1,10 +1,10 @@
-import Base
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Gateway
-import HTTP
-import Platform
 import TestSupport
 import Testing
-import Wire
 
 @Suite struct StreamTests {
     private func event(_ id: Int64) -> Bytes { Etcdserverpb.WatchResponse.with { $0.watchID = id }.encoded() }

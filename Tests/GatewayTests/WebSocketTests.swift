@@ -1,9 +1,9 @@
-import Base
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 import Gateway
-import HTTP
 import TestSupport
 import Testing
-import Wire
 
 /// RFC 6455 in place of the body and response of a streaming call.
 @Suite struct WebSocketTests {
@@ -64,7 +64,7 @@ import Wire
         #expect(fixture.client.text.hasPrefix("HTTP/1.1 101 Switching Protocols\r\n"))
         #expect(fixture.client.text.after("Sec-WebSocket-Accept: ") == "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=")
         let call = fixture.service.calls[0]
-        #expect(call.isFromGateway && call.token == nil)
+        #expect(call.isTranslated && call.token == nil)
         #expect(try Etcdserverpb.WatchRequest(decoding: call.messages[0]).requestUnion == .createRequest(.with { $0.key = Array("foo".utf8) }))
 
         let reasons = ["", String(repeating: "x", count: 200), String(repeating: "y", count: 100_000)]

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Testing
 
 @Suite struct CallCounterTests {

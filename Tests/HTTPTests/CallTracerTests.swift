@@ -1,8 +1,8 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Testing
 
-@testable import HTTP
+@testable import EtcdHTTP
 
 @Suite struct CallTracerTests {
     private func parent(_ text: String) -> TraceParent? {

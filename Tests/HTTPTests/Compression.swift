@@ -1,4 +1,4 @@
-import CSystem
+import CEtcdSystem
 
 /// gzip, for requests.
 func gzip(_ bytes: [UInt8]) throws -> [UInt8] {

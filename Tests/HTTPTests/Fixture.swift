@@ -1,7 +1,7 @@
-import Base
-import CSystem
-import HTTP
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import TestSupport
 import Testing
 

@@ -1,8 +1,8 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import Testing
-import Wire
 
 @Suite struct GRPCTests {
     private let unary = "/test.Echo/Unary"

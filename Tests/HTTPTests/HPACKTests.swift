@@ -1,9 +1,9 @@
-import Base
-import CNGHTTP2
-import Platform
+import CEtcdNGHTTP2
+import EtcdBase
+import EtcdPlatform
 import Testing
 
-@testable import HTTP
+@testable import EtcdHTTP
 
 @Suite struct HPACKTests {
     private typealias Fields = [(String, String)]

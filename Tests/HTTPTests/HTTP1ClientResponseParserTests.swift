@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
 import Testing
 
-@testable import HTTP
+@testable import EtcdHTTP
 
 @Suite struct HTTP1ClientResponseParserTests {
     private func parse(_ head: String) throws(HTTP1ClientFailure) -> HTTP1ClientResponseParser {

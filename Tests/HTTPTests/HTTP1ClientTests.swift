@@ -1,7 +1,7 @@
-import Base
-import CSystem
-import HTTP
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Testing
 
 /// The HTTP/1.1 client against our own server, and against servers that misbehave.

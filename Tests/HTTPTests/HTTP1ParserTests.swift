@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
 import Testing
 
-@testable import HTTP
+@testable import EtcdHTTP
 
 @Suite struct HTTP1ParserTests {
     private func parse(_ text: String) throws -> HTTP1Parser.Result {

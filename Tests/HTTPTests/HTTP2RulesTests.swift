@@ -1,8 +1,8 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Testing
 
-@testable import HTTP
+@testable import EtcdHTTP
 
 /// What RFC 9113 allows a client, and what floods of valid frames cost it.
 @Suite struct HTTP2RulesTests {

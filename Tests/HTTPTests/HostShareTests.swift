@@ -1,4 +1,4 @@
-import HTTP
+import EtcdHTTP
 import Testing
 
 @Suite struct HostShareTests {

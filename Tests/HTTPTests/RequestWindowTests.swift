@@ -1,5 +1,5 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
 import Testing
 
 /// How much clients may send, and what becomes of many long requests on one connection.

@@ -1,4 +1,4 @@
-import CNGHTTP2
+import CEtcdNGHTTP2
 import TestSupport
 
 /// The client's end of a connection, or the server's: raw bytes out, HTTP/2 frames or text in. Makes frames by hand, so that it can also make wrong

@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
 import TestSupport
 import Testing
-import Wire
 
 @testable import MVCC
 

@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Glibc
 import Storage
 import Testing
-import Wire
 
 @testable import MVCC
 

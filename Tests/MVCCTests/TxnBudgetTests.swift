@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
 import Testing
-import Wire
 
 @testable import MVCC
 

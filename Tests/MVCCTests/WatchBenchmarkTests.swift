@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
 import Storage
 import Testing
-import Wire
 
 /// Measures how long it takes to publish a put. The tests run it with few puts. `swift test -c release --filter WatchBenchmarkTests` gives
 /// useful figures. The goals are 20 ns without watchers, and 300 ns with 10,000 watchers of other keys.

@@ -1,6 +1,6 @@
+import EtcdWire
 import MVCC
 import Testing
-import Wire
 
 @Suite struct WatchClientTests {
     @Test func `watches are counted for the client that has them, and forgotten with its last stream`() throws {

@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
 import Testing
-import Wire
 
 @Suite struct WatchCreateTests {
     @Test func `the first answer to a watcher has the current revision, and the next events follow`() throws {

@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
 import Testing
-import Wire
 
 @Suite struct WatchDeliveryTests {
     @Test func `a put's event has the stored row, a deletion's event only the key and its revision`() throws {

@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
 import Storage
-import Wire
 
 typealias WatchResponse = Etcdserverpb.WatchResponse
 

@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
 import Testing
-import Wire
 
 /// Checks random histories against etcd's guarantees for watches: filtered, ordered, unique, atomic, reliable, resumable, bookmarkable, with
 /// the right previous values and creation flags. A seed always gives the same history.

@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
 import Testing
-import Wire
 
 @Suite struct WatchProgressTests {
     @Test func `a progress request gets one answer for all watchers of the stream`() throws {

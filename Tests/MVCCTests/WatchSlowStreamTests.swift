@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
 import Testing
-import Wire
 
 @Suite struct WatchSlowStreamTests {
     private func limits(bytes: Int) -> WatchLimits {

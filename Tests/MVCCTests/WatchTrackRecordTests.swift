@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
 import Storage
 import Testing
-import Wire
 
 /// Defects that etcd's watches had, with their issue numbers.
 @Suite struct WatchTrackRecordTests {

@@ -1,9 +1,9 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
 import Replica
 import TestSupport
 import Testing
-import Wire
 
 @testable import Member
 

@@ -1,8 +1,10 @@
-import Base
 import Cluster
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
 import Replica
+import Service
 import TestSupport
 import Testing
 

@@ -1,10 +1,12 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
+import MemberPages
+import Service
 import TestSupport
 import Testing
-import Wire
 
 @testable import Member
 @testable import Replica
@@ -16,24 +18,27 @@ import Wire
     private let replica = ReplicaInbox()
     private let listener: Listener
 
-    private static let routes = [
-        HTTPRoute("/keys/*", methods: ["POST"]) { loop, stream, request in
-            loop.ask(stream, .range, request.body) { answer in
-                switch answer {
-                case .message(let bytes): loop.respond(stream, 200, "text/plain", bytes)
-                case .failure(let code, let text): loop.respondText(stream, 500 + code, text)
+    private static func routes(_ replica: any ReplicaAccess) -> [HTTPRoute] {
+        [
+            HTTPRoute("/keys/*", methods: ["POST"]) { request, reply in
+                replica.ask(ReplicaQuestion(.range, request.body), for: reply) { answer in
+                    switch answer {
+                    case .message(let bytes): reply.send(200, "text/plain", bytes)
+                    case .failure(let code, let text): reply.sendText(500 + code, text)
+                    }
                 }
             }
-        }
-    ]
+        ]
+    }
 
     init() throws {
         loop = try EventLoop()
         var limits = HTTPLimits()
         limits.writeStallTimeout = .milliseconds(200)
+        let own = MemberRoutes(metrics: MemberMetrics(), shared: SharedStatus())
         let client = ClientLoop(
-            index: 0, audience: .clients, loop: loop, limits: limits, group: ServerGroup(), replica: replica, shared: SharedStatus(),
-            metrics: MemberMetrics(), logger: .standard, routes: HTTPRoute.all + Self.routes, onDrained: {})
+            index: 0, audience: .clients, loop: loop, limits: limits, group: ServerGroup(), replica: replica, shared: own.shared,
+            metrics: own.metrics, logger: .standard, routes: { own.routes(for: .clients, $0) + Self.routes($0) }, onDrained: {})
         self.client = client
         listener = try Listener(.loopback(port: 0))
         try client.server.serve(listener)
@@ -67,6 +72,13 @@ import Wire
         return found
     }
 
+    private func signals(_ socket: RawSocket) -> [FlowSignal] {
+        var inputs: [ReplicaInput] = []
+        _ = run(socket) { !replica.inbox.isEmpty }
+        replica.inbox.drain(into: &inputs)
+        return inputs.flatMap { input -> [FlowSignal] in if case .requests(let batch) = input.kind { batch.signals } else { [] } }
+    }
+
     private func answer(_ body: (ResponseBuilder) -> Void) {
         let responses = ResponseBuilder()
         body(responses)
@@ -85,7 +97,7 @@ import Wire
             builder.finishMessage(request.ticket, from: 0)
         }
         #expect(run(socket) { socket.text.hasSuffix("found") })
-        #expect(client.waiting.isEmpty)
+        #expect(client.pageQuestions.isEmpty)
 
         socket.send(post("/keys/a", "again"))
         let second = try requests(1, socket)[0].request
@@ -141,8 +153,8 @@ import Wire
         for _ in 0..<16 { try pipe.write(Bytes([UInt8](repeating: 0, count: 1 << 20)).span) }
         let content = SnapshotTransfer.Content(pipe, isForClients: true)
         answer { $0.send(SnapshotFile(content: content, bytes: 16 << 20, version: "3.6.0"), to: request.ticket) }
-        #expect(run { if case .snapshot(_?)? = client.streams.values.first { true } else { false } })
-        #expect(run { client.streams.isEmpty })
+        #expect(run { if case .snapshot(_?)? = client.calls.streams.values.first { true } else { false } })
+        #expect(run { client.calls.streams.isEmpty })
         caller.call?.isPaused = false
         #expect(run { caller.status != nil })
         #expect(caller.status?.code == GRPCCode.resourceExhausted)
@@ -171,7 +183,7 @@ import Wire
         #expect(caller.status?.code == (isCompleted ? GRPCCode.ok : GRPCCode.unknown))
         #expect(caller.status?.message == (isCompleted ? "" : "the disk has no room"))
         #expect((caller.receivedBytes > 1 << 20) == isCompleted)
-        #expect(client.streams.isEmpty)
+        #expect(client.calls.streams.isEmpty)
         connection.close()
     }
 
@@ -187,6 +199,12 @@ import Wire
         socket.send(post("/keys/a", "which"))
         let (plainBatch, plain) = try requests(1, socket)[0]
         #expect(plainBatch.caller(of: plain).certificateName.isEmpty)
+        let (jsonNear, jsonFar) = try Socket.pair()
+        client.server.adopt(jsonFar, layer: PlainLayer(jsonFar, userName: "alice"))
+        let json = RawSocket(jsonNear)
+        json.send(post("/v3/kv/range", #"{"key":"YQ=="}"#))
+        let (jsonBatch, translated) = try requests(1, json)[0]
+        #expect(translated.method == .range && jsonBatch.caller(of: translated).certificateName.isEmpty)
         connection.close()
     }
 
@@ -203,9 +221,8 @@ import Wire
             }
             builder.finishStreamMessages(watch.ticket, from: 0, shared: messages[2].slice(2, count: 1))
         }
-        let drained = try requests(1, socket)[0].request
-        #expect(drained.method == .watchDrained && drained.ticket == watch.ticket)
-        #expect(drained.range.count == messages.reduce(0) { $0 + FramedMessages.prefixBytes + $1.count })
+        let bytes = messages.reduce(0) { $0 + FramedMessages.prefixBytes + $1.count }
+        #expect(signals(socket) == [FlowSignal(ticket: watch.ticket, .watchDrained(bytes: bytes))])
         #expect(run(socket) { socket.text.contains(#"{"result":{"watch_id":"300"}}"#) })
         #expect(socket.text.contains(#"{"result":{"watch_id":"1"}}"#) && socket.text.contains(#"{"result":{"watch_id":"2"}}"#))
     }
@@ -221,8 +238,7 @@ import Wire
     }
 
     @Test func `a path is answered by its own route, then by the longest beginning; another method is refused with those allowed`() throws {
-        let table = HTTPRoutes(
-            [HTTPRoute("/a/*") { _, _, _ in }, HTTPRoute("/a/b/*") { _, _, _ in }, HTTPRoute("/a/b/c") { _, _, _ in }], for: .clients)
+        let table = PageService(["/a/*", "/a/b/*", "/a/b/c"].map { HTTPRoute($0) { _, _ in } })
         #expect(["/a/x", "/a/b/x", "/a/b/c", "/b"].map { table.route($0)?.path } == ["/a/*", "/a/b/*", "/a/b/c", nil])
         let socket = try RawSocket(to: listener.address)
         socket.send(post("/version", ""))

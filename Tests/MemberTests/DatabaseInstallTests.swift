@@ -1,13 +1,14 @@
-import Base
 import Cluster
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
 import Peer
-import Platform
 import Raft
 import Replica
 import Storage
 import TestSupport
 import Testing
-import Wire
 
 @testable import Member
 @testable import Storage

@@ -1,7 +1,9 @@
-import Base
 import Cluster
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
+import Service
 
 @testable import Member
 

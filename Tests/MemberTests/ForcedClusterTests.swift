@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 import Storage
 import Testing

@@ -1,7 +1,8 @@
-import Base
 import Cluster
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import Service
 import TestSupport
 import Testing
 

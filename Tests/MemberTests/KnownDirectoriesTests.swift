@@ -1,6 +1,6 @@
-import Base
 import Cluster
-import Platform
+import EtcdBase
+import EtcdPlatform
 import TestSupport
 import Testing
 

@@ -1,9 +1,9 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import TestSupport
 import Testing
-import Wire
 
 @testable import Member
 @testable import Replica
@@ -19,7 +19,7 @@ import Wire
         loop = try EventLoop()
         client = ClientLoop(
             index: 0, audience: .clients, loop: loop, limits: HTTPLimits(), group: ServerGroup(), replica: replica, shared: SharedStatus(),
-            metrics: MemberMetrics(), logger: .standard, onDrained: {})
+            metrics: MemberMetrics(), logger: .standard, routes: { _ in [] }, onDrained: {})
         listener = try Listener(.loopback(port: 0))
         try client.server.serve(listener)
     }
@@ -96,7 +96,11 @@ import Wire
         let again = try questions(1, socket)[0]
         #expect(again.message == leaving.message && again.token == "secret.7")
         answer(again, response(10, []))
-        #expect(try questions(1, socket)[0].request.method == .watchClosed)
-        #expect(client.coordinations.isEmpty)
+        loop.turn(until: Clock.now + .seconds(60))
+        var inputs: [ReplicaInput] = []
+        replica.inbox.drain(into: &inputs)
+        guard case .requests(let last)? = inputs.last?.kind else { return #expect(Bool(false), "the replica was told nothing") }
+        #expect(last.requests.isEmpty && last.signals == [FlowSignal(ticket: again.request.ticket, .watchClosed)])
+        #expect(client.coordinated.streams.isEmpty)
     }
 }

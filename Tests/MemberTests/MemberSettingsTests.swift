@@ -1,7 +1,8 @@
-import Base
 import CommandLine
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import MemberFlags
 import Replica
 import TestSupport
 import Testing

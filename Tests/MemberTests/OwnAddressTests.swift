@@ -1,7 +1,8 @@
-import Base
-import CSystem
+import CEtcdSystem
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
 import TestSupport
 import Testing
 

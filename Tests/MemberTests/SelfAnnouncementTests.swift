@@ -1,11 +1,13 @@
-import Base
 import Cluster
 import CommandLine
 import Discovery
-import Platform
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import MemberFlags
+import Service
 import TestSupport
 import Testing
-import Wire
 
 @testable import Member
 

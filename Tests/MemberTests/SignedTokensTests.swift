@@ -1,6 +1,8 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
+import Service
 import TestSupport
 import Testing
 

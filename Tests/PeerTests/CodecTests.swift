@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Peer
 import Raft
 import Testing

@@ -1,7 +1,7 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Peer
-import Platform
 import Raft
 import Replica
 import TestSupport
@@ -119,7 +119,7 @@ struct HostilePeerTests {
         let message = Message(.heartbeat, from: MemberID(3), to: MemberID(1), term: Term(5))
         var headers = PeerServerTests.with("X-Server-From", "3").filter { $0.name != "X-PeerURLs" }
         headers += [("X-PeerURLs", "http://\(listener.address)"), ("Content-Type", "application/protobuf")]
-        let client = PeerHTTPClient(node.loop)
+        let client = PooledHTTPClient(node.loop)
         let request = HTTP1ClientRequest("POST", "/raft", headers: headers, body: .bytes(RaftpbCodec.encode(message)))
         let url = try TransportURL(node.url)
         var isAsking = false
@@ -148,7 +148,7 @@ struct HostilePeerTests {
     @Test func `unknown senders cannot hold the places of those that come after them`() throws {
         let node = try Node(1) { ($0.remotesMax, $0.inquiryInterval) = (1, .zero) }
         node.transport.update(PeerList(isJoining: true))
-        let client = PeerHTTPClient(node.loop)
+        let client = PooledHTTPClient(node.loop)
         let url = try TransportURL(node.url)
         for sender in [3, 4] as [UInt64] {
             let message = Message(.heartbeat, from: MemberID(sender), to: MemberID(1), term: Term(5))

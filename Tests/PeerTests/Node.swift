@@ -1,8 +1,8 @@
-import Base
-import CSystem
-import HTTP
+import CEtcdSystem
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Peer
-import Platform
 import Raft
 import Replica
 import TestSupport

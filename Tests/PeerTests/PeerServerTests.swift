@@ -1,7 +1,7 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Peer
-import Platform
 import Raft
 import Replica
 import TestSupport
@@ -36,10 +36,10 @@ struct PeerServerTests {
     }
 
     private func check(_ cases: [Case], _ node: Node) throws {
-        let client = PeerHTTPClient(node.loop)
+        let client = PooledHTTPClient(node.loop)
         let url = try TransportURL(node.url)
         for test in cases {
-            var result: Result<PeerHTTPClient.Response, HTTP1ClientFailure>?
+            var result: Result<PooledHTTPClient.Response, HTTP1ClientFailure>?
             var request = test.request
             request.deadline = .seconds(60)
             client.send(request, to: [url]) { result = $0 }

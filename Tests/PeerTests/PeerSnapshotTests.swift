@@ -1,7 +1,7 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
+import EtcdPlatform
 import Peer
-import Platform
 import Raft
 import Replica
 import TestSupport

@@ -1,9 +1,9 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Foundation
-import HTTP
 import Peer
-import Platform
 import Raft
 import Replica
 import TestSupport
@@ -54,13 +54,13 @@ struct ReferenceTests {
         defer { leader.stop() }
         #expect(leader.wait())
         let url = try TransportURL(leader.peerURL)
-        let version = try PeerHTTPClient.sendNow(HTTP1ClientRequest("GET", "/version"), to: [url]).get()
+        let version = try PooledHTTPClient.sendNow(HTTP1ClientRequest("GET", "/version"), to: [url]).get()
         #expect(version.status == 200 && version.body.string.contains("\"etcdserver\":\"3.5"))
-        let members = try PeerHTTPClient.sendNow(HTTP1ClientRequest("GET", "/members"), to: [url]).get()
+        let members = try PooledHTTPClient.sendNow(HTTP1ClientRequest("GET", "/members"), to: [url]).get()
         #expect(members.status == 200 && members.body.string.contains(leader.peerURL))
         #expect(members.header("x-etcd-cluster-id") != nil)
         let hash = HTTP1ClientRequest("GET", "/members/hashkv", body: .bytes(Bytes("{\"revision\":0}")))
-        #expect(try PeerHTTPClient.sendNow(hash, to: [url]).get().body.string.contains("\"hash\":"))
+        #expect(try PooledHTTPClient.sendNow(hash, to: [url]).get().body.string.contains("\"hash\":"))
     }
 }
 

@@ -1,8 +1,8 @@
-import Base
-import CSystem
-import HTTP
+import CEtcdSystem
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Peer
-import Platform
 import Raft
 import Replica
 import Testing
@@ -75,7 +75,7 @@ struct TransportTests {
         var headers = PeerServerTests.with("X-Server-From", "2")
         headers.append(("Content-Type", "application/protobuf"))
         let body = RaftpbCodec.encode(TransportTests.heartbeat(b, a, 2))
-        let client = PeerHTTPClient(a.loop)
+        let client = PooledHTTPClient(a.loop)
         var status: Int?
         client.send(HTTP1ClientRequest("POST", "/raft", headers: headers, body: .bytes(body)), to: [try TransportURL(a.url)]) {
             status = (try? $0.get())?.status
@@ -97,7 +97,7 @@ struct TransportTests {
         b.transport.close()
         var proposal = Message(.proposal, from: b.id, to: a.id)
         proposal.entries = [Entry(term: .zero, index: .zero, kind: .normal, data: Bytes([1]))]
-        let client = PeerHTTPClient(a.loop)
+        let client = PooledHTTPClient(a.loop)
         func post(_ message: Message) throws -> Int? {
             var headers = PeerServerTests.with("X-Server-From", "2")
             headers.append(("Content-Type", "application/protobuf"))

@@ -1,8 +1,8 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 import Testing
 
-@testable import Platform
+@testable import EtcdPlatform
 
 @Suite struct BusyPollTests {
     private static let time = Interval.microseconds(100)

@@ -1,6 +1,6 @@
-import Base
-import CSystem
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdPlatform
 import TestSupport
 import Testing
 

@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
 import TestSupport
 import Testing
 
-@testable import Platform
+@testable import EtcdPlatform
 
 @Suite struct CertificateTests {
     /// With two common names, and hosts of every kind: `openssl req -x509 -subj "/O=etcd/CN=first/CN=żółw" -addext "subjectAltName=…"`.

@@ -1,4 +1,4 @@
-import CSystem
+import CEtcdSystem
 import Testing
 
 /// A socket in the file system that takes messages, as systemd and its journal have one.

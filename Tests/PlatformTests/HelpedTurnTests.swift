@@ -1,6 +1,6 @@
-import Base
-import CSystem
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdPlatform
 import Synchronization
 import Testing
 
@@ -98,11 +98,11 @@ import Testing
 
         init() throws {
             var ends: [Int32] = [0, 0]
-            try #require(unsafe CSystem.pipe(&ends) == 0)
+            try #require(unsafe CEtcdSystem.pipe(&ends) == 0)
             pipe = (ends[0], ends[1])
         }
 
-        func write() { unsafe _ = CSystem.write(pipe.output, [UInt8(1)], 1) }
+        func write() { unsafe _ = CEtcdSystem.write(pipe.output, [UInt8(1)], 1) }
 
         func ready(_ readiness: Readiness) {
             var byte: UInt8 = 0

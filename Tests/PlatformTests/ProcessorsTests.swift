@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Platform
+@testable import EtcdPlatform
 
 @Suite struct ProcessorsTests {
     @Test func `processors are counted by the mask and the control group's share`() {

@@ -1,9 +1,9 @@
-import Base
+import EtcdBase
 import Glibc
 import TestSupport
 import Testing
 
-@testable import Platform
+@testable import EtcdPlatform
 
 @Suite struct SpaceReturnTests {
     @Test func `the space of a removed file is returned before its last descriptor is closed`() throws {

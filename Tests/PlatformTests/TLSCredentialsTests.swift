@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
 import TestSupport
 import Testing
 
-@testable import Platform
+@testable import EtcdPlatform
 
 @Suite struct TLSCredentialsTests {
     let certificates: TestCertificates

@@ -1,8 +1,8 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 import TestSupport
 
-@testable import Platform
+@testable import EtcdPlatform
 
 /// One end of a connection with TLS: sends what it is given and keeps what it receives.
 final class TLSEnd: EventHandler {

@@ -1,9 +1,9 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 import TestSupport
 import Testing
 
-@testable import Platform
+@testable import EtcdPlatform
 
 @Suite struct TLSLayerTests {
     let certificates: TestCertificates

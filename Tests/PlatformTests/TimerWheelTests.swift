@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
 import Testing
 
-@testable import Platform
+@testable import EtcdPlatform
 
 private final class Recorder: TimerHandler {
     var fired: [UInt64] = []

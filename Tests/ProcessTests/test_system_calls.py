@@ -54,7 +54,7 @@ def test_the_code_has_no_call_that_the_unit_forbids():
     build = next(folder for folder in (paths.BUILD / "static/release", paths.BUILD / "debug") if (folder / "Member.build").is_dir())
     objects = {file for module in sources.iterdir() for file in (build / f"{module.name}.build").glob("*.o")}
     # Only etcd-admin gives files to another user. It does so as root, and is no service.
-    of_admin = {build / f"EtcdutlCommands.build/{file.name}.o" for file in sources.glob("EtcdutlCommands/Members/*.swift")}
+    of_admin = {build / f"Offline.build/{file.name}.o" for file in sources.glob("Offline/Members/*.swift")}
     own = imported(objects - of_admin) | (imported(of_admin) - {"lchown"})
     by_number = {name for file in sources.glob("*/*.h") for name in re.findall(r"\bSYS_(\w+)", file.read_text())}
     linked = {name for file in sources.glob("*/module.modulemap") for name in re.findall(r'link "(\w+)"', file.read_text())}

@@ -13,11 +13,11 @@ import Testing
     @Test func `the table is found in the manifest`() {
         #expect(table.modules.count >= 12)
         #expect(table.executables.contains { $0.name == "etcd" })
-        #expect(table.systemLibraries.contains("CNGHTTP2"))
+        #expect(table.systemLibraries.contains("CEtcdNGHTTP2"))
         #expect(table.files.count > 50)
     }
 
-    @Test func `a module depends only on modules of its own or a lower layer, and never in a circle`() {
+    @Test func `a module depends only on modules of lower layers`() {
         let layers = Dictionary(uniqueKeysWithValues: table.modules.map { ($0.name, $0.layer) })
         let order = Dictionary(uniqueKeysWithValues: table.modules.enumerated().map { ($1.name, $0) })
         for module in table.modules {
@@ -26,10 +26,43 @@ import Testing
                     Issue.record("\(module.name) depends on \(dependency), which the table doesn't list")
                     continue
                 }
-                #expect(layer <= module.layer, "\(module.name) is below \(dependency)")
+                #expect(layer < module.layer, "\(module.name) is not above \(dependency)")
                 #expect(place < order[module.name]!, "\(dependency) is listed after \(module.name), which depends on it")
             }
         }
+    }
+
+    /// All that is compiled or linked with a module.
+    private func needed(by name: String) throws -> Set<String> {
+        guard !table.systemLibraries.contains(name) else { return [name] }
+        let module = try #require(table.modules.first { $0.name == name })
+        return try module.dependencies.reduce([name]) { try $0.union(needed(by: $1)) }
+    }
+
+    @Test func `a client brings no module along whose name another package may have`() throws {
+        let modules = try needed(by: "EtcdClientCore")
+        #expect(modules.filter { !$0.hasPrefix("Etcd") && !$0.hasPrefix("CEtcd") }.isEmpty)
+        // The modules of every declared product count as brought along.
+        let manifest = try String(contentsOf: table.root.appending(path: "Package.swift"), encoding: .utf8)
+        #expect(!manifest.contains(".executable(name:"))
+    }
+
+    @Test(arguments: [
+        ("EtcdPlatform", "EtcdWire"), ("EtcdClientCore", "CLMDB"), ("Service", "CLMDB"), ("Proxy", "CLMDB"), ("BackupService", "Member"),
+        ("BackupService", "EtcdutlCommands"), ("CommandLine", "MemberFlags"), ("Replica", "EtcdPlatform"), ("Simulation", "EtcdPlatform"),
+        ("EtcdCoordination", "EtcdPlatform"),
+    ])
+    func `clients and services need no database, and the core no input or output`(module: String, other: String) throws {
+        #expect(try needed(by: other).contains(other))
+        #expect(try !needed(by: module).contains(other))
+    }
+
+    @Test func `the architecture shows each module in its layer`() throws {
+        let text = try String(contentsOf: table.root.appending(path: "ARCHITECTURE.md"), encoding: .utf8)
+        let picture = try #require(text.split(separator: "```").first { $0.contains("EtcdBase") && $0.contains("layer  ") })
+        let rows = picture.matches(of: #/^ *(\d+) (.*)$/#.anchorsMatchLineEndings())
+        let shown = rows.flatMap { row in row.2.matches(of: #/[A-Z]\w+/#).map { "\(row.1) \($0.0)" } }
+        #expect(Set(shown) == Set(table.modules.map { "\($0.layer) \($0.name)" }))
     }
 
     @Test func `a file imports only what the table gives its module`() {
@@ -42,7 +75,7 @@ import Testing
             }
             for (line, module) in file.imports where !Self.toolchain.contains(module) {
                 // The C library is allowed for modules that may call the system, and for the tool that is not shipped.
-                if module == "Glibc", dependencies.contains("CSystem") || file.module == "wire-generator" { continue }
+                if module == "Glibc", dependencies.contains("CEtcdSystem") || file.module == "wire-generator" { continue }
                 #expect(dependencies.contains(module), "\(file.path):\(line) imports \(module)")
             }
         }
@@ -56,8 +89,8 @@ import Testing
         }
     }
 
-    @Test func `only Client has public declarations`() {
-        for file in table.files where file.module != "Client" && !table.executables.contains(where: { $0.name == file.module }) {
+    @Test func `only the client has public declarations`() {
+        for file in table.files where file.module != "EtcdClientCore" && !table.executables.contains(where: { $0.name == file.module }) {
             for (number, line) in file.lines.enumerated() where line.contains("public ") {
                 let declares = line.firstMatch(of: #/^\s*(?:@\S+ +)*public /#) != nil
                 #expect(!declares, "\(file.path):\(number + 1): \(line)")

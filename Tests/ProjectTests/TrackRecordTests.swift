@@ -33,7 +33,7 @@ import Testing
     }
 
     @Test func `the planted bugs and Python tests named in the track record exist`() throws {
-        let bugs = try #require(repository.files.first { $0.path == "Sources/Base/PlantedBug.swift" }).text
+        let bugs = try #require(repository.files.first { $0.path == "Sources/EtcdBase/PlantedBug.swift" }).text
         let python = repository.files.filter { $0.path.hasPrefix("Tests/ProcessTests/") }.map(\.text).joined()
         for row in rows {
             let parts = row.tests.split(separator: "planted:")

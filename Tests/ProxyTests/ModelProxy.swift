@@ -1,7 +1,7 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 import Testing
-import Wire
 
 @testable import Proxy
 

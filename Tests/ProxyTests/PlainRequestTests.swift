@@ -1,8 +1,8 @@
-import Base
-import Client
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 import Gateway
-import HTTP
-import Platform
 import TestSupport
 import Testing
 

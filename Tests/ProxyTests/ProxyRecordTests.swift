@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Testing
-import Wire
 
 @testable import Proxy
 

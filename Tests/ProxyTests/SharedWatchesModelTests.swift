@@ -1,7 +1,7 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
+import EtcdWire
 import Testing
-import Wire
 
 @testable import Proxy
 

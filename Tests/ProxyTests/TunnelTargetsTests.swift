@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 import Testing
 
 @testable import Proxy

@@ -1,6 +1,6 @@
-import Base
-import Raft
+import EtcdBase
 import Glibc
+import Raft
 import Testing
 
 /// Thousands of random steps under faults, by seed. A failing seed can be repeated exactly.

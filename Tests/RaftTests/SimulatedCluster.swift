@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 
 /// Members joined by a network that delays, drops, duplicates and reorders, all decided by one seed. Checks the properties of

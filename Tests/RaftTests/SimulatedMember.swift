@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 
 /// A member of the test network: a node, a disk that may lose what was not synced, and a store that is written when entries are

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 
 /// One node; the test plays its peers.

@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Testing
-import Wire
 
 @Suite struct CallerTests {
     @Test func `an entry names the user who proposed it and the auth revision`() throws {

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 func put(_ key: String, _ value: String, lease: Int64 = 0) -> Etcdserverpb.PutRequest {
     .with {

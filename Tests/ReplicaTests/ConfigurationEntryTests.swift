@@ -1,9 +1,9 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Testing
-import Wire
 
 /// Configuration changes from members that check nothing before they propose.
 @Suite struct ConfigurationEntryTests {

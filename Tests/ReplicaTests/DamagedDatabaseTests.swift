@@ -1,9 +1,9 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
 import Storage
 import TestSupport
 import Testing
-import Wire
 
 /// What the disk returns is not what was written. Nothing that was made of it may leave the member.
 @Suite struct DamagedDatabaseTests {

@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Testing
-import Wire
 
 /// The driver calls an idle member only when `nextDeadline` has come. A deadline that is missing there is noticed with the next tick, up
 /// to 100 ms late.

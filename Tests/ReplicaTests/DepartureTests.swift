@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 @Suite struct LostDataTests {
     // Two of three members lost their disks and were started as new members. The third one accepted their empty log.

@@ -1,9 +1,9 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Testing
-import Wire
 
 /// Every member applies whatever a member has proposed, again at every start. No entry may end a member, and all members must come to
 /// the same state.

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 @Suite struct LeadershipTests {
     private func move(_ target: UInt64, through member: TestMember, in cluster: TestCluster) -> UInt64 {

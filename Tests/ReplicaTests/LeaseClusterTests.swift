@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 @Suite struct LeaseClusterTests {
     private func grant(_ ttl: Int64, through member: TestMember, in cluster: TestCluster) throws -> Int64 {

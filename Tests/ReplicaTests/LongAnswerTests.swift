@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Testing
-import Wire
 
 @testable import Replica
 
@@ -82,7 +82,7 @@ import Wire
         member.send(.put, put(11, "new"))
         member.send(.compact, PB.CompactionRequest.with { $0.revision = 52 })
         member.advance(.seconds(61))
-        member.send(.partTaken, PB.RangeRequest(), ticket: ticket)
+        member.signal(.partTaken, ticket: ticket)
         #expect(member.failure(ticket)?.text == "etcdserver: mvcc: required revision has been compacted")
     }
 
@@ -102,8 +102,8 @@ import Wire
         var member = try filled()
         let ticket = member.send(.rangeStream, all)
         member.send(.rangeStream, all, ticket: ticket)
-        member.send(.partTaken, PB.RangeRequest(), ticket: ticket)
-        member.send(.partTaken, PB.RangeRequest(), ticket: ticket)
+        member.signal(.partTaken, ticket: ticket)
+        member.signal(.partTaken, ticket: ticket)
         #expect(try !member.stream(ticket, PB.RangeStreamResponse.self).isEmpty)
     }
 
@@ -119,8 +119,8 @@ import Wire
         var member = try filled()
         let ticket = member.send(.range, all)
         let known = parts(member, ticket).count
-        member.send(.answerDropped, PB.RangeRequest(), ticket: ticket)
-        member.send(.partTaken, PB.RangeRequest(), ticket: ticket)
+        member.signal(.answerDropped, ticket: ticket)
+        member.signal(.partTaken, ticket: ticket)
         #expect(parts(member, ticket).count == known)
     }
 
@@ -133,7 +133,7 @@ import Wire
             #expect(messages.count > known)
             guard messages.count > known else { return }
             known = messages.count
-            member.send(.partTaken, PB.RangeRequest(), ticket: ticket)
+            member.signal(.partTaken, ticket: ticket)
         }
         let messages = try member.stream(ticket, PB.RangeStreamResponse.self)
         #expect(messages.compactMap { $0.rangeResponse?.kvs.count }.reduce(0, +) == 50)
@@ -254,7 +254,7 @@ import Wire
         member.send(.put, put(11, "new"))
         member.send(.compact, PB.CompactionRequest.with { $0.revision = 53 })
         member.advance(.seconds(61))
-        member.send(.partTaken, PB.RangeRequest(), ticket: ticket)
+        member.signal(.partTaken, ticket: ticket)
         let text = member.failure(ticket)?.text
         #expect(text?.hasPrefix("etcdserver: the changes were made, but the answer is lost: ") == true)
     }

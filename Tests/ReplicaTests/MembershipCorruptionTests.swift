@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 /// Members whose hashes differ. The tests change the hashes in the answers, since the members' data is the same.
 @Suite struct MembershipCorruptionTests {

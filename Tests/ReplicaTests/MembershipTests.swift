@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 extension TestCluster {
     func add(_ url: String, isLearner: Bool = false, through member: TestMember) throws -> Etcdserverpb.MemberAddResponse? {

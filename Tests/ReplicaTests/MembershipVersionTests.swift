@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 private func says(_ text: String) -> PeerAnswer { .body(Bytes("{\"etcdserver\":\"\(text)\",\"etcdcluster\":\"not_decided\"}")) }
 

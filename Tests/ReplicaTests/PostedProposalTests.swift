@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 /// Proposals in a member's name that came by a request which anybody can send.
 @Suite struct PostedProposalTests {

@@ -1,11 +1,11 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import TestSupport
 import Testing
-import Wire
 
 @Suite struct ReplicaTests {
     @Test func `a put is answered with the next revision and read back`() throws {

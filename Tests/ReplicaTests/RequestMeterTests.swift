@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
 import Synchronization
 import Testing
-import Wire
 
 /// A clock that goes on by `step` whenever it is read.
 private final class Stopwatch: Sendable {

@@ -1,11 +1,11 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Replica
 import Storage
-import Wire
 
 /// One member without I/O: a log and a database in memory, whose writes become durable when the test says so.
 struct SingleMember: ~Copyable {
@@ -85,6 +85,12 @@ struct SingleMember: ~Copyable {
         return ticket
     }
 
+    mutating func signal(_ kind: FlowSignal.Kind, ticket: UInt64) {
+        let batch = RequestBatch(loop: 0, block: Bytes().block, requests: [], signals: [FlowSignal(ticket: ticket, kind)])
+        replica.step(.requests(batch), now: now, into: &effects)
+        settle()
+    }
+
     /// Sends requests of several connections in one batch. With `turns` the member has only so many before the next batch.
     mutating func send(
         together messages: [(connection: UInt32, method: RequestMethod, message: any WireMessage)], turns: Int = 50
@@ -111,7 +117,7 @@ struct SingleMember: ~Copyable {
         while parts.count > known {
             known = parts.count
             parts = answers.filter { $0.ticket == ticket && ($0.kind == .firstPart || $0.kind == .part) }
-            if !parts.isEmpty { send(.partTaken, Etcdserverpb.RangeRequest(), ticket: ticket) }
+            if !parts.isEmpty { signal(.partTaken, ticket: ticket) }
         }
         return parts.isEmpty ? try answer(ticket, type) : try M(decoding: parts.flatMap(\.bytes))
     }

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 private func watch(_ key: String, from revision: Int64 = 0) -> Etcdserverpb.WatchRequest {
     .with {

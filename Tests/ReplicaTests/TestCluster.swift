@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import MVCC
 import Raft
 import Replica
 import Storage
-import Wire
 
 /// Several replicas without I/O. The links between them deliver messages in order, or lose them.
 final class TestCluster {

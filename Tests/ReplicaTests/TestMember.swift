@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import MVCC
 import Raft
 import Replica
 import Storage
-import Wire
 
 /// One member of a `TestCluster`: its replica while it runs, and the content of its disks.
 final class TestMember {

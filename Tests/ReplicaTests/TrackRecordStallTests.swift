@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 /// Defects of other implementations (etcd issue numbers) that appeared when a process or a disk stood still, or when a database was
 /// replaced by the leader's. `swift test --filter ReplicaTests.TrackRecordStallTests` runs them.

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 /// Defects of other implementations (etcd issue numbers), tested with whole clusters without I/O.
 /// `swift test --filter ReplicaTests.TrackRecordTests` runs them.

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 /// A transaction of 12 kB with thousands of nested ranges was proposed, and every member built its answer of 3 GiB while it applied the
 /// entry, again at each start.

@@ -1,9 +1,9 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import Testing
-import Wire
 
 extension SingleMember {
     /// The text of the refusal. Nil if the request succeeded.

@@ -1,11 +1,11 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
 import StoreV2
 import Testing
-import Wire
 
 /// What other members, clients and files may bring to the v2 store.
 @Suite struct V2SafetyTests {

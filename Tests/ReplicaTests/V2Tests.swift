@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Replica
 import Storage
 import StoreV2
 import Testing
-import Wire
 
 /// Requests of the v2 API on their way through one member and through three.
 @Suite struct V2Tests {

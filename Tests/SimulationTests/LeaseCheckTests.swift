@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Simulation
 import Testing
-import Wire
 
 struct LeaseCheckTests {
     private func granted(_ story: inout Story, ttl: Int64 = 10) {

@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Simulation
 import Testing
-import Wire
 
 /// Valid histories pass, and each kind of violation is detected.
 struct LinearizabilityCheckTests {

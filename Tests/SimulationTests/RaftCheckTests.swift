@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Simulation
 import Testing
-import Wire
 
 struct RaftCheckTests {
     private let now = Instant(nanoseconds: 0)

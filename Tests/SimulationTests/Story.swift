@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Simulation
-import Wire
 
 typealias PB = Etcdserverpb
 

@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Simulation
 import Testing
-import Wire
 
 /// A story with users: `alice` may read what begins with "a", and authentication is on.
 extension Story {

@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import StoreV2
 import Testing
-import Wire
 
 @testable import Simulation
 

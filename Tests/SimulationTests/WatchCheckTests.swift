@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import Simulation
 import Testing
-import Wire
 
 /// One log (revisions 2 to 6), and the events that watchers of a … c may receive from it.
 struct WatchCheckTests {

@@ -1,4 +1,4 @@
-"""Tests the simulator itself: with each planted bug (Sources/Base/PlantedBug.swift) a rule must be broken within 2,000 seeds, and
+"""Tests the simulator itself: with each planted bug (Sources/EtcdBase/PlantedBug.swift) a rule must be broken within 2,000 seeds, and
 without one the same seeds must pass. `make sim-bugs` runs only this.
 
 It is known which faults expose a bug, so each bug is searched for with the profile that causes them. A seed always gives the same

@@ -1,5 +1,5 @@
-import Base
 import CLMDB
+import EtcdBase
 import Testing
 
 @testable import Storage

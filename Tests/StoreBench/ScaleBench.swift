@@ -1,8 +1,8 @@
-import Base
-import CSystem
+import EtcdBase
+import CEtcdSystem
 import MVCC
 import Storage
-import Wire
+import EtcdWire
 
 // What a large store costs. Keys have 32 bytes and values 256.
 //

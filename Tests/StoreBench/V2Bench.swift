@@ -1,8 +1,8 @@
-import Base
-import CSystem
+import EtcdBase
+import CEtcdSystem
 import Storage
 import StoreV2
-import Wire
+import EtcdWire
 
 /// The v2 store: a million keys in a thousand directories, then 50,000 clients that one change wakes. Run: store-bench v2 [keys]
 @MainActor func measureV2() throws {

@@ -1,10 +1,10 @@
 // Measures the key-value store alone, in one thread, over a backend in memory. With a path it also measures a store in LMDB, with values of 100
 // bytes. Run: swift run -c release store-bench [keys [path [value bytes]]], or store-bench v2 for the keys of the v2 API
-import Base
-import CSystem
+import EtcdBase
+import CEtcdSystem
 import MVCC
 import Storage
-import Wire
+import EtcdWire
 
 func now() -> Double {
     var time = timespec()

@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import StoreV2
 import Testing
-import Wire
 
 @Suite struct V2AnswerTests {
     @Test func `an event is written as clients and snapshots know it, and read again`() throws {

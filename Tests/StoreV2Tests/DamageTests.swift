@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
 import StoreV2
 import Testing
-import Wire
 
 /// Rows and texts that no store has written.
 @Suite struct V2DamageTests {

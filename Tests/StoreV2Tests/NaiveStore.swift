@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import StoreV2
-import Wire
 
 /// The v2 store as simply as it can be written: a dictionary of paths. Slow, and obviously right.
 struct NaiveStore {

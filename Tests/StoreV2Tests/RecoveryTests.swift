@@ -1,8 +1,8 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
 import StoreV2
 import Testing
-import Wire
 
 @Suite struct V2RecoveryTests {
     @Test func `a snapshot has the form of etcd`() throws {

@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import StoreV2
 import Testing
-import Wire
 
 /// Short forms for tests: paths and values as text, and answers as clients see them, at a fixed time.
 let testTime: Int64 = 1_700_000_000_000_000_000

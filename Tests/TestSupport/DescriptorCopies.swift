@@ -1,6 +1,6 @@
-import CSystem
+import CEtcdSystem
 import Glibc
-import Platform
+import EtcdPlatform
 
 /// Copies of this process's open descriptors of one file, as a child process has them until it executes its program.
 package final class DescriptorCopies {

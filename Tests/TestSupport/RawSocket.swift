@@ -1,5 +1,5 @@
-import CSystem
-import Platform
+import CEtcdSystem
+import EtcdPlatform
 
 /// One end of a connection that the test controls directly: raw bytes out, raw bytes in.
 package final class RawSocket {
@@ -26,7 +26,7 @@ package final class RawSocket {
     deinit { close() }
 
     package func close() {
-        if descriptor >= 0 { CSystem.close(descriptor) }
+        if descriptor >= 0 { CEtcdSystem.close(descriptor) }
         descriptor = -1
     }
 

@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 
 extension Logger {
     /// A logger without outputs.

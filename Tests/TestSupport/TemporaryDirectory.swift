@@ -1,6 +1,6 @@
-import CSystem
+import CEtcdSystem
 import Glibc
-import Platform
+import EtcdPlatform
 
 /// A new directory for one test, removed with this object.
 package final class TemporaryDirectory {

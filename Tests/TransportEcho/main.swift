@@ -1,8 +1,8 @@
-import Base
-import CSystem
+import EtcdBase
+import CEtcdSystem
 import Glibc
-import HTTP
-import Platform
+import EtcdHTTP
+import EtcdPlatform
 
 // A server for measuring and testing the transport alone. It answers every unary call of /…/Echo with the request's message,
 // returns what /…/Stream receives, and answers plain requests with a description of them. Usage: transport-echo [port] [unix

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Testing
-import Wire
 
 @Suite struct JSONTests {
     private func put(_ json: String) throws(JSONError) -> Etcdserverpb.PutRequest { try .init(json: Array(json.utf8)) }

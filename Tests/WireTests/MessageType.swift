@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A message type as a value, so that tests can run over all of them.
 struct MessageType: Sendable {

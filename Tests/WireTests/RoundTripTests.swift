@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Glibc
 import Testing
-import Wire
 
 @Suite struct RoundTripTests {
     @Test func `messages that Python encoded decode and encode to the same bytes`() throws {

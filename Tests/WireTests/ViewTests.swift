@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Testing
-import Wire
 
 @Suite struct ViewTests {
     @Test func `views of a log entry's request contain positions in the whole entry`() throws {

@@ -1,5 +1,5 @@
 import CCrypt
-import COpenSSL
+import CEtcdOpenSSL
 
 /// Stored passwords, as etcd has them: hashes by bcrypt, such as `$2a$10$` with 53 characters behind it.
 ///

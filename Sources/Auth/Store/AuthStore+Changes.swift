@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 /// Changes of users and roles, as the log's entries ask for them. Each raises the revision by one, with the exceptions that its comment
 /// names. A refused change changes nothing.

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Who may do what. The user and the revision are those that a request's log entry names, so that all members decide alike.
 extension AuthStore {

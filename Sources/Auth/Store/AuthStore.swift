@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 /// The users, their roles, and what these permit: the part of the replicated state on which it depends whether a request may be
 /// carried out.

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The keys that a user may read, or those that a user may write: intervals that neither overlap nor touch, in ascending order.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Values by name, in the order of the names' bytes, which is that of the database's rows.
 ///

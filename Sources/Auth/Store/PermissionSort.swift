@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Brings the permissions of a role into the order in which the official etcd has them.
 ///

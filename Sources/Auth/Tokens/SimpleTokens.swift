@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The tokens that logins have given out, as this member knows them (limits.tsv, "simple token length").
 ///

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A user of the v2 API, as it is stored under `/2/users/NAME` and as clients send it (v2.md §7).
 package struct UserRecord: Equatable, Sendable {

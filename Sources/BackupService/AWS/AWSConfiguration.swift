@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// The variables and the two shared files of Amazon's tools, with botocore's order of precedence: a variable, the credentials file, the config file.
 struct AWSConfiguration {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The keys that sign requests, with where they came from and when they expire.
 struct AWSCredentials {

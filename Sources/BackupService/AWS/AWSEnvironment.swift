@@ -1,5 +1,5 @@
+import EtcdPlatform
 import Glibc
-import Platform
 
 /// The environment variables, as Amazon's tools read them.
 struct AWSEnvironment: Sendable {

@@ -1,4 +1,4 @@
-import HTTP
+import EtcdHTTP
 
 /// The outcome of one attempt at a request: an answer, or why none came. Pure functions.
 struct AWSReply {

@@ -1,5 +1,5 @@
-import Base
-import COpenSSL
+import CEtcdOpenSSL
+import EtcdBase
 import Storage
 
 /// Signs requests as S3 and the servers that are compatible with it demand ("Signature Version 4" in Amazon's documentation). Pure functions.

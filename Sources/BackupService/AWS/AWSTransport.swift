@@ -1,7 +1,7 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 
 /// Sends requests to one of Amazon's services, one at a time, and retries them. Leaves addresses and signatures to its callers. For one thread.
 final class AWSTransport {

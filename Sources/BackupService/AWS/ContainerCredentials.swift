@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 
 /// The agent that gives a container its credentials, in ECS and with EKS Pod Identity.
 struct ContainerCredentials {

@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 
 /// Keeps credentials, and renews temporary ones before they expire. Each renewal reads the files again. For one thread.
 final class CredentialCache {

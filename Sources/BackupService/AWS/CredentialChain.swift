@@ -1,6 +1,6 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// Finds credentials where Amazon's tools do, in the order of botocore's provider chain. A source that is configured and fails is an error: the
 /// next one would be another identity.

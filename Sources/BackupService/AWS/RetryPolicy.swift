@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// How often a request is sent, and the exponential backoff with jitter between the attempts. Pure functions.
 struct RetryPolicy {

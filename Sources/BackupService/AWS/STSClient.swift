@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Storage
 
 /// Asks the Security Token Service for the temporary credentials of a role. For one thread.

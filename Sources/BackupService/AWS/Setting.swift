@@ -1,6 +1,6 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// A value with the flag, the variable or the line that it came from.
 struct Setting: Equatable, Sendable {

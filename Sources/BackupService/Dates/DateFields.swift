@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The parts of a date as they were written, and the instant that they mean together. Pure functions.
 struct DateFields {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The instant that a date means, however people and programs write it. A day, an hour or a minute means its last second. Without a zone it is in
 /// UTC, whatever the machine's zone is. Pure functions.

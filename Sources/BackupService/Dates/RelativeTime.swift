@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Times that are counted back from now: `3h ago`, `1 day 2 hours ago`, `an hour ago`, `last week`, `-90m`, `now-3h`. Pure functions.
 enum RelativeTime {

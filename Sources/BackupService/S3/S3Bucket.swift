@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 
 /// Backups as objects of a bucket. An object appears when all of it has come, so that an interrupted upload leaves no backup.
 final class S3Bucket: BackupStorage {

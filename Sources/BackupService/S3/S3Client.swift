@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 
 /// Sends signed requests to a storage with the protocol of S3, one at a time. Follows a bucket to its region. For one thread.
 final class S3Client {

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 
 /// One request to the storage, and its answer. A long body comes from a file or goes into one, a piece at a time.
 final class S3Exchange: HTTP1ClientHandler {

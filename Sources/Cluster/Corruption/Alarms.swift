@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 /// The alarms that are raised. The bucket `alarm` stores them.
 package struct Alarms: Sendable, Equatable {

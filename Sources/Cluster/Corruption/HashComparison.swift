@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Finds out from the members' hashes whose data is damaged (etcd's corruption checks).
 package enum HashComparison {

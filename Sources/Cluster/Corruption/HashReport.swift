@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The hash of a member's key-value rows, as GET /members/hashkv returns it (http.tsv).
 package struct HashReport: Sendable, Equatable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Decides when the leader promotes a learner by itself (`--learner-auto-promote`): after the learner has kept up for a given time
 /// without interruption. The time is a parameter. Owned by the replica's thread.

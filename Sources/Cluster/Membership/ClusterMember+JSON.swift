@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The JSON forms of a member: configuration-change contexts, rows of the bucket `members`, v2 attributes (formats.md §2.7,
 /// §4.2, §8). Each founding member writes these bytes by itself, and they must be equal: the order of the fields is part of the format.

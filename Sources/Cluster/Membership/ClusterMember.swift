@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A member of the cluster, as the log and the database describe it.
 package struct ClusterMember: Equatable, Sendable {

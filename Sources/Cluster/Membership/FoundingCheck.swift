@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Whether a member with an empty data directory may found its cluster (`--initial-cluster-state new`), by what the addresses
 /// of the other founders answer to GET /members.

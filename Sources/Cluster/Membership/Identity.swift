@@ -1,5 +1,5 @@
-import Base
-import COpenSSL
+import CEtcdOpenSSL
+import EtcdBase
 
 /// How etcd derives identities (formats.md §9): both are the first eight bytes, big endian, of a SHA-1.
 package enum Identity {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Recognises members that have lost their data directory. Each directory gets a random number when it is made, and members send
 /// theirs to each other.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Writes JSON with Go's escaping, so that members with equal contents write equal bytes.
 struct JSONText: ~Copyable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The changes that may be proposed, and the changes that are valid when they are applied (etcd's rules; limits.tsv, "raft"). When
 /// a change is applied, all members must decide alike, Go members too.

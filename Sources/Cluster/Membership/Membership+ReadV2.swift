@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Reads the membership from the files of the v2 store under `/0` (formats.md §8). Changes that follow in the log are validated against it while
 /// the log is replayed.

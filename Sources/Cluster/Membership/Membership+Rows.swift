@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 /// The rows of the buckets `members`, `members_removed` and `cluster` (formats.md §4.2).
 extension Membership {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The members of the cluster, the ids of removed members, and the cluster's version.
 ///

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A change of the membership that a client has requested (formats.md §2.7).
 ///

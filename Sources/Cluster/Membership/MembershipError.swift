@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Why a change of the membership is refused, either before it is proposed, or by all members when it is applied.
 package enum MembershipError: Error, Equatable, Sendable {

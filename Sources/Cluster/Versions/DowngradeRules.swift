@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The checks of Maintenance.Downgrade, in etcd's order.
 package enum DowngradeRules {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A member's answer to GET /version.
 package struct VersionReport: Sendable, Equatable {

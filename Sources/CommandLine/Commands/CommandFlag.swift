@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A flag of a command: `--name value`, `--name=value`, `-n value`; for a truth value the name alone is enough.
 package struct CommandFlag: Sendable {

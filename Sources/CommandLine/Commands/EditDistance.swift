@@ -1,5 +1,5 @@
 /// The distance of two words: insertions, deletions, substitutions, and swaps of neighbours (optimal string alignment).
-enum EditDistance {
+package enum EditDistance {
     static func between(_ first: String, _ second: String) -> Int {
         let a = Array(first.utf8)
         let b = Array(second.utf8)
@@ -19,7 +19,7 @@ enum EditDistance {
     }
 
     /// The most similar word in `known`, if it is similar enough to be the intended one.
-    static func nearest(to word: String, among known: [String]) -> String? {
+    package static func nearest(to word: String, among known: [String]) -> String? {
         let word = String(word.prefix(64))
         let ranked = known.map { (distance: between(word, $0), name: $0) }.min { ($0.distance, $0.name) < ($1.distance, $1.name) }
         guard let ranked, ranked.distance <= max(2, word.utf8.count / 3) else { return nil }

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdPlatform
 import Glibc
-import Platform
 
 extension Subprocess {
     /// What a program has written, and how it ended.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// One flag: its name, type, default and help.
 package struct FlagDefinition: Sendable {
@@ -119,8 +119,8 @@ package enum FlagValue: Sendable, Equatable {
 }
 
 /// Whole numbers as Go's flags accept them: decimal, 0x, 0o or 0, 0b, with underscores between digits.
-enum GoInteger {
-    static func signed(_ text: String) -> Int64? {
+package enum GoInteger {
+    package static func signed(_ text: String) -> Int64? {
         let isNegative = text.hasPrefix("-")
         let digits = isNegative || text.hasPrefix("+") ? String(text.dropFirst()) : text
         guard let magnitude = unsigned(digits) else { return nil }

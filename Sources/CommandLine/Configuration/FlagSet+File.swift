@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Settings from a configuration file in YAML or JSON (a subset of YAML), with etcd's keys.
 ///

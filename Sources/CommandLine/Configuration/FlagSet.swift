@@ -23,7 +23,7 @@ package struct FlagSet: Sendable {
     }
 
     /// `prepare` may change the variables before they set flags. It gets those of `--environment-file` too, and the settings of the command line.
-    func parse(
+    package func parse(
         _ arguments: [String], environment: [(name: String, value: String)], prepare: (inout Variables, inout FlagSettings) throws(UsageError) -> Void
     ) throws(UsageError) -> FlagSettings {
         var settings = FlagSettings(byName)
@@ -57,7 +57,7 @@ package struct FlagSet: Sendable {
         }
     }
 
-    func definition(of name: String) -> FlagDefinition? { byName[name] }
+    package func definition(of name: String) -> FlagDefinition? { byName[name] }
 
     func makeSettings() -> FlagSettings { FlagSettings(byName) }
 
@@ -151,7 +151,7 @@ package struct FlagSet: Sendable {
     }
 
     /// `given` is the value, if `text` only shows it.
-    func set(
+    package func set(
         _ definition: FlagDefinition, _ text: String, _ origin: FlagSettings.Origin, in settings: inout FlagSettings, as given: FlagValue? = nil
     ) throws(UsageError) {
         let name = definition.name

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The flags of one run: the values that were set, their origins, and the defaults of the other flags.
 package struct FlagSettings: Sendable {
@@ -24,7 +24,7 @@ package struct FlagSettings: Sendable {
     /// There is a file for settings, and it has none.
     package internal(set) var isFileEmpty = false
     /// They are those of a configuration file, where some defaults differ.
-    var isFromFile = false
+    package var isFromFile = false
     package internal(set) var wantsHelp = false
     package internal(set) var wantsVersion = false
 
@@ -34,7 +34,7 @@ package struct FlagSettings: Sendable {
     static let warningsMax = 100
 
     /// Each text once.
-    mutating func warn(_ text: String) {
+    package mutating func warn(_ text: String) {
         if warnings.count < Self.warningsMax, !warnings.contains(text) { warnings.append(text) }
     }
 
@@ -43,7 +43,7 @@ package struct FlagSettings: Sendable {
     package func isSet(_ name: String) -> Bool { settings[name] != nil }
 
     /// True also if the default is given explicitly.
-    func hasDefault(_ name: String) -> Bool { setting(name).text == definitions[name]?.defaultText }
+    package func hasDefault(_ name: String) -> Bool { setting(name).text == definitions[name]?.defaultText }
 
     /// Requires a flag of the set.
     package func setting(_ name: String) -> Setting {

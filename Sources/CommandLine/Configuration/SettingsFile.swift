@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdPlatform
 import Glibc
-import Platform
 
 /// Reads a configuration file or an environment file, with messages that say which of them it is.
 enum SettingsFile {

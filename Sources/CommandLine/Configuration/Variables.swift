@@ -1,23 +1,23 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// Environment variables, by name. As for etcd's flags, an empty one has no value.
-struct Variables {
+package struct Variables {
     private var values: [String: String]
 
-    init(_ list: [(name: String, value: String)]) { values = Dictionary(list.map { ($0.name, $0.value) }) { $1 } }
+    package init(_ list: [(name: String, value: String)]) { values = Dictionary(list.map { ($0.name, $0.value) }) { $1 } }
 
     var list: [(name: String, value: String)] { names.map { ($0, values[$0] ?? "") } }
     /// Sorted, with those of empty variables.
-    var names: [String] { values.keys.sorted() }
+    package var names: [String] { values.keys.sorted() }
 
-    subscript(name: String) -> String? {
+    package subscript(name: String) -> String? {
         get { values[name].flatMap { $0.isEmpty ? nil : $0 } }
         set { values[name] = newValue }
     }
 
     /// The value for which a variable such as `NAME_FILE` stands: the file without the line ends at its end.
-    static func contents(of path: String, namedBy variable: String) throws(UsageError) -> [UInt8] {
+    package static func contents(of path: String, namedBy variable: String) throws(UsageError) -> [UInt8] {
         var bytes: [UInt8]
         do throws(FileError) { bytes = try Files.read(path, bytesMax: 1 << 16).array } catch { throw UsageError("\(variable): \(error)") }
         while bytes.last == UInt8(ascii: "\n") || bytes.last == UInt8(ascii: "\r") { bytes.removeLast() }

@@ -1,5 +1,5 @@
 import CYAML
-import Wire
+import EtcdBase
 
 /// Reads the first document of a YAML text through libyaml's events, as etcd's reader (go-yaml v2) does.
 @safe

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Why a text is not a valid value, in the words of Go's strconv and time packages.
 package struct GoTextError: Error, Equatable, Sendable, CustomStringConvertible {

@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// Shows the progress of a long operation on standard error: one line that is redrawn at most ten times a second, and only on a
 /// terminal.

@@ -1,9 +1,11 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import EtcdWire
 import EtcdutlCommands
-import Platform
-import Wire
+import MemberFlags
+import Offline
 
 /// What the commands of `etcd-admin` have in common: the members that the flags describe, and patience with a cluster that is not ready.
 struct AdminContext {

@@ -1,6 +1,6 @@
 import CommandLine
+import EtcdPlatform
 import Glibc
-import Platform
 
 /// `etcd-admin`: procedures of several steps, each as one command that waits, tries again and can be repeated. It is the service "admin" of the compose
 /// files. It connects as `etcdctl` does, and is a program of its own because that one has exactly etcd's commands.

@@ -1,5 +1,7 @@
 import CommandLine
 import EtcdutlCommands
+import MemberFlags
+import Offline
 
 /// `etcd-admin restore`: all members go back to a snapshot. It needs no member to run.
 enum ClusterRestore {

@@ -1,5 +1,7 @@
 import CommandLine
 import EtcdutlCommands
+import MemberFlags
+import Offline
 
 /// `etcd-admin kept`, `put-back` and `discard`: the data that restores have replaced.
 enum KeptCommands {

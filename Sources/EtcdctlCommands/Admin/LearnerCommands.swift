@@ -1,7 +1,8 @@
-import Base
-import Client
 import CommandLine
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
+import MemberFlags
 
 /// `etcd-admin add-learner` and `promote`.
 enum LearnerCommands {

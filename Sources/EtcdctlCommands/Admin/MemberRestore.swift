@@ -1,8 +1,10 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
 import EtcdutlCommands
-import Wire
+import MemberFlags
+import Offline
 
 /// `etcd-admin restore-member`: one member gets a new data directory, while the others go on.
 ///

@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
 
 /// The commands that change what a role permits.
 enum RolePermission {

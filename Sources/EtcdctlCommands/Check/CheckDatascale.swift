@@ -1,8 +1,8 @@
-import Base
-import Client
 import CommandLine
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 
 enum CheckDatascale {
     private struct Load {

@@ -1,9 +1,9 @@
-import Base
-import Client
 import CommandLine
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// Writes keys from many clients at once, and records how long each write took.
 final class CheckLoad {

@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 /// The common parts of the `check` commands: flags, sizes of the load, and the steps before and after it.
 enum CheckSteps {

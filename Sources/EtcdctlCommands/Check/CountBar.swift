@@ -1,6 +1,6 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// A progress line that is rewritten in place: counts, a bar if there is space for one, percent, and the time left. Its text is
 /// exactly that of the library with which etcd's tool draws its bars (cheggaaa/pb, version 1).

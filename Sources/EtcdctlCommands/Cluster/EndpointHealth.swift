@@ -1,9 +1,9 @@
-import Base
-import Client
 import CommandLine
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 enum EndpointHealth {
     static var command: Command {

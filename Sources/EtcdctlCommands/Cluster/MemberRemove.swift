@@ -1,6 +1,6 @@
-import Client
 import CommandLine
-import Wire
+import EtcdClientCore
+import EtcdWire
 
 enum MemberRemove {
     static var command: Command {

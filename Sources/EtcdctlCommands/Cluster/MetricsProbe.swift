@@ -1,7 +1,7 @@
-import Base
 import CommandLine
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 
 /// Reads one value from a server's /metrics.
 final class MetricsProbe: HTTP1ClientHandler {

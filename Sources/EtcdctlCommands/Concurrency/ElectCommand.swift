@@ -1,9 +1,9 @@
-import Base
-import Client
 import CommandLine
-import Coordination
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdCoordination
+import EtcdPlatform
+import EtcdWire
 
 enum ElectCommand {
     static var command: Command {

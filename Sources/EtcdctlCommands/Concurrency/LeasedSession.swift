@@ -1,10 +1,10 @@
-import Base
-import Client
 import CommandLine
-import Coordination
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdCoordination
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// The lease under which a command holds a lock or leads, and the signals that end the command.
 final class LeasedSession {

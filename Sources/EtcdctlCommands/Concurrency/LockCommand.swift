@@ -1,10 +1,10 @@
-import Base
-import Client
 import CommandLine
-import Coordination
+import EtcdBase
+import EtcdClientCore
+import EtcdCoordination
+import EtcdPlatform
+import EtcdWire
 import Glibc
-import Platform
-import Wire
 
 enum LockCommand {
     static var command: Command {

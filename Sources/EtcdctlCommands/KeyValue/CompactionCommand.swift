@@ -1,6 +1,6 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
 
 enum CompactionCommand {
     static var command: Command {

@@ -1,5 +1,5 @@
-import Client
 import CommandLine
+import EtcdClientCore
 
 extension KeyRange {
     static func checkFlags(_ invocation: Invocation) throws(ExitError) {

@@ -1,5 +1,5 @@
-import Client
 import CommandLine
+import EtcdClientCore
 
 /// Parses the lines that describe a transaction.
 enum TxnText {

@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
 
 enum LeaseTimeToLive {
     static var command: Command {

@@ -1,8 +1,9 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
 import EtcdutlCommands
-import Wire
+import Offline
 
 enum DefragCommand {
     static var command: Command {

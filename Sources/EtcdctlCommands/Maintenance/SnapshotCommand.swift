@@ -1,5 +1,5 @@
-import Client
 import CommandLine
+import EtcdClientCore
 import EtcdutlCommands
 
 enum SnapshotCommand {

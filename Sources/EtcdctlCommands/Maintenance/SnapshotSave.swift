@@ -1,8 +1,8 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 import Glibc
-import Platform
 import Storage
 
 /// Downloads a snapshot to a temporary name, and renames it when it is complete, checked and durable.

@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 enum MakeMirrorCommand {
     static var command: Command {

@@ -1,9 +1,9 @@
-import Base
-import Client
 import CommandLine
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// Copies a range of keys from one cluster to another, and then every change.
 ///

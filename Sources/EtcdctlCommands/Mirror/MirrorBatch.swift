@@ -1,4 +1,4 @@
-import Wire
+import EtcdWire
 
 /// Changes that go to the destination in one transaction.
 ///

@@ -1,8 +1,8 @@
-import Base
-import Client
 import CommandLine
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import EtcdWire
 
 /// One of the two clusters of a mirror. Calls are repeated while it cannot be reached, once it has answered at all: before that the mistake
 /// may be in the flags.

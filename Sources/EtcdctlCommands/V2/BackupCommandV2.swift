@@ -1,6 +1,7 @@
-import Base
 import CommandLine
+import EtcdBase
 import EtcdutlCommands
+import Offline
 
 /// `ETCDCTL_API=2 etcdctl backup`: the same as `etcdutl backup`, but for the default of `--with-v3`.
 enum BackupCommandV2 {

@@ -1,8 +1,8 @@
-import Base
-import Client
 import CommandLine
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import EtcdWire
 
 /// The members and their health.
 enum ClusterCommandsV2 {

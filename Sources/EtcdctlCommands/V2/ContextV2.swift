@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 /// One run of a command for the v2 API: its flags, the environment, and the client.
 final class ContextV2 {

@@ -1,5 +1,5 @@
-import Client
 import CommandLine
+import EtcdClientCore
 
 /// Reading and writing keys and directories.
 enum KeyCommandsV2 {

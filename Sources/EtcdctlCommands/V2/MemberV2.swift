@@ -1,6 +1,6 @@
-import Base
-import Client
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
 
 /// A member as the v2 API lists it.
 struct MemberV2 {

@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
 
 /// Roles of the v2 API: which keys their users may read and write.
 enum RoleCommandsV2 {

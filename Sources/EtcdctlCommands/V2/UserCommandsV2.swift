@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
 
 /// Users of the v2 API, and whether it asks for them.
 enum UserCommandsV2 {

@@ -1,8 +1,8 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 import Glibc
-import Platform
 
 /// Waiting for changes of keys.
 enum WatchCommandsV2 {

@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 /// `watch -i`: each line begins a watch or requests a progress notification; events are printed when they arrive.
 final class WatchDialogue: EventHandler {

@@ -1,8 +1,8 @@
-import Base
-import Client
 import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
 import Glibc
-import Wire
 
 /// Prints the responses of a watch, and runs a program for each event.
 final class WatchPrinter: WatchReceiver {

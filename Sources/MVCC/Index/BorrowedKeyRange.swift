@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The keys that a request names: `range_end` empty = one key; one zero byte = from the key to the end; else [key, range_end).
 struct BorrowedKeyRange: ~Escapable {

@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
 import Synchronization
-import Wire
 
 /// Builds an index from rows, which may come in any order and from several threads. Each thread decodes its rows by itself, and adds them to the index
 /// in batches while no other does. The keys are sorted once at the end, which is several times faster than inserting each into the tree.

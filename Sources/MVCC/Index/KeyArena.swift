@@ -1,4 +1,4 @@
-import CSystem
+import CEtcdSystem
 
 /// Memory for key records and their histories: blocks of any size, without a header.
 ///

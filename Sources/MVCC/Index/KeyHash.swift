@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A keyed 64-bit hash of a key: words are folded by 64 × 64 → 128-bit multiplications.
 ///

@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// The revisions of a key except its latest, ascending, in one block of the arena: count, capacity, and 12 bytes for each revision.
 ///

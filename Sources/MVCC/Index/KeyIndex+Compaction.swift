@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 extension KeyIndex {
     func startCompaction(to revision: Int64, previous: Int64, remembersHash: Bool) -> CompactionWalk {

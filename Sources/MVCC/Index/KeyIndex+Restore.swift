@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Rebuilding the index from the rows of the backend, which may come in any order. Reads work only after `finishRestore`.
 extension KeyIndex {

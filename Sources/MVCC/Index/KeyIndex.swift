@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// All keys with their revisions, in memory. It tells which row of the backend a reader at a revision sees.
 ///

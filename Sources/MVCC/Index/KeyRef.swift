@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// The address of a record of the index. It is valid until a compaction removes the key. Only the index itself may keep one between calls.
 @safe

@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// The shortest key that separates two neighbouring nodes: its length, then its bytes. Owned by the inner node that contains it.
 @safe
@@ -24,7 +24,7 @@ struct KeySeparator {
         get { unsafe _overrideLifetime(RawSpan(_unsafeStart: UnsafeRawPointer(base) + 4, byteCount: Int(base.load(as: UInt32.self))), borrowing: ()) }
     }
 
-    func free() { unsafe CSystem.free(base) }
+    func free() { unsafe CEtcdSystem.free(base) }
 }
 
 /// Length of the prefix that both share. It is known that the first `start` bytes belong to it.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Puts the records of a restore in the order of their keys. One byte of the keys after the other decides where a record goes, within the array
 /// itself (American flag sort; McIlroy, Bostic and McIlroy, "Engineering Radix Sort", 1993).

@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// Finds a key's record by its bytes: open addressing with linear probing, one word per key.
 ///

@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// The keys in order: a B+tree of records.
 ///

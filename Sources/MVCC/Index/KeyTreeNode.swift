@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// A node of `KeyTree`, by address.
 ///
@@ -240,5 +240,5 @@ struct KeyTreeNode: Equatable {
     /// The child whose range holds `key`.
     @inline(__always) func childIndex(_ key: RawSpan) -> Int { bound(key, after: true) - 1 }
 
-    func free() { unsafe CSystem.free(base) }
+    func free() { unsafe CEtcdSystem.free(base) }
 }

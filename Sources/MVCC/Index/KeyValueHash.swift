@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A hash over the key-value rows (formats.md §5.1). Two members' hashes may be compared when both revisions are equal.
 package struct KeyValueHash: Equatable, Sendable {

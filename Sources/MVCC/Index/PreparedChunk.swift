@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// A chunk for `KeyArena` whose pages a second thread asks the system for, before the arena needs them. The system clears each page, which takes
 /// a third of the time of building an index.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Rows of the backend as the index needs them: their keys and revisions, without the values.
 struct RestoredRows: ~Copyable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Storage
 
 /// A place in an answer where something is still missing.

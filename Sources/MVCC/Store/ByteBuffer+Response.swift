@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 extension ByteBuffer {
     /// Appends field 1 of every response. Without a stamp, as inside a transaction's response, the header has only the revision. It is

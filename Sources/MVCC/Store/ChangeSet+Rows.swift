@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 extension ChangeSet {
     /// Appends the row of a put. Returns the ranges of the row and of its key.

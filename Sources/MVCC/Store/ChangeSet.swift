@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The changes of all entries that were applied in one turn, for watches and leases. Reused in the next turn.
 ///

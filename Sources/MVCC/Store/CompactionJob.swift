@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The background thread's part of a compaction, after the index has been compacted: compute the compaction's hash (formats.md §5.1),
 /// then delete the dropped rows.

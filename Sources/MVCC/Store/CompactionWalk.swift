@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The progress of a compaction through the index's dirty list, which is visited in slices.
 struct CompactionWalk {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What HashKV needs beside the rows. The hash covers all rows with main ≤ revision in their order, except those in `skipped`, which all
 /// have main ≤ compactRevision.

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 /// How much memory it takes to put the rows of an answer in order.
 package enum SortSize: Int {

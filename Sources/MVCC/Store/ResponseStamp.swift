@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The fields of every response header except the revision.
 package struct ResponseStamp: Equatable, Sendable {

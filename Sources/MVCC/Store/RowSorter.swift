@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Puts the rows of an answer into another order than that of the keys, and leaves out what filters exclude; piece by piece, since there may
 /// be millions.

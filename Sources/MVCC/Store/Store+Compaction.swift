@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 extension Store {
     /// Starts a compaction and writes the CompactionResponse. From now on reads below the revision are refused. `advanceCompaction`

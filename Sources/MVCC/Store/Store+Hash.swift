@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 extension Store {
     /// The hash of the compaction to `revision`, if it is still known. It answers HashKV even if later revisions were compacted since.

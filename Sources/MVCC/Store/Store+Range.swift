@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 extension Store {
     /// Writes a RangeResponse. `now` is the present for the reader, which includes the changes of its own transaction. The response's `count`

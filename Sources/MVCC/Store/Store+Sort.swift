@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 extension Store {
     /// Writes rows with filters, or in another order than that of the keys.

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 /// The key-value store. Owned by the replica's thread.
 ///

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Why the store refuses a request. Nothing was changed, except as `damaged` says.
 package enum StoreError: Error, Equatable, Sendable {

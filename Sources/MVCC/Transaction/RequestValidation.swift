@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The checks that need only the request and come before its proposal (etcd: api/v3rpc/key.go).
 package enum RequestValidation {

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 extension Store {
     /// Applies a transaction and writes its TxnResponse. Transactions that only read need not come from the log.

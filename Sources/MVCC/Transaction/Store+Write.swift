@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Storage
-import Wire
 
 extension Store {
     /// Applies a put, alone or in a transaction. Requires that its lease exists. Nothing is changed if this throws `keyNotFound`.

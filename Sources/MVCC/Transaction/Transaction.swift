@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A write transaction that is being applied. All its changes have the same main revision, and sub revisions from 0 on.
 struct Transaction {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The keys that a branch of a transaction puts, and the ranges that it deletes. A transaction must not change a key twice.
 ///

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A TxnRequest, decoded into flat arrays together with its nested transactions. The arrays are reused, so that decoding allocates
 /// nothing. All ranges refer to the message, which has to be passed along with the plan.

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// What a transaction has done, for metrics.
 package struct TxnWork: Sendable {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The keys of a create request, in the form that selectors use.
 struct WatchBounds: ~Copyable {

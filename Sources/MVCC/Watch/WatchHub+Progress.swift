@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Progress notifications. They promise that all events up to their revision have been sent on the stream.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Delivers new events to live watchers.
 extension WatchHub {

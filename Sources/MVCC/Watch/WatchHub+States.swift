@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Moves watchers between their states and the lists of these states.
 extension WatchHub {

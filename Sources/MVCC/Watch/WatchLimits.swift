@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Limits of watches. Defaults are etcd's if it has them (limits.tsv, "watch").
 package struct WatchLimits: Sendable {

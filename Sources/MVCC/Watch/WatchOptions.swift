@@ -1,4 +1,4 @@
-import Wire
+import EtcdWire
 
 /// The options of a watcher, and two marks that the hub uses.
 struct WatchOptions: OptionSet {

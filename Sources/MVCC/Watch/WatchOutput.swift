@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A WatchResponse: the bytes of `head`, followed by those of `shared`.
 package struct WatchOutput: Sendable {

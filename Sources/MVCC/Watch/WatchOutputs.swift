@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The responses of one call of the hub, by stream. `takeBlocks` empties it for the next call.
 package struct WatchOutputs: ~Copyable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Intermediate results of a delivery. Their memory is reused, so that deliveries allocate nothing.
 struct WatchScratch {

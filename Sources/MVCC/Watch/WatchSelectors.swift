@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The keys and ranges that are watched. Finds those that match a key.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// One gRPC Watch stream.
 struct WatchStream {

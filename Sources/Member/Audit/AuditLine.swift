@@ -1,9 +1,10 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
 import Replica
-import Wire
+import Service
 
 /// What the audit log says about a call: when, from where, by which user, which call, about which keys, users, roles, leases or members,
 /// and how it ended. Never a value or a password.
@@ -18,7 +19,7 @@ enum AuditLine {
         json.field("ts", always: LogFormat.time(microseconds))
         json.field("remote", string: record.address.string)
         json.field("user", string: record.user.string)
-        json.field("call", always: ServiceTable.name(of: record.method))
+        json.field("call", always: record.method.served?.name ?? "\(record.method)")
         do throws(WireError) {
             guard try describe(record, &json) else { return }
         } catch {

@@ -1,8 +1,9 @@
-import Base
 import CommandLine
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import MemberFlags
 import Peer
-import Platform
 
 /// `etcd healthcheck`: whether a member is alive, for containers, whose images hold no other program to ask with.
 ///
@@ -62,7 +63,7 @@ enum HealthCheck {
         let credentials = TLSCredentials(.client, settings, purpose: "health check", logger: Logger(level: .error))
         var request = HTTP1ClientRequest("GET", "/livez")
         request.deadline = .seconds(4)
-        switch PeerHTTPClient.sendNow(request, to: [url], dialer: .secure(credentials, application: nil), proxies: .direct) {
+        switch PooledHTTPClient.sendNow(request, to: [url], dialer: .secure(credentials, application: nil), proxies: .direct) {
         case .failure(let failure) where url.isTLS && failure.reason.hasSuffix("tls: certificate required"):
             StandardStreams.outputLine("\(url.text) is alive: it asks for a certificate")
             return 0

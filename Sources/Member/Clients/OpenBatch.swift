@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Replica
 
 /// What is known of a client, for requests that are made in its name later on.
@@ -13,13 +13,16 @@ struct OpenBatch: ~Copyable {
     /// The requests' protobuf bytes, and the texts of `callers`.
     var bytes = ByteBuffer(capacity: 1 << 16)
     var requests: [Request] = []
+    var signals: [FlowSignal] = []
     var callers: [Caller] = []
     /// Counts batches, so that a connection's note tells whether the present one names its client.
     private(set) var number: UInt64 = 1
-    /// The connection of the last gRPC request in this batch, its token, and its client's number; 0 before the first.
-    var lastConnection: UInt64 = 0
+    /// `HTTPServer.servedClient` of the last gRPC request in this batch, its token, and its caller's number; 0 before the first.
+    var lastClient: UInt64 = 0
     var lastToken = ByteRange()
     var lastCaller: UInt16 = 0
+
+    var isEmpty: Bool { requests.isEmpty && signals.isEmpty }
 
     @inline(__always)
     mutating func add(_ ticket: UInt64, _ method: RequestMethod, _ message: RawSpan, caller: UInt16) {
@@ -55,12 +58,14 @@ struct OpenBatch: ~Copyable {
         // The next batch is about as large. The allocator is quickest with blocks below a kilobyte, and a lone request needs no more.
         let capacity = max(bytes.count, 512)
         let taken = RequestBatch(
-            loop: loop, block: bytes.freeze(), requests: requests, callers: callers, deliveredBytes: deliveredBytes, queuedBytes: queuedBytes)
+            loop: loop, block: bytes.freeze(), requests: requests, signals: signals, callers: callers, deliveredBytes: deliveredBytes,
+            queuedBytes: queuedBytes)
         bytes.reserve(capacity)
         requests.removeAll(keepingCapacity: true)
+        if !signals.isEmpty { signals.removeAll(keepingCapacity: true) }
         callers.removeAll(keepingCapacity: true)
         number += 1
-        lastConnection = 0
+        lastClient = 0
         lastToken = ByteRange()
         return taken
     }

@@ -1,6 +1,7 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import Service
 import Synchronization
 
 /// gRPC calls of all client loops (metrics.tsv, `grpc_server_…`). Each loop counts its own; they are added up when they are asked for.
@@ -16,9 +17,9 @@ final class CallMetrics: Sendable {
 
     init(_ registry: MetricsRegistry, isTiming: Bool) {
         self.isTiming = isTiming
-        let methods = ServiceTable.calls.sorted { ($0.service, $0.name) < ($1.service, $1.name) }.map { call in
+        let methods = ServedMethod.allCases.sorted { ($0.service, $0.name) < ($1.service, $1.name) }.map { call in
             Method(
-                method: call.method, isUnary: call.kind == .unary,
+                method: call.rawValue, isUnary: call.kind == .unary,
                 labels: MetricsRegistry.text([("grpc_method", call.name), ("grpc_service", call.service), ("grpc_type", call.kind.rawValue)]))
         }
         func collect(
@@ -80,8 +81,8 @@ final class CallMetrics: Sendable {
 
     /// Streams that ended because a message could not be read, or because the client did not take what it had asked for.
     private func registerFailures(_ registry: MetricsRegistry) {
-        let streams = ServiceTable.calls.filter { $0.kind == .both }.map { call in
-            (Method(method: call.method, isUnary: false, labels: ""), call.name == "Watch" ? "watch" : "lease-keepalive")
+        let streams = ServedMethod.allCases.filter { $0.kind == .both }.map { call in
+            (Method(method: call.rawValue, isUnary: false, labels: ""), call.name == "Watch" ? "watch" : "lease-keepalive")
         }
         registry.collected(
             "etcd_network_server_stream_failures_total",

@@ -1,5 +1,6 @@
-import Base
-import Platform
+import DataFiles
+import EtcdBase
+import EtcdPlatform
 
 /// What the log's and the database's thread measure (metrics.tsv, `etcd_disk_…`, `etcd_snap_…`).
 final class DiskMetrics: Sendable {

@@ -1,14 +1,16 @@
-import Base
 import Cluster
 import CommandLine
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
+import MemberFlags
+import MemberPages
 import Raft
 import Replica
 import Storage
 import Synchronization
-import Wire
 
 /// The member's metrics, under etcd's names where etcd has them (metrics.tsv) and as `etcd_swift_…` where they are ours alone.
 ///
@@ -18,8 +20,7 @@ final class MemberMetrics: Sendable {
     let registry = MetricsRegistry()
     let disk: DiskMetrics
     let calls: CallMetrics
-    let healthSuccesses: Counter
-    let healthFailures: Counter
+    let health: HealthMetrics
     /// Of all client loops together.
     let clientTraffic: HTTPCounters
     let replica: ReplicaMetrics
@@ -32,8 +33,7 @@ final class MemberMetrics: Sendable {
     init(isExtensive: Bool = false) {
         disk = DiskMetrics(registry)
         calls = CallMetrics(registry, isTiming: isExtensive)
-        healthSuccesses = registry.counter("etcd_server_health_success", help: "Requests of /health that found the member healthy.")
-        healthFailures = registry.counter("etcd_server_health_failures", help: "Requests of /health that found a fault.")
+        health = HealthMetrics(registry)
         clientTraffic = HTTPCounters(
             received: registry.counter("etcd_network_client_grpc_received_bytes_total", help: "Bytes received from clients."),
             sent: registry.counter("etcd_network_client_grpc_sent_bytes_total", help: "Bytes sent to clients."))
@@ -82,14 +82,5 @@ final class MemberMetrics: Sendable {
     func show(quotaBytes: Int64) {
         registry.gauge("etcd_server_quota_backend_bytes", help: "Size at which the database takes no more writes, in bytes; negative: none.")
             .set(Double(quotaBytes))
-    }
-
-    /// The outcome of one check under /livez or /readyz.
-    func checked(_ check: String, under path: String, isHealthy: Bool) {
-        let labels = [(name: "name", value: check), (name: "type", value: String(path.dropFirst()))]
-        registry.gauge("etcd_server_healthcheck", help: "1 if the check succeeded when it was last asked for, 0 if not.", labels: labels)
-            .set(isHealthy ? 1 : 0)
-        let status = [(name: "name", value: check), (name: "status", value: isHealthy ? "success" : "error"), labels[1]]
-        registry.counter("etcd_server_healthchecks_total", help: "Checks that were asked for, by their outcome.", labels: status).add()
     }
 }

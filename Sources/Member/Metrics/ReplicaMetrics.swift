@@ -1,11 +1,11 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
 import Replica
 import StoreV2
 import Synchronization
-import Wire
 
 /// Gauges and counters that repeat the replica's numbers.
 final class ReplicaMetrics: Sendable {

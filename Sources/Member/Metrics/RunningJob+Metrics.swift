@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Storage
 
 /// What the background thread's jobs show of themselves.

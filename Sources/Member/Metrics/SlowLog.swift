@@ -1,7 +1,8 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Replica
+import Service
 
 /// Writes down what took long, in the words for which operators search etcd's log, and not more often than a log can bear. One for each
 /// thread that writes.
@@ -36,7 +37,7 @@ struct SlowLog {
     /// `address`: the client's.
     mutating func note(_ call: SlowCall, from address: Bytes, now: Instant) {
         guard let leftOut = calls.admit(now: now) else { return }
-        let name = ServiceTable.calls.first { $0.method == call.method.rawValue }.map { "/\($0.service)/\($0.name)" }
+        let name = call.method.served?.path
         logger.warn(
             "request stats",
             [

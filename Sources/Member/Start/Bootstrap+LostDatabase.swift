@@ -1,9 +1,12 @@
-import Base
 import Cluster
 import CommandLine
-import Platform
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
 import Raft
 import Replica
+import Service
 import Storage
 
 /// The database of a member that has a log is damaged, missing, or older than the log.

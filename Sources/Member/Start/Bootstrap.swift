@@ -1,22 +1,17 @@
-import Base
 import Cluster
 import CommandLine
+import DataFiles
 import Discovery
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
+import MemberFlags
 import Raft
 import Replica
+import Service
 import Storage
-import Wire
-
-/// Why a member cannot start. The text is for the operator and says what to do.
-package struct StartError: Error, CustomStringConvertible {
-    package var description: String
-    /// The members of a cluster that this one has come too late for; none after any other error.
-    package var founders: [EtcdConfiguration.Member] = []
-    package init(_ description: String) { self.description = description }
-}
 
 /// What a start has found or made on disk, ready to run.
 struct Bootstrapped {
@@ -54,7 +49,7 @@ struct Bootstrap<Peers: RemotePeers> {
             throw error
         } catch let error as DiscoveryError {
             var late = StartError(error.description)
-            late.founders = error.founders
+            late.peerURLs = error.founders.flatMap(\.peerURLs)
             throw late
         } catch {
             throw StartError("\(error)")

@@ -1,5 +1,5 @@
 import CommandLine
-import Platform
+import EtcdPlatform
 
 /// How many connections each kind of a member's listeners takes. The links of other members are in none of the others' way: the cluster keeps its
 /// majority however many clients come, and its clients however many strangers come to the port for peers:

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Decides when a member that was asked to stop may exit.
 ///

@@ -1,15 +1,17 @@
-import Base
-import CSystem
+import CEtcdSystem
 import Cluster
 import CommandLine
 import Discovery
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
+import MemberFlags
 import Raft
 import Replica
+import Service
 import Storage
-import Wire
 
 /// The program `etcd`: reads its command line, starts a member, and ends with the member's status.
 package enum EtcdProgram {
@@ -17,9 +19,13 @@ package enum EtcdProgram {
     /// connections there.
     package typealias Proxy = (EtcdConfiguration, [TransportURL], Dialer, Logger) -> Int32
 
-    /// `arguments` without the program's name.
-    package static func run(_ arguments: [String], proxy: Proxy) -> Never {
+    /// `arguments` without the program's name; signals must have been blocked. `commands` run in place of a member.
+    package static func run(_ arguments: [String], commands: [Command], proxy: Proxy) -> Never {
         OpenSSL.start()
+        if commands.contains(where: { $0.name == arguments.first }) {
+            let root = Command("etcd", "Runs a member of a cluster, or a proxy for clients.", subcommands: commands)
+            exit(CommandTool(root, style: .plain).run(arguments))
+        }
         if arguments.first == "healthcheck" { exit(HealthCheck.run(Array(arguments.dropFirst()))) }
         let invocation: EtcdInvocation
         do throws(UsageError) {
@@ -77,9 +83,9 @@ package enum EtcdProgram {
             }
             return member.run()
         } catch {
-            if flags.fallsBackToProxy, !error.founders.isEmpty {
+            if flags.fallsBackToProxy, !error.peerURLs.isEmpty {
                 logger.warn("discovery cluster is full, falling back to proxy", ["reason": .string(error.description)])
-                return serve(as: proxy, flags, error.founders.flatMap(\.peerURLs), logger)
+                return serve(as: proxy, flags, error.peerURLs, logger)
             }
             logger.error("the member cannot start", ["error": .string(error.description)])
             return 1

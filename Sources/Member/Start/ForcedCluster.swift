@@ -1,6 +1,7 @@
-import Base
 import Cluster
+import EtcdBase
 import Raft
+import Service
 import Storage
 
 /// `--force-new-cluster`: a member's log continues as that of a cluster of one, and entries that remove the other members are appended to it.

@@ -1,7 +1,9 @@
-import Base
 import Cluster
 import CommandLine
+import EtcdBase
+import MemberFlags
 import Replica
+import Service
 
 /// The cluster that `--initial-cluster` describes, with the identities that follow from it (formats.md §9).
 ///

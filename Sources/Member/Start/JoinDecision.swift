@@ -1,8 +1,10 @@
-import Base
 import Cluster
 import CommandLine
-import Platform
-import Wire
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import MemberFlags
+import Service
 
 /// How a member without data finds its place in a running cluster (`--initial-cluster-state existing`; formats.md §9, §10).
 ///

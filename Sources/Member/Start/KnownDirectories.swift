@@ -1,6 +1,6 @@
-import Base
 import Cluster
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// The numbers of the other members' data directories, kept on disk. A member that returns with another number has lost its data
 /// (`Incarnations`). Owned by the peer thread.

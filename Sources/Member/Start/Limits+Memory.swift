@@ -1,5 +1,5 @@
+import EtcdPlatform
 import Peer
-import Platform
 import Replica
 
 // The parts of the memory are listed in docs/resources.md.

@@ -1,6 +1,8 @@
-import Base
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
+import Service
 
 /// The TLS credentials of a member's listeners and outgoing connections, loaded once to find mistakes before anything else starts.
 struct MemberSecurity {

@@ -1,7 +1,8 @@
-import Base
 import Cluster
-import Platform
-import Wire
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import Service
 
 /// The list of members and the versions that running members report.
 struct RemoteCluster: Equatable {
@@ -50,19 +51,6 @@ extension [ClusterMember] {
         guard try reader.beginList() else { return }
         while try reader.nextElement() { append(ClusterMember(try MemberDescription(reading: &reader))) }
         sort { $0.id < $1.id }
-    }
-}
-
-/// Where all members are, as one of them tells others by GET /members.
-package struct MemberAddresses: Sendable {
-    package let peerURLs: [String]
-    /// Those of learners are left out: they refuse most requests.
-    package let clientURLs: [String]
-
-    package init(json text: RawSpan) throws(JSONError) {
-        let members = try [ClusterMember](json: text)
-        peerURLs = members.flatMap(\.peerURLs)
-        clientURLs = members.filter { !$0.isLearner }.flatMap(\.clientURLs)
     }
 }
 

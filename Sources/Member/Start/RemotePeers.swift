@@ -1,7 +1,7 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Peer
-import Platform
 
 /// Requests to other members' peer addresses at start, each with a time limit.
 protocol RemotePeers {
@@ -31,7 +31,7 @@ struct HTTPRemotePeers: RemotePeers {
         }
         var request = HTTP1ClientRequest("GET", path)
         request.deadline = timeout
-        switch PeerHTTPClient.sendNow(request, to: [address], dialer: dialer) {
+        switch PooledHTTPClient.sendNow(request, to: [address], dialer: dialer) {
         case .failure(let failure): return .failure(RemoteFailure(description: "\(failure)"))
         case .success(let response):
             let id = response.header("x-etcd-cluster-id").flatMap { UInt64($0, radix: 16) }

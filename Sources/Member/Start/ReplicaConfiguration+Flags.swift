@@ -1,14 +1,15 @@
-import Base
 import Cluster
 import CommandLine
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
+import MemberFlags
 import Peer
-import Platform
 import Raft
 import Replica
 import Storage
-import Wire
 
 extension ReplicaConfiguration {
     /// What the flags mean to the replica; identities are filled in at start.
@@ -26,6 +27,7 @@ extension ReplicaConfiguration {
         tick = flags.heartbeatInterval
         electionTicks = Int(clamping: flags.electionTimeout.nanoseconds / max(1, flags.heartbeatInterval.nanoseconds))
         preVote = flags.preVote
+        commitNewsWait = flags.sharesTurns ? ReplicaAlarm.commitNewsWait : .zero
         leaseCheckpointInterval = flags.featureGates[.leaseCheckpoint] ? .seconds(300) : nil
         storesLeaseCheckpoints = flags.featureGates[.leaseCheckpointPersist]
         initialElectionTickAdvance = flags.initialElectionTickAdvance

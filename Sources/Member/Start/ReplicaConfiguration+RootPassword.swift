@@ -1,7 +1,9 @@
 import Auth
 import CommandLine
-import Platform
+import EtcdPlatform
+import MemberFlags
 import Replica
+import Service
 
 extension ReplicaConfiguration {
     /// With the hash of the root password, which takes long and is therefore computed once.

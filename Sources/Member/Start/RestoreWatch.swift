@@ -1,7 +1,9 @@
-import Base
-import CSystem
+import CEtcdSystem
+import DataFiles
 import Discovery
-import Platform
+import EtcdBase
+import EtcdPlatform
+import Service
 
 /// Gives the data directory up to a restore (`RestoreMarks`): the member stops when one asks, and does not start before it is over.
 ///

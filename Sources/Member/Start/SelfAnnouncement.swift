@@ -1,9 +1,11 @@
-import Base
 import Cluster
 import CommandLine
 import Discovery
-import Platform
-import Wire
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import MemberFlags
+import Service
 
 /// How a member without data joins a cluster in which nobody has announced it (`--join`): it asks the members to add it, as a learner.
 /// So a pod of Kubernetes that is new, or has lost its volume, needs no operator.

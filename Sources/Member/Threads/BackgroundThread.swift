@@ -1,13 +1,13 @@
-import Base
 import Cluster
 import CommandLine
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
 import Raft
 import Replica
 import Storage
-import Wire
 
 /// The background thread: database commits first, then long jobs in slices, so that a job never holds a commit up for long.
 ///

@@ -1,4 +1,5 @@
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Synchronization
 
 /// A thread for slow computations that clients ask for, such as checking a password. It keeps them away from the client loops,

@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdPlatform
 import MVCC
 import Peer
-import Platform
 import Raft
 import Replica
 import Storage

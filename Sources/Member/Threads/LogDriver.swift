@@ -1,13 +1,14 @@
-import Base
 import Cluster
 import CommandLine
-import HTTP
+import DataFiles
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
 import Raft
 import Replica
 import Storage
-import Wire
 
 /// Makes entries durable, many writes with one sync, and keeps the `.snap` files. No write waits for such a file, which takes several syncs: a
 /// short-lived thread writes it.

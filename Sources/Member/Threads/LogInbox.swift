@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Synchronization
 
 /// The way to the log, whose own thread makes all that has gathered durable with one sync.
@@ -14,6 +14,8 @@ final class LogInbox: SpareTimeWork {
     private let loopWritesSince = Atomic<Int64>(0)
     /// A thread that has written for so long is held up.
     private static var patience: Interval { .milliseconds(1) }
+
+    var isHeldByThisThread: Bool { driver.isHeldByThisThread }
 
     func work() -> [Waker] {
         var receivers: [Waker] = []

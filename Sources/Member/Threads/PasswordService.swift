@@ -1,7 +1,8 @@
 import Auth
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Replica
+import Service
 import Synchronization
 
 /// Computes the hashes of passwords for the replica, on the `ClientWorker`'s thread.

@@ -1,14 +1,16 @@
-import Base
 import Cluster
 import CommandLine
-import HTTP
+import DataFiles
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
+import MemberPages
 import Peer
-import Platform
 import Raft
 import Replica
 import Storage
-import Wire
 
 /// What other threads have for the peers.
 enum PeerWork: Sendable {

@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Synchronization
 
 /// When the replica's own thread has to take a turn though nothing is posted.
@@ -9,9 +9,12 @@ import Synchronization
 struct ReplicaAlarm: ~Copyable {
     /// Nanoseconds, like the others.
     private let dueAt = Atomic<Int64>(0)
-    /// Until then it is likely to be brought forward, by `CommitNews.wait` from then on.
+    /// Until then it is likely to be brought forward, by `commitNewsWait` from then on.
     private let looksUntil = Atomic<Int64>(0)
     private let wakesAt = Atomic<Int64>(0)
+
+    /// A client with a short way to its member sends the next write within this time.
+    static var commitNewsWait: Interval { .microseconds(400) }
 
     init() {}
 
@@ -28,7 +31,7 @@ struct ReplicaAlarm: ~Copyable {
         var isWoken = false
         while !isWoken, case let now = Clock.now, now.nanoseconds < dueAt.load(ordering: .relaxed) {
             let looksAgain = now.nanoseconds < looksUntil.load(ordering: .relaxed)
-            let end = min(dueAt.load(ordering: .relaxed), looksAgain ? (now + CommitNews.wait).nanoseconds : .max)
+            let end = min(dueAt.load(ordering: .relaxed), looksAgain ? (now + Self.commitNewsWait).nanoseconds : .max)
             wakesAt.store(end, ordering: .sequentiallyConsistent)
             guard dueAt.load(ordering: .sequentiallyConsistent) >= end else { continue }
             isWoken = inbox.wait(until: Instant(nanoseconds: end))

@@ -1,14 +1,14 @@
-import Base
 import Cluster
 import CommandLine
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
 import Raft
 import Replica
 import Storage
 import Synchronization
-import Wire
 
 /// Takes what has come, lets the replica decide, and carries its effects to the other threads.
 ///
@@ -39,7 +39,6 @@ struct ReplicaDriver: ~Copyable {
     private var receivers: [Waker] = []
     /// Whether this turn was for many clients.
     private var isBusy = false
-    private var commitNews = CommitNews()
     private var nextCount = Instant(nanoseconds: 0)
     private var nextLook = Instant(nanoseconds: 0)
     private var departure: Departure
@@ -83,7 +82,7 @@ struct ReplicaDriver: ~Copyable {
         inbox.inbox.drain(into: &inputs)
         let now = Clock.now
         isBusy = size > ReplicaInput.shortSize
-        takeTurn(now, inbox.backlog)
+        takeTurn(now, inbox)
         inbox.isNewsAwaited.store(replica.isNewsAwaited, ordering: .relaxed)
         if isBusy { inbox.busyUntil.store((now + Self.busyInterval).nanoseconds, ordering: .relaxed) }
         for receiver in receivers { receiver.wake() }
@@ -99,7 +98,7 @@ struct ReplicaDriver: ~Copyable {
             replica.setUnixTime(Clock.wallNanoseconds, at: Clock.now)
             nextLook = now + .seconds(1)
         }
-        _ = inbox.alarm.set(nextDeadline, looksUntil: commitNews.expectedUntil)
+        _ = inbox.alarm.set(nextDeadline, looksUntil: replica.earlyDeadlinesUntil)
         return true
     }
 
@@ -116,13 +115,13 @@ struct ReplicaDriver: ~Copyable {
         guard size <= ReplicaInput.shortSize, inputs.indices.allSatisfy({ inputs[$0].size != nil }) else { return false }
         let now = Clock.now
         isBusy = false
-        takeTurn(now, inbox.backlog)
+        takeTurn(now, inbox)
         inbox.isNewsAwaited.store(replica.isNewsAwaited, ordering: .relaxed)
         if isBusy { inbox.busyUntil.store((now + Self.busyInterval).nanoseconds, ordering: .relaxed) }
         for receiver in self.receivers where !receivers.contains(where: { $0 === receiver }) { receivers.append(receiver) }
         self.receivers.removeAll(keepingCapacity: true)
         // The replica's thread also counts for the metrics.
-        return inbox.alarm.set(nextDeadline, looksUntil: commitNews.expectedUntil) && !hasEnded && now < nextCount
+        return inbox.alarm.set(nextDeadline, looksUntil: replica.earlyDeadlinesUntil) && !hasEnded && now < nextCount
     }
 
     mutating func withoutReader(_ body: @Sendable () -> Bool) -> Bool {
@@ -131,16 +130,16 @@ struct ReplicaDriver: ~Copyable {
         return result
     }
 
-    private mutating func takeTurn(_ now: Instant, _ backlog: AnswerBacklog) {
+    private mutating func takeTurn(_ now: Instant, _ inbox: ReplicaInbox) {
+        inbox.assertOwner()
+        let backlog = inbox.backlog
         replica.isBacklogged = backlog.isFull
         // Taken out one by one, which moves them. A loop over the array would copy each.
         inputs.reverse()
         while let input = inputs.popLast() {
             switch input.kind {
             case .requests(let batch): replica.step(.requests(batch), now: now, into: &effects)
-            case .input(let input):
-                if case .peer(let messages) = input { commitNews.note(messages, now: now) }
-                replica.step(input, now: now, into: &effects)
+            case .input(let input): replica.step(input, now: now, into: &effects)
             case .failed(let reason): return fail(reason)
             case .quota(let bytes): replica.setQuota(bytes)
             case .echo(let answer): answer()
@@ -152,7 +151,7 @@ struct ReplicaDriver: ~Copyable {
         if let fatal = effects.fatal { return fail(fatal) }
         if let status = effects.status.take() { publish(status) }
         noteSlowness(now: now)
-        carryOut(now, backlog)
+        carryOut(backlog)
         replica.isBacklogged = backlog.isFull
         endsAt = departure.end(isLeader: status.isLeader, hasLeader: status.hasLeader, now: now) ?? now
         if isStopping, endsAt <= now { close(backlog) }
@@ -175,7 +174,7 @@ struct ReplicaDriver: ~Copyable {
         if let late = effects.lateHeartbeat.take() { slowLog.note(lateHeartbeat: late, interval: replica.heartbeatInterval, now: now) }
     }
 
-    private var nextDeadline: Instant { min(replica.nextDeadline ?? .distantFuture, isStopping ? endsAt : .distantFuture, commitNews.deadline) }
+    private var nextDeadline: Instant { min(replica.nextDeadline ?? .distantFuture, isStopping ? endsAt : .distantFuture) }
 
     private mutating func publish(_ status: ReplicaStatus) {
         let wasLeaderless = self.status.isLeaderless
@@ -195,15 +194,15 @@ struct ReplicaDriver: ~Copyable {
     private mutating func close(_ backlog: AnswerBacklog) {
         hasEnded = true
         replica.close(into: &effects)
-        carryOut(Clock.now, backlog)
+        carryOut(backlog)
         log.post(.stop)
         background.post(.stop)
         peers.post(.stop)
         audit?.stop()
     }
 
-    private mutating func carryOut(_ now: Instant, _ backlog: AnswerBacklog) {
-        carryOutWrites(now)
+    private mutating func carryOut(_ backlog: AnswerBacklog) {
+        carryOutWrites()
         if !effects.background.isEmpty {
             for work in effects.background { background.post(.work(work)) }
             effects.background.removeAll(keepingCapacity: true)
@@ -245,17 +244,14 @@ struct ReplicaDriver: ~Copyable {
     }
 
     /// Messages that claim nothing of this member's log leave beside the write, the others behind it (Raft thesis §10.2.1).
-    private mutating func carryOutWrites(_ now: Instant) {
+    private mutating func carryOutWrites() {
         var later: [Message] = []
-        var atOnce = commitNews.takeDue(now: hasEnded ? .distantFuture : now)
+        var atOnce: [Message] = []
         if !effects.messages.isEmpty {
-            var new: [Message] = []
             for outgoing in effects.messages {
-                if outgoing.after == nil { new.append(outgoing.message) } else { later.append(outgoing.message) }
+                if outgoing.after == nil { atOnce.append(outgoing.message) } else { later.append(outgoing.message) }
             }
             effects.messages.removeAll(keepingCapacity: true)
-            // What this commits was written through this member if it has answers for clients.
-            atOnce += commitNews.pass(new, mayWait: !isBusy && !hasEnded && effects.responses.contains { !$0.isEmpty }, now: now)
         }
         if !atOnce.isEmpty { hand(.messages(atOnce), to: peers) }
         guard !effects.log.isEmpty || !later.isEmpty else { return }

@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Raft
 import Replica
 import Synchronization
@@ -34,18 +34,10 @@ struct ReplicaInput: Sendable {
     }
 
     static func requests(_ batch: RequestBatch) -> Self {
-        Self(.requests(batch), size: batch.requests.count + batch.block.count / 4096)
+        Self(.requests(batch), size: batch.weight)
     }
 
-    static func input(_ input: Replica.Input) -> Self {
-        let size: Int? =
-            switch input {
-            case .persisted(_, let entries): entries.count
-            case .peer(let messages): messages.reduce(0) { $0 + ($1.kind == .appendResponse ? 0 : max(1, $1.entries.count)) }
-            default: nil
-            }
-        return Self(.input(input), size: size, isNews: input.isNews)
-    }
+    static func input(_ input: Replica.Input) -> Self { Self(.input(input), size: input.weight, isNews: input.isNews) }
 
     static func failed(_ reason: String) -> Self { Self(.failed(reason)) }
     static func quota(_ bytes: Int64) -> Self { Self(.quota(bytes)) }
@@ -54,7 +46,7 @@ struct ReplicaInput: Sendable {
     static let stop = Self(.stop)
 
     /// A turn for so little takes less time than waking the replica's thread.
-    static var shortSize: Int { 4 }
+    static var shortSize: Int { Replica.Input.lightWeight }
 }
 
 /// The way to the replica, for all threads of the member. The replica deals with what has come in turns, one at a time.
@@ -74,11 +66,17 @@ final class ReplicaInbox: Sendable {
     let backlog = AnswerBacklog(.ofProcess)
     /// A thread takes at most so many turns in a row for others.
     private static let turnsMax = 3
+    /// False: only the replica's own thread takes its turns (`--shared-turns=false`).
+    private let sharesTurns: Bool
 
-    init(log: LogInbox = LogInbox()) {
+    init(log: LogInbox = LogInbox(), sharesTurns: Bool = true) {
         self.log = log
-        inbox.waker.helper = { [unowned self] in takeTurn(in: nil) }
+        self.sharesTurns = sharesTurns
+        if sharesTurns { inbox.waker.helper = { [unowned self] in takeTurn(in: nil) } }
     }
+
+    /// Stops the process unless the calling thread has the replica.
+    func assertOwner() { precondition(driver.isHeldByThisThread, "the replica is used by a thread that does not have its turn") }
 
     /// Leaves the turn to the replica's thread.
     func post(_ input: consuming ReplicaInput) { inbox.post(input) }
@@ -86,6 +84,8 @@ final class ReplicaInbox: Sendable {
     /// Takes the turn at once if it is short, and otherwise leaves it to the replica's thread. `loop`: the one in whose turn this is. Its thread
     /// also writes to the log, if it has nothing else to do.
     func bring(_ input: consuming ReplicaInput, in loop: EventLoop) {
+        loop.assertOwner()
+        guard sharesTurns else { return post(input) }
         if add(input) { takeTurn(in: loop) }
     }
 
@@ -93,13 +93,14 @@ final class ReplicaInbox: Sendable {
     func add(_ input: ReplicaInput) -> Bool {
         inbox.add(input)
         // Either this thread sees that news is awaited by now, or the one that has found that out sees the news (`hasWork`).
-        return !input.isNews || isNewsAwaited.load(ordering: .relaxed)
+        return !input.isNews || !sharesTurns || isNewsAwaited.load(ordering: .relaxed)
     }
 
     /// To be asked after each turn: others may have left something to the thread that took it.
     private var hasWork: Bool { isNewsAwaited.load(ordering: .relaxed) ? !inbox.isEmpty : inbox.contains { !$0.isNews } }
 
     private func takeTurn(in loop: EventLoop?) {
+        precondition(!driver.isHeldByThisThread && !log.isHeldByThisThread, "a thread that has the replica or the log helps nobody")
         guard Clock.now.nanoseconds >= busyUntil.load(ordering: .relaxed) else { return inbox.waker.wake() }
         var receivers: [Waker] = []
         var turns = 0

@@ -1,6 +1,7 @@
-import Base
+import DataFiles
+import EtcdBase
+import EtcdPlatform
 import MVCC
-import Platform
 import Replica
 import Storage
 

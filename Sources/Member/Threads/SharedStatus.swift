@@ -1,14 +1,15 @@
-import Base
 import Cluster
 import CommandLine
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
-import Platform
+import MemberPages
 import Raft
 import Replica
 import Storage
 import Synchronization
-import Wire
 
 /// The replica's status as the other threads see it: written by the replica's thread alone.
 final class SharedStatus: Sendable {

@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Synchronization
 
 /// Memory for a part of a snapshot that its reader will soon take. All snapshots of the process share a budget of such blocks.

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdPlatform
 import Peer
-import Platform
 import Storage
 import Synchronization
 

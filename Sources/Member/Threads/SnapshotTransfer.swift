@@ -1,14 +1,14 @@
-import Base
 import Cluster
 import CommandLine
-import HTTP
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 import MVCC
 import Peer
-import Platform
 import Raft
 import Replica
 import Storage
-import Wire
 
 /// A snapshot on its way to a client: the database file in messages of 32 KiB, then its SHA-256 (formats.md §6).
 /// Confined to its client loop's thread, which reads the file: it was written a moment ago and is in the page cache, or is still being written.

@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// Watches the room on the file system of the log, so that writes are refused, with the space alarm, before the log or the
 /// database fails for want of it (ARCHITECTURE §6). Log thread.

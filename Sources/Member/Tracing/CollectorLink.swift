@@ -1,7 +1,8 @@
-import Base
 import CommandLine
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import MemberFlags
 
 /// The connection to a collector of traces. It blocks the one thread that uses it, which has nothing else to do.
 final class CollectorLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCClientCallHandler {

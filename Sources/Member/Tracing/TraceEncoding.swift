@@ -1,7 +1,9 @@
-import Base
 import CommandLine
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
+import MemberFlags
+import Service
 
 /// Traced calls as OpenTelemetry's protocol has them (opentelemetry-proto, `ExportTraceServiceRequest`), with the attributes that etcd sends.
 /// Only the encoding of the few fields that are needed: nothing of it is ever read here.
@@ -14,7 +16,7 @@ struct TraceEncoding {
         TraceEncoding.attribute(0x0A, "service.name", settings.serviceName, to: &resource)
         if !settings.instanceID.isEmpty { TraceEncoding.attribute(0x0A, "service.instance.id", settings.instanceID, to: &resource) }
         self.resource = Bytes(resource.freeze())
-        names = Dictionary(uniqueKeysWithValues: ServiceTable.calls.map { ($0.method, ($0.service, $0.name)) })
+        names = Dictionary(uniqueKeysWithValues: ServedMethod.allCases.map { ($0.rawValue, ($0.service, $0.name)) })
     }
 
     func request(_ spans: [CallSpan]) -> Bytes {

@@ -1,7 +1,8 @@
-import Base
 import CommandLine
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import MemberFlags
 import Synchronization
 
 /// Sends traced calls to a collector, on a thread of its own (`--enable-distributed-tracing`).

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Why bytes of a peer violate the protocol.
 package enum PeerCodecError: Error, Equatable, Sendable, CustomStringConvertible {

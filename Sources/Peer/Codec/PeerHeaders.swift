@@ -1,6 +1,6 @@
-import Base
 import Cluster
-import HTTP
+import EtcdBase
+import EtcdHTTP
 
 /// The header fields by which members identify themselves, and the checks on them (formats.md §7.1).
 enum PeerHeaders {

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
-import Wire
 
 /// Decodes raftpb.Message. Malformed bytes and messages that members never send each other are errors; nothing traps.
 extension RaftpbCodec {

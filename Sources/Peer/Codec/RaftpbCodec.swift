@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
-import Wire
 
 /// raftpb.Message as bytes. Encodes in the dialect up to 3.6, in which every scalar is written, zero or not; decodes that and
 /// the later one. Pure functions; any thread.

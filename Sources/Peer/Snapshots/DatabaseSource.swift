@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A database that is sent to a member, perhaps while it is still being written.
 package protocol DatabaseSource: AnyObject {

@@ -1,4 +1,5 @@
-import Platform
+import DataFiles
+import EtcdPlatform
 import Synchronization
 
 /// The files of a database that another member sends. Their names are the transfer's own: anybody can send a second database for the same snapshot.

@@ -1,4 +1,5 @@
-import Platform
+import EtcdBase
+import EtcdPlatform
 import Storage
 import Synchronization
 

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 
 /// The body of a snapshot's transfer (formats.md §7.4): the message after its length, then the database to the end.

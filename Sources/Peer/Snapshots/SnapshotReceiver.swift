@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Raft
 
 /// Receives one database (formats.md §7.4): the message, then the file, which is written piece by piece and made durable on its own

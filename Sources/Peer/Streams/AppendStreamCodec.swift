@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 
 /// The append stream, etcd's msgapp v2 (formats.md §7.3): a leader's appends are consecutive, so that most need only the

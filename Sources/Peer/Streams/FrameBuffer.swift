@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Collects the bytes of a stream until they make whole frames. Whole frames are returned in one immutable block, so that messages and
 /// their parts are slices of it; only the beginning of the next frame is copied.

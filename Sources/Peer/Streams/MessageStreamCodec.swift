@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 
 /// What a stream has received: messages for the replica, and the number of messages that members must not send each other.

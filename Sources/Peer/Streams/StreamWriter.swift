@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Raft
 
 /// Writes raft messages to one peer, in the response to its dial. Loop's thread.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// This member's identity, which the headers of every request to a peer carry.
 package struct PeerIdentity: Sendable {

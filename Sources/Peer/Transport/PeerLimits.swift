@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Bounds and times of the peer protocol (limits.tsv, "peer").
 package struct PeerLimits: Sendable {

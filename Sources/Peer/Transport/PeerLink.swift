@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Raft
 
 /// One other member, as seen from the transport: its URLs, whether messages reach it, and its streams. Loop's thread.

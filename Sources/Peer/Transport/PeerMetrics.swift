@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// Times of databases that were received, from whichever member (metrics.tsv, `etcd_snap_db_…`).
 struct ReceivedDatabaseMetrics {

@@ -1,7 +1,7 @@
-import Base
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// Asks a peer for its time at intervals, and measures the round trip and the difference of the clocks (formats.md §7.5). Loop's thread.
 final class PeerProbe {
@@ -24,7 +24,7 @@ final class PeerProbe {
         }
     }
 
-    private func ended(_ result: Result<PeerHTTPClient.Response, HTTP1ClientFailure>, _ started: Instant) {
+    private func ended(_ result: Result<PooledHTTPClient.Response, HTTP1ClientFailure>, _ started: Instant) {
         isRunning = false
         let roundTrip = Clock.now - started
         if case .success = result {

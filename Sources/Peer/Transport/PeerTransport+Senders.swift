@@ -1,7 +1,7 @@
-import Base
 import Cluster
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Raft
 
 /// Whose requests count. Anybody who reaches this port can send a request in the name of any member, unless TLS asks for a certificate.
@@ -71,7 +71,7 @@ extension PeerTransport {
 
     private var isAnyPeerActive: Bool { peers.values.contains { $0.activeSince != nil } }
 
-    private func members(in result: Result<PeerHTTPClient.Response, HTTP1ClientFailure>) -> [ClusterMember]? {
+    private func members(in result: Result<PooledHTTPClient.Response, HTTP1ClientFailure>) -> [ClusterMember]? {
         guard case .success(let response) = result, response.status == 200, response.header("x-etcd-cluster-id") == identity.clusterID.hex else {
             return nil
         }

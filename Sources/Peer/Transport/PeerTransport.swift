@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Raft
 import Replica
 
@@ -27,7 +27,7 @@ package final class PeerTransport: TimerHandler {
     /// Nil once closed.
     private(set) var server: HTTPServer?
     var isClosed: Bool { server == nil }
-    let client: PeerHTTPClient
+    let client: PooledHTTPClient
 
     private(set) var peers: [MemberID: PeerLink] = [:]
     /// Senders whose log entry has not reached this member. Others have confirmed them, unless none can be asked (`PeerTransport+Senders`).
@@ -88,7 +88,7 @@ package final class PeerTransport: TimerHandler {
         receivedDatabases = ReceivedDatabaseMetrics(metrics)
         var clientLimits = HTTP1ClientLimits()
         clientLimits.connectTimeout = limits.dialTimeout
-        client = PeerHTTPClient(loop, limits: clientLimits, dialer: dialer)
+        client = PooledHTTPClient(loop, limits: clientLimits, dialer: dialer)
         receiverNews = Mailbox(waker: loop.waker)
         // Registered before the server, so that output is flushed in the turn in which it was written.
         addPhase(.handOver) { [unowned self] in handOver() }

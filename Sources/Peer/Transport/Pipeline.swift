@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 import Raft
 
 /// Sends Raft messages one by one, each in its own POST, while no stream is up (formats.md §7.2). Loop's thread.
@@ -43,7 +43,7 @@ final class Pipeline {
         }
     }
 
-    private func ended(_ result: Result<PeerHTTPClient.Response, HTTP1ClientFailure>, _ url: TransportURL?, _ count: Int) {
+    private func ended(_ result: Result<PooledHTTPClient.Response, HTTP1ClientFailure>, _ url: TransportURL?, _ count: Int) {
         running -= 1
         guard !isStopped else { return }
         switch result {
@@ -63,7 +63,7 @@ final class Pipeline {
         postNext()
     }
 
-    private func refusal(_ response: PeerHTTPClient.Response) -> String {
+    private func refusal(_ response: PooledHTTPClient.Response) -> String {
         let text = response.body.string.filter { $0 != "\n" }
         _ = transport.isAnswerOf(link.id, header: { response.header($0) }, refusal: text)
         switch response.status {

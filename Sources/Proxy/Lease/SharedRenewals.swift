@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Renewals of leases that many clients ask for over one stream to a member.
 ///

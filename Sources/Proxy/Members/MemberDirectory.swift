@@ -1,10 +1,8 @@
-import Base
-import Client
-import HTTP
-import Member
-import Peer
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// The members that the proxy knows, and how they are.
 ///
@@ -44,7 +42,7 @@ final class MemberDirectory: TimerHandler {
     /// Members that have not answered the last question yet.
     private var asked: Set<Endpoint> = []
     private var follower: RecordsFollower?
-    private var peers: PeerHTTPClient?
+    private var peers: PooledHTTPClient?
     /// Where the members for each other are, as they said last.
     private var peerURLs: [TransportURL]
     private var refreshAt = Instant(nanoseconds: .min)
@@ -62,7 +60,7 @@ final class MemberDirectory: TimerHandler {
         self.own = own
         self.logger = logger
         peerURLs = source.peers?.urls ?? []
-        if let dialer = source.peers?.dialer { peers = PeerHTTPClient(channel.loop, dialer: dialer) }
+        if let dialer = source.peers?.dialer { peers = PooledHTTPClient(channel.loop, dialer: dialer) }
         usable = metrics.registry.gauge("etcd_swift_proxy_members_serving", help: "Members that get calls.")
         known = metrics.registry.gauge("etcd_swift_proxy_members", help: "Members that the proxy knows.")
         members = channel.configuration.endpoints.map { ($0, .unknown) }
@@ -149,7 +147,7 @@ final class MemberDirectory: TimerHandler {
     }
 
     /// A member tells others where all of them are.
-    private func ask(_ peers: PeerHTTPClient) {
+    private func ask(_ peers: PooledHTTPClient) {
         var request = HTTP1ClientRequest("GET", "/members")
         request.deadline = .seconds(5)
         peers.send(request, to: peerURLs) { [weak self] outcome in

@@ -1,8 +1,8 @@
-import Base
-import Client
 import CommandLine
-import Member
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import Service
 
 /// Where the members of the cluster are found, and how the proxy connects to them.
 struct MemberSource: Sendable {

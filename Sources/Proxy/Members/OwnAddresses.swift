@@ -1,8 +1,8 @@
-import Base
-import CSystem
-import Client
-import Member
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import Service
 
 /// Where the proxy itself listens. It must not connect there: each connection would cause the next one.
 struct OwnAddresses: Sendable {

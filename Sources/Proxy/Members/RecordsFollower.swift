@@ -1,6 +1,6 @@
-import Base
-import Client
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 /// Looks up the DNS records of the members again and again. Loop's thread.
 final class RecordsFollower: TimerHandler {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Answers to serializable reads, kept for a short time.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Reads with the same key get the same answer: the caller is the same, and so are the encoded requests.
 struct ReadKey: Hashable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Which reads are sent to a member, and who gets their answers.
 ///

@@ -1,5 +1,5 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
 
 /// In whose name calls go to a member: what a client says about itself in the head of a call.
 ///

@@ -1,10 +1,10 @@
-import Base
-import Client
 import CommandLine
-import HTTP
-import Member
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+import Service
 
 /// The logins of clients that their certificates name (`--auth-token`).
 ///
@@ -22,7 +22,7 @@ final class CertificateUsers: GRPCClientCallHandler {
     private(set) var revision: UInt64 = 1 << 53
     private var question: GRPCClientCall?
 
-    init(_ settings: EtcdConfiguration.SignedTokenSettings, _ channel: Channel, _ logger: Logger) throws(StartError) {
+    init(_ settings: SignedTokenSettings, _ channel: Channel, _ logger: Logger) throws(StartError) {
         tokens = try SignedTokens(settings, logger: logger)
         self.channel = channel
         self.logger = logger

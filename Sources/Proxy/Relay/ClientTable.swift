@@ -1,5 +1,5 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
 
 /// A client as the relay sees it.
 struct RelayClient {

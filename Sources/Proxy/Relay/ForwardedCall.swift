@@ -1,8 +1,8 @@
-import Base
-import Client
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// A unary call on its way to a member, over as many attempts as are safe.
 ///

@@ -1,7 +1,7 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 
 /// A streaming call that has a call of its own at a member.
 ///

@@ -1,5 +1,5 @@
-import Base
-import HTTP
+import EtcdBase
+import EtcdHTTP
 
 /// A long answer to a unary call passes in parts, so that the proxy does not hold a gigabyte for one range. The client's pace is the member's.
 extension GRPCRelay {

@@ -1,8 +1,8 @@
-import Base
-import Client
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// Equal reads are sent once (`SharedReads`), and serializable ones are answered from memory if that is new enough (`ReadCache`).
 ///

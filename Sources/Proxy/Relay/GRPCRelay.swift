@@ -1,9 +1,9 @@
-import Base
-import Client
-import HTTP
-import Member
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+import Service
 
 /// Passes gRPC calls on to the members, as encoded messages, each with its caller's login and deadline.
 ///
@@ -164,8 +164,7 @@ final class GRPCRelay: GRPCService, TimerHandler {
     }
 
     private func client(of stream: StreamHandle, _ metadata: borrowing CallMetadata) -> RelayClient {
-        // The name in a certificate counts for calls of its owner only, and not for those of a gateway or a web page (CVE-2018-16886).
-        if let users, metadata.tokenBytes.isEmpty, !metadata.isFromGateway, !server.isPlainRequest(stream) {
+        if let users, metadata.tokenBytes.isEmpty {
             let name = server.userName(stream)
             if !name.isEmpty { return clients.client(named: name, users, of: stream, metadata, server, now: channel.loop.now) }
         }

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// `--namespace`: clients see only the keys that begin with its prefix, and without the prefix.
 ///

@@ -1,6 +1,6 @@
-import Base
-import CSystem
-import Wire
+import CEtcdSystem
+import EtcdBase
+import EtcdWire
 
 /// How a proxy is written down in the cluster, in the format of etcd's own: gRPC's `naming.Update` as JSON, in whose `Metadata` is the
 /// name of the proxy's host as JSON again.

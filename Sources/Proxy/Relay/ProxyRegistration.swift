@@ -1,8 +1,8 @@
-import Base
-import Client
-import HTTP
-import Platform
-import Wire
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
 
 /// `--resolver-prefix`: writes this proxy down in the cluster, under a lease that ends with it, and knows the other proxies that have
 /// done so.

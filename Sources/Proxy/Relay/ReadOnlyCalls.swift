@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Which calls a read-only proxy lets pass: those that change neither keys nor leases, users, members or alarms.
 enum ReadOnlyCalls {

@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 
 /// What the relay counts, under etcd's names (metrics.tsv).
 struct RelayMetrics {

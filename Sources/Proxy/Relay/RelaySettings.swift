@@ -9,7 +9,7 @@ struct RelaySettings: Sendable, Equatable {
     /// `--experimental-serializable-ordering`: a read fails rather than go back behind what its client has seen.
     var requiresOrder = false
     /// How the proxy signs in the clients whom a certificate names; nil: it does not.
-    var clientTokens: EtcdConfiguration.SignedTokenSettings?
+    var clientTokens: SignedTokenSettings?
     /// Prefix that all keys of the clients get in the cluster.
     var namespace = ""
     /// Prefix of the keys under which proxies register; empty: this one does not.
@@ -27,7 +27,7 @@ struct RelaySettings: Sendable, Equatable {
             guard token[0] == "jwt" else {
                 throw UsageError("invalid auth-token \"\(flags.text("auth-token"))\": only tokens of the kind jwt have a key")
             }
-            clientTokens = try EtcdConfiguration.signedTokens(token.dropFirst(), origin: "--auth-token")
+            clientTokens = try SignedTokenSettings(options: token.dropFirst(), origin: "--auth-token")
         }
         namespace = flags.text("namespace")
         resolverPrefix = flags.text("resolver-prefix")

@@ -1,4 +1,4 @@
-import Member
+import Service
 
 /// A method of etcd's services as the relay sees it.
 final class RelayedMethod: Sendable {
@@ -11,7 +11,7 @@ final class RelayedMethod: Sendable {
         case permissions
     }
 
-    /// In `ServiceTable`.
+    /// Of its `ServedMethod`.
     let number: UInt8
     /// "/service/method"
     let path: String
@@ -30,7 +30,7 @@ final class RelayedMethod: Sendable {
     /// By number; nil where there is no such method.
     static func all() -> [RelayedMethod?] {
         var methods = [RelayedMethod?](repeating: nil, count: 256)
-        for call in ServiceTable.calls { methods[Int(call.method)] = RelayedMethod(number: call.method, path: "/\(call.service)/\(call.name)") }
+        for call in ServedMethod.allCases { methods[Int(call.rawValue)] = RelayedMethod(number: call.rawValue, path: call.path) }
         return methods
     }
 

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The revision in the header of an answer. All answers of etcd's services have the header in their first field.
 enum ResponseRevision {

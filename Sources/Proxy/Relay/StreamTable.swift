@@ -1,4 +1,4 @@
-import HTTP
+import EtcdHTTP
 
 /// Values by open call. The server reuses a call's place for later ones, so that an array does for what would be a dictionary.
 struct StreamTable<Value> {

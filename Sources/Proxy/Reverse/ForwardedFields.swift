@@ -1,5 +1,5 @@
-import Auth
-import HTTP
+import EtcdHTTP
+import EtcdWire
 
 /// Which header fields a proxy passes on, and which it adds (RFC 9110 §7.6).
 enum ForwardedFields {

@@ -1,7 +1,7 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 
 /// One request on its way to a member and back.
 ///

@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// What etcd's proxy for the v2 API counts. Loop's thread.
 struct ReverseMetrics {

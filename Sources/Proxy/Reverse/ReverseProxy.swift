@@ -1,7 +1,7 @@
-import Base
-import Client
-import HTTP
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 
 /// Passes plain requests on to members, and their answers back as they come.
 ///

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Platform
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
 
 /// A client's connection, and the one to a member behind it. Bytes pass in both directions, as fast as the slower side takes them.
 ///

@@ -1,8 +1,7 @@
-import Base
-import Client
-import HTTP
-import Peer
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 
 /// Finds the gateway's members through DNS, and follows changes of the records.
 ///
@@ -10,7 +9,7 @@ import Platform
 /// thread.
 final class TunnelDiscovery {
     private let source: MemberSource.Records
-    private let client: PeerHTTPClient
+    private let client: PooledHTTPClient
     private let logger: Logger
     private let use: ([ServiceRecord]) -> Void
     private var follower: RecordsFollower?
@@ -24,7 +23,7 @@ final class TunnelDiscovery {
         self.use = use
         var security = ClientSecurity()
         security.authoritiesFile = authoritiesFile
-        client = PeerHTTPClient(loop, dialer: try security.makeDialer(application: nil).expecting(source.domain))
+        client = PooledHTTPClient(loop, dialer: try security.makeDialer(application: nil).expecting(source.domain))
         follower = RecordsFollower(source, loop) { [weak self] in self?.check($0) }
     }
 

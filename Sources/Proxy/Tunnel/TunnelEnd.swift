@@ -1,6 +1,6 @@
-import Base
-import CSystem
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdPlatform
 
 /// One side of a tunnel: a socket, and the bytes that it has not taken yet. Loop's thread.
 final class TunnelEnd: EventHandler {
@@ -95,6 +95,6 @@ final class TunnelEnd: EventHandler {
         guard !isClosed else { return }
         isClosed = true
         loop.unregister(registration, descriptor)
-        if isBroken { Socket.breakOff(descriptor) } else { CSystem.close(descriptor) }
+        if isBroken { Socket.breakOff(descriptor) } else { CEtcdSystem.close(descriptor) }
     }
 }

@@ -1,9 +1,9 @@
-import Base
-import CSystem
-import Client
+import CEtcdSystem
 import CommandLine
-import Member
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import Service
 
 extension TunnelServer {
     /// Serves on the calling thread until a signal comes. Returns the exit status.
@@ -11,7 +11,8 @@ extension TunnelServer {
         do {
             let listeners = try Listeners.open(settings.listenURL, Socket.ListenOptions(), nil, flag: "listen-addr")
             let own = OwnAddresses(listeners)
-            let loop = try EventLoop()
+            let service = try ServiceLoop(logger: logger)
+            let loop = service.loop
             // Each client costs two descriptors.
             var descriptors = try Listeners.descriptors()
             MemoryLimit.adopt(logger)
@@ -24,17 +25,9 @@ extension TunnelServer {
             }
             if let discovery { try server.waitForMembers(discovery) }
             try own.check(server.targets.records.map { Endpoint("\($0)") })
-            let signals = try Signals(loop) { number in
-                logger.info("received signal; shutting down", ["signal": .int(Int64(number))])
-                server.beginDrain()
-            }
             try server.start()
             logger.info("ready to proxy client requests", ["endpoints": .strings(server.targets.records.map(\.description))])
-            let service = ServiceManager(environment: ProcessEnvironment.all, processID: getpid())
-            service.tell(.ready)
-            loop.run()
-            service.tell(.stopping)
-            signals.cancel()
+            try service.run { _ in server.beginDrain() }
             return 0
         } catch { throw StartError("\(error)") }
     }

@@ -1,9 +1,8 @@
-import Base
-import CSystem
-import Client
-import HTTP
-import Member
-import Platform
+import CEtcdSystem
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 
 /// The gateway: accepts connections, and passes each on to a member without looking into it.
 ///
@@ -104,7 +103,7 @@ final class TunnelServer: EventHandler, TimerHandler {
             tunnel.end(isBroken: false)
         }
         guard leaving.isEmpty else { return true }
-        CSystem.close(newcomer)
+        CEtcdSystem.close(newcomer)
         turnedAway.note(RefusedConnection.withoutPlace(address?.description ?? ""), now: loop.now)
         return false
     }

@@ -1,7 +1,7 @@
-import Base
-import Client
 import CommandLine
-import Platform
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 
 /// The settings of `etcd-proxy gateway`.
 struct TunnelSettings: Sendable {

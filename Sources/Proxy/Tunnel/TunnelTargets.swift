@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// The members that a gateway passes connections on to, and which of them gets the next one.
 ///

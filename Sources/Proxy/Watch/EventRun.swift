@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Events of one response, as the member has encoded them: whole revisions in ascending order.
 ///

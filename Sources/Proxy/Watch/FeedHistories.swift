@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Bounds what all feeds keep together: the events that came first are dropped first.
 struct FeedHistories {

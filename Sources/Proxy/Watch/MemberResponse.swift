@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A member's WatchResponse. Its events stay encoded.
 struct MemberResponse {

@@ -1,5 +1,5 @@
-import Base
-import Platform
+import EtcdBase
+import EtcdPlatform
 
 /// Every bound and interval of shared watches, in one value (CONTRIBUTING H15).
 struct SharedWatchLimits: Sendable {

@@ -1,4 +1,4 @@
-import Wire
+import EtcdWire
 
 /// One watch of a client.
 final class SharedWatcher {

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// How a watcher begins: a question to a member, the answer to the client, and a feed.
 ///

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// The upstream side: feeds, the links' streams to members, and what comes on them.
 ///

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// All watches that clients have at this proxy, and the few watches at members that serve them.
 ///

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// One upstream watch, which any number of watchers share, and its last events.
 ///

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// What decides which events a watcher gets, and in which form.
 struct WatchKey: Hashable {

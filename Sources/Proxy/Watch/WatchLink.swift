@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// What the callers with the same credentials share: one Watch stream to a member, the watches on it, and questions.
 final class WatchLink {

@@ -1,4 +1,4 @@
-import Platform
+import EtcdPlatform
 
 /// What shared watches save. The names are etcd's.
 final class WatchMetrics {

@@ -1,6 +1,6 @@
-import Base
-import HTTP
-import Wire
+import EtcdBase
+import EtcdHTTP
+import EtcdWire
 
 /// What `SharedWatches` wants done, in this order for each client and each link.
 struct WatchOrders: ~Copyable {

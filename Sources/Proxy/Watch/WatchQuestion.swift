@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// One request to a member on behalf of all watchers that were asked for meanwhile.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What an entry's data is (raftpb.EntryType).
 @frozen

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The entries in memory, in order, in a ring buffer. Appending is amortised O(1), removing at either end is O(number removed),
 /// and an entry is found by its offset.

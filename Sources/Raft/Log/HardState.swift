@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The state besides the log that must survive a crash (Raft §5.1, raftpb.HardState).
 package struct HardState: Sendable, Equatable {

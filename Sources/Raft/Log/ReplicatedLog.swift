@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// One member's log: the entries in memory, and how far they are handed to the log thread, durable, committed, handed to apply
 /// and applied. It decides nothing about terms or quorums; `RaftNode` does.

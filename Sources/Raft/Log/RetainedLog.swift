@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The log of a member whose store is lost. It is on disk, and of no use without the state at one of its entries, which a snapshot brings.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Identifies a snapshot: it holds the state after applying the entry at `index`, and the configuration at that point.
 package struct SnapshotMetadata: Sendable, Equatable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The cluster's members as raftpb.ConfState lists them in snapshots and in the store. Each list is ascending.
 package struct ConfState: Sendable, Equatable {

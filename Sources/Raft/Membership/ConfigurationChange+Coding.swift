@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 extension ConfigurationChange {
     /// Decodes an entry's data (raftpb.ConfChange or ConfChangeV2, by `kind`). Unknown fields are skipped. An unknown step or

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A membership change: a decoded raftpb.ConfChange or ConfChangeV2. A v1 change has a single step and automatic transition.
 package struct ConfigurationChange: Sendable, Equatable {

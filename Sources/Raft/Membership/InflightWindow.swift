@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The unanswered append messages to one follower, each represented by the index of its last entry. The ring grows up to `limit`
 /// only when needed.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The state that a member keeps for each member, itself included: the role in the configuration, the vote, and, on the leader,
 /// how far the member's log matches (Raft §5.3, `nextIndex` and `matchIndex`).

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The configuration as last applied, each member's progress, and the majorities. A joint configuration needs both majorities for
 /// every decision (Raft §6).

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Proposals from other members that arrived while no leader accepts any: none is known, or leadership is being transferred.
 /// Their number, size and waiting time are bounded. Proposals beyond these bounds are dropped, and their proposers time out.

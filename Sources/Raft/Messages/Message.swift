@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The messages between members; raw values are raftpb.MessageType's. Types that etcd uses only inside one process (hup, beat,
 /// unreachable, ...) have no case: decoding a message of such a type fails.

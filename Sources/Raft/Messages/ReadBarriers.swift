@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The read requests that wait for proof that the leader still leads (Raft thesis §6.4). On the leader all requests of one turn
 /// share a round: a heartbeat with the round's context, which a majority confirms. On a follower all requests of one turn share

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The limits and options of one member's consensus. Defaults are etcd's (limits.tsv, "raft"). Times are in ticks of one
 /// heartbeat interval.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Why a request of this member was refused, or why the recovered state is invalid.
 package enum RaftError: Error, Equatable, Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Elections: Raft §5.2 and §5.4.1, pre-vote (thesis §9.6), leadership transfer (thesis §3.10).
 extension RaftNode {

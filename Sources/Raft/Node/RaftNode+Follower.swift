@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A follower's handling of its leader's messages: Raft §5.3 (append), §7 (snapshots).
 extension RaftNode {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A leader's replication: Raft §5.3, §5.4.2.
 extension RaftNode {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The effects of applied entries: Raft §6, thesis §4.
 extension RaftNode {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The output of a node: what the caller must do, and in which order.
 extension RaftNode {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The result of a proposal.
 package enum Proposed: Equatable, Sendable {

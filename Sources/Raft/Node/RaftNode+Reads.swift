@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Linearizable reads without a log entry: Raft §8, thesis §6.4.
 extension RaftNode {

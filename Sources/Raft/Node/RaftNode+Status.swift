@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What the leader knows about a member. Used for status, metrics and the decision whether a learner may be promoted.
 package struct MemberStatus: Sendable, Equatable {

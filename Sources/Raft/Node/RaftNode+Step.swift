@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The handling of messages from other members. No message from a peer may cause a trap.
 extension RaftNode {

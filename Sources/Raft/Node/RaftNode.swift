@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// One member's part in the consensus: Raft (Ongaro, "Consensus: Bridging Theory and Practice", 2014; section numbers "Raft §"
 /// are of the shorter paper by Ongaro and Ousterhout) with pre-vote, check-quorum, learners and joint configurations, compatible

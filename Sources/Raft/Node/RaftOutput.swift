@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Numbers the writes that a node requests from its log, from 1. Writes are carried out in this order; reporting one as durable
 /// reports all before it. (A log position can't serve as the number: the end of the log may be overwritten and then written again

@@ -1,5 +1,5 @@
-import Base
 import Cluster
+import EtcdBase
 import Raft
 import Storage
 

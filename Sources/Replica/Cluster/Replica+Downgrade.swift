@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Maintenance.Downgrade lowers the cluster's version by one minor release, so that members of that release can replace the present
 /// ones. Requests are checked behind a read barrier, and enabled or cancelled through the log. `Replica+Version` does the rest.

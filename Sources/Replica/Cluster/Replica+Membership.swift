@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Configuration entries, as they come out of the log, and what this member says about itself.
 ///

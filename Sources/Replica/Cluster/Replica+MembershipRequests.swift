@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// etcdserverpb.Cluster. This member checks changes as far as it can, proposes them, and answers when they are applied.
 extension Replica {

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import MVCC
 import Raft
 import Storage
 import StoreV2
-import Wire
 
 /// Messages of other members, and which of them may be somebody else's.
 ///

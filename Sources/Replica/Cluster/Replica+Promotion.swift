@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// A learner becomes a voter when it is asked for and `mayPromote` agrees: the leader knows of it, its log has 90 % of the
 /// leader's, and, with `--strict-reconfig-check`, enough voters have started for the new majority. Only the leader can judge that, so

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// What the driver was last told about the cluster, so that it hears of changes only.
 struct PublishedCluster {

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// The releases of all members. The leader asks for them every few seconds, and after the first commit of its term (formats.md §10).
 /// There is one round at a time.

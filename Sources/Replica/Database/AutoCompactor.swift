@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Decides when the leader compacts by itself, and to which revision, in etcd's two modes (limits.tsv, "mvcc").
 struct AutoCompactor {

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Batches of writes that the background thread has not committed yet.
 struct CommitTracking {

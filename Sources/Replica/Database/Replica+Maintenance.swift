@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Jobs that the background thread does for a client or for the replica itself.
 struct JobTracking {
@@ -57,6 +57,7 @@ struct JobTracking {
 extension Replica {
     /// To be called last. Hands the open batch to the database, so that the next start has little to replay.
     package mutating func close(into effects: inout Effects) {
+        commitNews.release(into: &effects.messages)
         guard !isInstalling else { return }
         sealOpenBatch(into: &effects)
     }

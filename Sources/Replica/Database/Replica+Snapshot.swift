@@ -1,11 +1,11 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
 import StoreV2
-import Wire
 
 /// Raft snapshots, each of which has a `.snap` file and a database.
 struct SnapshotTracking {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// One call of a client, for the audit log. The texts are references; another thread writes them down.
 package struct AuditRecord: Sendable {
@@ -50,10 +50,8 @@ extension RequestMethod {
     /// Requests of other members, parts of a stream and health checks are no calls of a client. A kept-alive lease would fill the log.
     var isAudited: Bool {
         switch self {
-        case .leaseKeepAlive, .watchClosed, .watchDrained, .partTaken, .answerDropped, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive,
-            .peerPromote,
-            .peerHashKV, .peerDowngradeEnabled, .probeLinearizable, .probeSerializable, .watchClients,
-            .v2WatchClosed, .v2Statistics, .v2PasswordHash:
+        case .leaseKeepAlive, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerPromote, .peerHashKV, .peerDowngradeEnabled,
+            .probeLinearizable, .probeSerializable, .watchClients, .v2Statistics, .v2PasswordHash:
             false
         default: true
         }

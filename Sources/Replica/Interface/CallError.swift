@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Why a call fails, with the code and the text that its client gets.
 package enum CallError: Error, Equatable, Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The client that sends a request, as far as its connection knows it. A field is empty as long as the connection does not know it.
 ///

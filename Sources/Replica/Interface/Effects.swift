@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// What one or more steps of the replica want done. The values say in which order: work of one kind is done in the order given, and
 /// different kinds may be done in any order and with any delay.

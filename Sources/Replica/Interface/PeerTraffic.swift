@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// A database on its way to a member that has fallen behind the log.
 package struct SendSnapshotEffect: Sendable {

@@ -1,7 +1,7 @@
 import Auth
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
-import Wire
 
 /// What the simulator checks in addition to the effects.
 extension Replica {

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// When the leader compacts by itself (`--auto-compaction-mode`, `--auto-compaction-retention`).
 package enum AutoCompaction: Sendable, Equatable {
@@ -48,6 +48,8 @@ package struct ReplicaConfiguration: Sendable {
     package var tick = Interval.milliseconds(100)
     /// Ticks without a leader before an election (`--election-timeout` / `--heartbeat-interval`).
     package var electionTicks = 10
+    /// How long a leader may keep the news of a commit for its next entries (`CommitNews`). Zero: it tells the followers at once.
+    package var commitNewsWait = Interval.zero
     /// A campaign first asks whether it could win (`--pre-vote`).
     package var preVote = true
     /// At start, most of the first election timeout is skipped once a majority is connected

@@ -1,12 +1,12 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
 import StoreV2
-import Wire
 
 /// Counters for `/metrics`. The replica's thread reads them from time to time.
 package struct ReplicaCounters: Sendable {

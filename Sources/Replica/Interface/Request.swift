@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// The kind of a request. One byte, so that a request stays plain data.
 package enum RequestMethod: UInt8, Sendable, CaseIterable {
@@ -12,20 +12,12 @@ package enum RequestMethod: UInt8, Sendable, CaseIterable {
     case range, put, deleteRange, txn, compact
     /// One RangeStream call.
     case rangeStream
-    /// The client has taken most of what it got of a long answer. The request has no bytes.
-    case partTaken
-    /// The client of a long answer has left. The request has no bytes.
-    case answerDropped
     // etcdserverpb.Lease
     case leaseGrant, leaseRevoke, leaseTimeToLive, leaseLeases
     /// One message of a LeaseKeepAlive stream.
     case leaseKeepAlive
     /// One message of a Watch stream.
     case watch
-    /// A Watch stream has ended. The request has no bytes.
-    case watchClosed
-    /// The client loop has sent `Request.range.length` bytes of a Watch stream's responses. The request has no bytes.
-    case watchDrained
     // etcdserverpb.Maintenance
     case alarm, status, defragment, hash, hashKV, snapshot, moveLeader
     // etcdserverpb.Cluster
@@ -53,7 +45,7 @@ package enum RequestMethod: UInt8, Sendable, CaseIterable {
     /// `/debug/watches`: who has watches open, answered with JSON.
     case watchClients
     /// The v2 API; `V2Answer` says what each holds and how it is answered.
-    case v2, v2Watch, v2WatchClosed, v2Statistics
+    case v2, v2Watch, v2Statistics
     /// The bytes of a password for the v2 API; answered with the hash under which it is to be stored.
     case v2PasswordHash
 }
@@ -82,6 +74,8 @@ package struct RequestBatch: Sendable {
     package var loop: UInt8
     package var block: ByteBlock
     package var requests: [Request]
+    /// They take effect after the requests.
+    package var signals: [FlowSignal]
     /// The clients that `Request.caller` refers to. The client loop adds one entry for each connection and user that sends
     /// something in this turn, not one for each request: it appends the texts to the buffer that becomes `block`, appends a
     /// `Caller` with their ranges here, and gives the new count to all requests of that connection.
@@ -95,15 +89,20 @@ package struct RequestBatch: Sendable {
     var isItsTurn = false
 
     package init(
-        loop: UInt8, block: ByteBlock, requests: [Request], callers: [Caller] = [], deliveredBytes: Int = 0, queuedBytes: Int = 0
+        loop: UInt8, block: ByteBlock, requests: [Request], signals: [FlowSignal] = [], callers: [Caller] = [], deliveredBytes: Int = 0,
+        queuedBytes: Int = 0
     ) {
         self.loop = loop
         self.block = block
         self.requests = requests
+        self.signals = signals
         self.callers = callers
         self.deliveredBytes = deliveredBytes
         self.queuedBytes = queuedBytes
     }
+
+    /// About how many short requests this is worth.
+    package var weight: Int { requests.count + signals.count + block.count / 4096 }
 
     /// The texts of the result are in `block`.
     func caller(of request: Request) -> Caller {

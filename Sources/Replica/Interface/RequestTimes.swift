@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// How long requests took, by kind and outcome. Requests are noted one by one, and their time is added for several at once.
 package struct RequestTimes: Sendable {

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// One answer of a batch: plain data that points into the batch's block.
 package struct Response: Sendable {

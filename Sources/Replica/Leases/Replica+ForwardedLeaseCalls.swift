@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// A call about a lease that cannot be answered at once, because the leader must answer it, or because this leader must first apply
 /// what is committed.

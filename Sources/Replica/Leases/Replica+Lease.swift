@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// What the leader proposes about leases by itself.
 extension Replica {

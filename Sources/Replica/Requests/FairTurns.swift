@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A connection of a client, as its loop numbers them.
 struct ClientConnection: Hashable {

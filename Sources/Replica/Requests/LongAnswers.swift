@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import MVCC
 
 /// A call of a client, as its loop numbers them.

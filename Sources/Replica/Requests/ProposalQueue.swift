@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
-import Wire
 
 /// Proposals on their way into the log, and the clients that wait until they are applied.
 ///

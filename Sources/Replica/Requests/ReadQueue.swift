@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 
 /// Linearizable reads that wait until this member has applied everything that was committed when they came.
@@ -49,9 +49,11 @@ struct ReadQueue {
     }
 
     /// The stream has ended: its postponed requests must not open it again.
-    mutating func dropPostponed(_ ticket: UInt64, loop: UInt8) {
+    mutating func dropPostponedWatches(_ ticket: UInt64, loop: UInt8) {
         guard hasPostponed else { return }
-        let isDropped = { (read: WaitingRequest) in read.isPostponed && read.request.ticket == ticket && read.loop == loop }
+        let isDropped = { (read: WaitingRequest) in
+            read.isPostponed && read.request.method == .watch && read.request.ticket == ticket && read.loop == loop
+        }
         gathered.removeAll(where: isDropped)
         for position in barriers.indices { barriers[position].reads.removeAll(where: isDropped) }
         hasPostponed = gathered.contains(where: \.isPostponed) || barriers.contains { $0.reads.contains(where: \.isPostponed) }

@@ -1,12 +1,12 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
 import StoreV2
-import Wire
 
 /// New requests. Each is checked, and then answered at once, queued for a read barrier, or proposed.
 extension Replica {
@@ -27,10 +27,6 @@ extension Replica {
                 case .put: try admitPut(request, batch)
                 case .range: try admitRange(request, batch, responses, into: &effects)
                 case .rangeStream: try admitRangeStream(request, batch)
-                case .partTaken: longAnswers.wantsMore(ClientStream(loop: batch.loop, ticket: request.ticket))
-                case .answerDropped:
-                    let isKnown = longAnswers.end(ClientStream(loop: batch.loop, ticket: request.ticket))
-                    if isKnown { responses.audit?.end(request.ticket, code: 1) }
                 case .txn: try admitTxn(request, batch, responses, into: &effects)
                 case .deleteRange: try admitDeleteRange(request, batch)
                 case .compact: try admitCompact(request, batch)
@@ -44,13 +40,6 @@ extension Replica {
                 case .watch:
                     let isAllowed = try watch(request, batch, responses)
                     responses.audit?.end(request.ticket, code: isAllowed ? 0 : GRPCError.permissionDenied.code)
-                case .watchClosed:
-                    reads.dropPostponed(request.ticket, loop: batch.loop)
-                    watches.hub.closeStream(WatchStreamID(loop: batch.loop, rawValue: request.ticket))
-                case .watchDrained:
-                    watches.hub.drained(WatchStreamID(loop: batch.loop, rawValue: request.ticket), bytes: request.range.count)
-                    // A client that waits for long uses its login by this.
-                    if request.caller != 0 { _ = try? user(of: request, batch) }
                 case .alarm: try admitAlarm(request, batch)
                 case .status: statusCall(request, responses)
                 case .defragment, .hash, .hashKV, .snapshot, .peerHashKV:
@@ -79,7 +68,6 @@ extension Replica {
                 case .watchClients: tellWatchClients(request, responses)
                 case .v2, .v2Watch: try serveV2(request, batch, responses, into: &effects)
                 case .v2PasswordHash: hashPasswordV2(request, batch, into: &effects)
-                case .v2WatchClosed: state.v2.stopWatching(V2WatchClient(loop: batch.loop, ticket: request.ticket))
                 case .v2Statistics: tellV2Statistics(request, responses)
                 case .probeSerializable: responses.finishMessage(request.ticket, from: responses.bytes.count)
                 }
@@ -87,20 +75,17 @@ extension Replica {
                 if error == .earlyToken, !batch.hasWaited { postpone(request, batch) } else { responses.fail(request.ticket, request.method, error) }
             }
         }
+        for signal in batch.signals { take(signal, of: batch, responses) }
     }
 
     /// What says nothing about the data. Whoever keeps the process alive asks whether it reads, and must not end it while it waits.
-    private static let answeredWithoutDatabase: [RequestMethod] = [
-        .status, .probeSerializable, .watchClosed, .watchDrained, .partTaken, .answerDropped, .v2WatchClosed, .watchClients, .v2Statistics,
-    ]
+    private static let answeredWithoutDatabase: [RequestMethod] = [.status, .probeSerializable, .watchClients, .v2Statistics]
 
     /// A learner serves what needs no quorum and no vote (etcd's isRPCSupportedForLearner), and the questions of other members.
     private func checkLearner(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         switch request.method {
-        case .status, .snapshot, .watchClients, .watchClosed, .watchDrained, .partTaken, .answerDropped, .probeLinearizable, .probeSerializable,
-            .peerLeaseKeepAlive,
-            .peerLeaseTimeToLive, .peerPromote, .peerHashKV, .peerDowngradeEnabled, .peerVersion, .v2, .v2Watch, .v2WatchClosed, .v2Statistics,
-            .v2PasswordHash:
+        case .status, .snapshot, .watchClients, .probeLinearizable, .probeSerializable, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerPromote,
+            .peerHashKV, .peerDowngradeEnabled, .peerVersion, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
         case .range:
             let range: Etcdserverpb.RangeRequest.View

@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Answers of many megabytes or keys, made in pieces. `LongAnswers` has the ones that are under way.
 extension Replica {

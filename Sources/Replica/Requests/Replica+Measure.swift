@@ -1,7 +1,7 @@
-import Base
+import EtcdBase
+import EtcdWire
 import MVCC
 import Raft
-import Wire
 
 /// Measures requests, and reports those that take long. Nothing here has an influence on what they do.
 extension Replica {

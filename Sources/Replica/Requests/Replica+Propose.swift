@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Field numbers of etcdserverpb.InternalRaftRequest that this release proposes.
 enum RequestField {

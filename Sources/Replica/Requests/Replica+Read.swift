@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Serializable reads are answered at once from what is applied. Linearizable reads wait in the `ReadQueue`.
 extension Replica {

@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Watchers and what is on its way to them. The hub decides who gets which event.
 struct WatchDelivery: ~Copyable {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Measures what requests cost. It decides nothing: metrics and the log get the results.
 ///

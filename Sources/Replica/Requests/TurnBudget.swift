@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import MVCC
 
 /// How much the requests of one turn may read at once, all together. Short requests that come meanwhile wait for the next turn.

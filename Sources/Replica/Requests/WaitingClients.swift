@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A call that is answered later.
 struct WaitingClient {

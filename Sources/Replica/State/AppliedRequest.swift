@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A committed request before it is applied: decoded as far as is needed to know which client waits for it.
 struct CommittedRequest {

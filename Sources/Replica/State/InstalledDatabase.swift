@@ -1,11 +1,11 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
 import Synchronization
-import Wire
 
 /// The leader's database, read and ready for the replica. The background thread makes it, so that the replica continues to work
 /// while a large database is read.

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Committed entries go into the state, in the order of the log, and their answers to the clients that wait.
 extension Replica {

@@ -1,10 +1,10 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// The log that a member starts with: its founding entries if it is new, otherwise its log after its newest `.snap` file.
 package struct FoundLog: Sendable {

@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Committed requests become state. Nothing here may depend on what differs between members, such as a clock, a random number or a
 /// setting: `now` only starts the time of leases, which their leader keeps, and `stamp` only names the member in the answer.

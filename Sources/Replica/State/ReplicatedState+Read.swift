@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Queries, answered from what is applied. Whether that is recent enough is decided before, by a read barrier.
 extension ReplicatedState {

@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Users and roles: changes that the log carries, questions about them, and whether a request may have its effect.
 extension ReplicatedState {

@@ -1,9 +1,9 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import MVCC
 import Storage
 import StoreV2
-import Wire
 
 /// Requests of the v2 store, and the members' place in it. Up to 3.5 a cluster keeps its members in this store, and every change of them has
 /// an index there. So all of them are applied here too, or the indexes that clients see would differ between members.

@@ -1,12 +1,12 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
 import StoreV2
-import Wire
 
 /// What the committed entries of the log have made: keys with their history, leases, alarms, members and versions, and the
 /// position in the log that all of this belongs to.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A user who has proved the name, as the header of the request's log entry says it.
 struct AuthenticatedUser {

@@ -1,5 +1,5 @@
 import Auth
-import Base
+import EtcdBase
 
 /// For leases that have been checked: the user who may write all their keys.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A computation with a password. It is meant to take long, so that it must not keep the replica's thread busy.
 package struct PasswordWork: Sendable {

@@ -1,7 +1,7 @@
 import Auth
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
-import Wire
 
 /// What a member with a root password keeps while the cluster's authentication is disabled.
 struct RootSetup {
@@ -30,9 +30,8 @@ extension Replica {
         let isAnonymous = caller.token.isEmpty && caller.user.isEmpty && caller.certificateName.isEmpty
         switch request.method {
         // These tell no data, come from other members, or check their client themselves.
-        case .partTaken, .answerDropped, .watchClosed, .watchDrained, .authenticate, .probeLinearizable, .probeSerializable, .peerVersion,
-            .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerPromote, .peerHashKV, .peerDowngradeEnabled, .v2, .v2Watch, .v2WatchClosed,
-            .v2Statistics, .v2PasswordHash:
+        case .authenticate, .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerPromote,
+            .peerHashKV, .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
         // A watch is refused by a message of its stream.
         case .watch where state.auth.isEnabled: return

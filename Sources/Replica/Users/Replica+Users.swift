@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Lease
 import MVCC
 import Raft
 import Storage
-import Wire
 
 /// Who sends a request. What the user may do with keys is decided where the request has its effect: in `ReplicatedState+Apply` for
 /// what the log carries, in `ReplicatedState+Read` for reads.
@@ -45,11 +45,9 @@ extension Replica {
     /// Calls that need a user, or an administrator, whatever keys they are about: as in etcd 3.6.
     mutating func checkCaller(of request: Request, _ batch: RequestBatch) throws(CallError) {
         switch request.method {
-        case .range, .rangeStream, .partTaken, .answerDropped, .put, .deleteRange, .txn, .leaseKeepAlive, .leaseLeases, .watch, .watchClosed,
-            .watchDrained, .memberList,
-            .authenticate, .userGet, .roleGet, .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive,
-            .peerLeaseTimeToLive, .peerPromote, .peerHashKV, .peerDowngradeEnabled, .v2, .v2Watch, .v2WatchClosed, .v2Statistics,
-            .v2PasswordHash:
+        case .range, .rangeStream, .put, .deleteRange, .txn, .leaseKeepAlive, .leaseLeases, .watch, .memberList, .authenticate, .userGet, .roleGet,
+            .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerPromote, .peerHashKV,
+            .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
         case .leaseGrant, .leaseRevoke, .leaseTimeToLive, .status:
             try state.requireUser(try user(of: request, batch))

@@ -1,11 +1,11 @@
 import Auth
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import MVCC
 import Raft
 import Storage
 import StoreV2
-import Wire
 
 /// Requests of the v2 API (`V2Answer` says how they come and how they are answered), and events on their way to clients that wait.
 extension Replica {

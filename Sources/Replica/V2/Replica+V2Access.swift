@@ -1,8 +1,8 @@
 import Auth
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
 import StoreV2
-import Wire
 
 /// Who may do what by the v2 API (v2.md §7).
 ///

@@ -1,8 +1,8 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import StoreV2
-import Wire
 
 /// Whether all members can take v2 requests. A Go member of 3.6 or later ends when it finds one in the log, and so would each restart of it.
 ///

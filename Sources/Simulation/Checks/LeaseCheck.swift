@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// How far the members' monotonic clocks may be from true time.
 package struct ClockRules: Sendable {

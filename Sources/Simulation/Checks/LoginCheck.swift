@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Which members may have forgotten the token of a login that no entry has ended: they keep tokens in memory, and each for some time after its
 /// last use.

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Whether the user of an entry, or of a read, may do all that it asks for.
 extension Model {

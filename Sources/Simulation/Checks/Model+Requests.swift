@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Single requests and transactions, as parts of an applied entry or as reads.
 extension Model {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The rules of keys, transactions, leases and alarms in their plainest form, independent of the code under test: what a member
 /// must answer and store after it applied these log entries. All versions of all keys are kept, even if compacted, so that an

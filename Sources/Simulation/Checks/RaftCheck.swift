@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 
 /// Checks Raft's safety from outside (Raft §5.2, §5.4): one leader per term, one vote per member and term, and committed entries

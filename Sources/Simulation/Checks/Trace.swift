@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What happened in a run: always as one number, by which two runs are compared, and on request as readable lines.
 struct Trace {

@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Who sends a request: a user with a certificate, or with the token of a login.
 package struct ClientIdentity: Sendable, Equatable {

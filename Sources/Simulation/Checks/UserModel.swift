@@ -1,6 +1,6 @@
 import Auth
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// The rules of users, roles and permissions in their plainest form, independent of the code under test: what each member must have after
 /// these log entries, and what each user may do then.
@@ -88,14 +88,9 @@ package struct UserModel: Sendable, Equatable {
             roles[add.name] = .with { $0.name = Array(add.name.utf8) }
         } else if let grant = change.authRoleGrantPermission, let permission = grant.perm {
             guard let role = roles[grant.name] else { return .roleNotFound }
-            // In a longer list, etcd's sort may exchange those that begin with the same key. `Tests/AuthTests` checks that order.
-            guard role.keyPermission.count < 12 else {
-                roles[grant.name]?.keyPermission = PermissionSort.sorted(role.keyPermission + [permission])
-                return nil
-            }
-            // Behind those that begin with the same key. `Workload` grants no range twice.
-            let next = role.keyPermission.firstIndex { permission.key.lexicographicallyPrecedes($0.key) }
-            roles[grant.name]?.keyPermission.insert(permission, at: next ?? role.keyPermission.count)
+            // `Workload` grants no range twice.
+            let all = role.keyPermission + [permission]
+            roles[grant.name]?.keyPermission = Self.ordered(all, tiesAsIn: all.count <= 12 ? all : PermissionSort.sorted(all))
         } else if let revoke = change.authRoleRevokePermission {
             guard let role = roles[revoke.role] else { return .roleNotFound }
             let kept = role.keyPermission.filter { $0.key != revoke.key || $0.rangeEnd != revoke.rangeEnd }
@@ -103,6 +98,16 @@ package struct UserModel: Sendable, Equatable {
             roles[revoke.role]?.keyPermission = kept
         }
         return nil
+    }
+
+    /// By their first keys. Among those with the same one, etcd keeps the order of the grants up to twelve permissions. In a longer list it is
+    /// whatever Go's sort makes it, so that only etcd can say whether it is right (`test_the_order_of_many_permissions`). Nothing else is taken from `ties`:
+    /// a member whose sort loses a permission or misplaces a key differs from this.
+    static func ordered(_ permissions: [Authpb.Permission], tiesAsIn ties: [Authpb.Permission]) -> [Authpb.Permission] {
+        permissions.sorted { one, other in
+            guard one.key == other.key else { return one.key.lexicographicallyPrecedes(other.key) }
+            return ties.firstIndex(of: one) ?? .max < ties.firstIndex(of: other) ?? .max
+        }
     }
 
     /// Simulated machines store passwords as they are.

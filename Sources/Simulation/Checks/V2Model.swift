@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import StoreV2
-import Wire
 
 /// What the log makes of the keys of the v2 API: a plain model, which shares no code with `V2Store`. Keys are named as clients know them.
 ///

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import StoreV2
-import Wire
 
 /// Holds the answers of the v2 API to the log, as `Witness` does with those of v3. Both count positions in the same log, so that an answer of one
 /// API also bounds what a later read of the other may show.

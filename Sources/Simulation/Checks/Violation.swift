@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A rule that a run has broken.
 package struct Violation: Error, Sendable, Equatable, CustomStringConvertible {

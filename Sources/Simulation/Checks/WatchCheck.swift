@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// Checks one watch of one client, which is resumed whenever its connection ends: what it receives must be filtered, ordered,
 /// unique, atomic, reliable, resumable and bookmarkable, with the right previous values (etcd's watch guarantees).

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
-import Wire
 
 /// Users and permissions: no client gets an answer to which its user had no right at any time between question and answer, and all members
 /// have the users that the log produces.

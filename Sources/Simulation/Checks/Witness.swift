@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Raft
-import Wire
 
 /// Observes everything that happens in a run, and checks it.
 ///

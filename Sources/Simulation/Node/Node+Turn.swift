@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 import Replica
 import Storage
@@ -25,6 +25,12 @@ extension Node {
     func post(_ request: PendingRequest, loop: Int) {
         guard condition == .up else { return }
         requests[loop].append(request)
+        scheduleTurn()
+    }
+
+    func post(_ signal: FlowSignal) {
+        guard condition == .up else { return }
+        signals.append(signal)
         scheduleTurn()
     }
 
@@ -84,15 +90,13 @@ extension Node {
         }
         for input in inbox { replica?.step(input, now: now, into: &effects) }
         inbox.removeAll(keepingCapacity: true)
-        for loop in requests.indices where !requests[loop].isEmpty {
+        for loop in requests.indices where !requests[loop].isEmpty || loop == 0 && !signals.isEmpty {
             var block = ByteBuffer()
             var batch: [Request] = []
             var callers: [Caller] = []
             var last: ClientIdentity?
             for request in requests[loop] {
-                let range =
-                    request.method == .watchDrained
-                    ? ByteRange(offset: 0, count: request.count) : ByteRange(offset: block.count, count: request.bytes.count)
+                let range = ByteRange(offset: block.count, count: request.bytes.count)
                 block.append(request.bytes.span)
                 if let user = request.user, user != last {
                     callers.append(add(user, to: &block))
@@ -103,7 +107,9 @@ extension Node {
             }
             requests[loop].removeAll(keepingCapacity: true)
             let requests = RequestBatch(
-                loop: UInt8(loop), block: block.freeze(), requests: batch, callers: callers, deliveredBytes: deliveredBytes[loop])
+                loop: UInt8(loop), block: block.freeze(), requests: batch, signals: loop == 0 ? signals : [], callers: callers,
+                deliveredBytes: deliveredBytes[loop])
+            if loop == 0 { signals.removeAll(keepingCapacity: true) }
             replica?.step(.requests(requests), now: now, into: &effects)
         }
     }
@@ -215,7 +221,8 @@ extension Node {
         let bytes = begun + part
         guard bytes.count < length else { return bytes }
         longAnswers[ticket] = (bytes, length)
-        post(PendingRequest(ticket: ticket, method: .partTaken, bytes: Bytes(), count: 0), loop: loop)
+        precondition(loop == 0, "members ask each other nothing that has a long answer")
+        post(FlowSignal(ticket: ticket, .partTaken))
         return nil
     }
 

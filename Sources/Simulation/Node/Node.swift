@@ -1,5 +1,5 @@
-import Base
 import Cluster
+import EtcdBase
 import Raft
 import Replica
 import Storage
@@ -86,12 +86,13 @@ final class Node {
     /// Watch streams that clients have open, oldest first.
     var streams: [UInt64] = []
 
+    /// What the clients' loop has to say about their calls in the next turn.
+    var signals: [FlowSignal] = []
+
     struct PendingRequest {
         var ticket: UInt64
         var method: RequestMethod
         var bytes: Bytes
-        /// Only for `watchDrained`.
-        var count: Int
         /// Nil for what members ask each other.
         var user: ClientIdentity?
     }
@@ -141,6 +142,7 @@ final class Node {
         inbox = []
         arrived = []
         requests = [[], []]
+        signals = []
         deliveredBytes = [0, 0]
         longAnswers = [:]
         isTurnDue = false

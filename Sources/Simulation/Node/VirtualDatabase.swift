@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import MVCC
 import Replica
 import Storage

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A member's file system, as far as its log and its `.snap` files need it: names, contents, and what a power loss leaves of
 /// both.

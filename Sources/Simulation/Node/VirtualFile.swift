@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The content of one file as its process sees it, and what a power loss may leave of it.
 ///

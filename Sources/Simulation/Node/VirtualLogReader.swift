@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Storage
 
 /// Reads a member's log from its `VirtualDisk` at start, as `WALRecovery` demands and in the order in which the real reader does.

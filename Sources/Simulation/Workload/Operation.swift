@@ -1,5 +1,5 @@
-import Base
-import Wire
+import EtcdBase
+import EtcdWire
 
 /// A request of a simulated client.
 package enum OperationRequest: Sendable, Equatable {

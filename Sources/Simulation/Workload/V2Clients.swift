@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
-import Wire
 
 /// Clients of the v2 API: some write and read, some wait for changes. At the end every member has to list the same keys.
 final class V2Clients: WorldLoad {

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
-import Wire
 
 /// One check that the auditor repeats with one member until the answer agrees with the log.
 struct Audit {

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
-import Wire
 
 /// A client that gets a lease, keeps it alive for a while, and then revokes it or lets it expire.
 struct LeaseHolder {

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
-import Wire
 
 /// The requests of the clients. Each contains something unique without an effect, by which it is found again in the log
 /// (`OperationTag`).

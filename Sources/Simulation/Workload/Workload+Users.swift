@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
-import Wire
 
 /// An administrator turns authentication on during the run and goes on changing permissions, roles and passwords. The plain clients are
 /// users then: some have a certificate, the others log in, and now and then with a wrong password. Half of the leases and watch streams are

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
-import Wire
 
 /// A client with one watch stream and a few watches on it. When the stream ends, it resumes them at another member.
 ///
@@ -39,7 +39,7 @@ extension Workload {
     }
 
     private func close(_ place: Int, _ slot: Int, _ now: Instant) {
-        outgoing.append(Submission(slot: slot, method: .watchClosed, bytes: Bytes(), ticket: streams[place].ticket))
+        outgoing.append(Submission(slot: slot, method: nil, bytes: Bytes(), ticket: streams[place].ticket))
         disconnect(place, now)
     }
 

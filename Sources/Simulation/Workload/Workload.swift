@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
-import Wire
 
 /// The clients of a run. Their requests, the members that they ask and the times are all drawn from one seed. Every request and
 /// answer is reported to the witness.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// How often the clients of a run make each kind of request. Drawn from the seed, so that each run tries a different combination.
 package struct WorkloadMix: Sendable {

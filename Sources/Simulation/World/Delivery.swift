@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 import Replica
 
@@ -7,6 +7,8 @@ enum Delivery {
     case message(Message)
     case input(Replica.Input)
     case request(loop: UInt8, ticket: UInt64, method: RequestMethod, bytes: Bytes, user: ClientIdentity)
+    /// A client ends a watch stream.
+    case watchClosed(ticket: UInt64)
     /// An answer to a client, on the connection with that number.
     case answer(Answer, connection: UInt32)
 }

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Random decisions of one part of the simulation. Each part has its own source, so that an additional draw in one part changes
 /// nothing in another.

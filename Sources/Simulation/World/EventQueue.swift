@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The events of the simulation in the order of virtual time. Events for the same instant come out in the order in which they
 /// were added, so that a run can be repeated.

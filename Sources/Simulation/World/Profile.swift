@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Replica
 import Storage
 
@@ -160,6 +160,8 @@ struct RunLimits: Sendable {
         replica.snapshotCount = UInt64(dice.skewed(5...4000))
         replica.catchUpEntries = UInt64(dice.skewed(1...2000))
         replica.commitInterval = .milliseconds(dice.pick([10, 100, 100, 1000, 3000]))
+        // Simulated links and disks are slow, so that the longer times are those at which news is held often.
+        replica.commitNewsWait = .microseconds(dice.pick([0, 400, 5000, 50_000]))
         replica.commitOperations = dice.skewed(1...4096)
         replica.commitsInFlight = dice.within(1...3)
         replica.progressInterval = .seconds(dice.pick([5, 30, 600]))

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Replica
 
 /// One run of a cluster with its clients and checks, and its result.

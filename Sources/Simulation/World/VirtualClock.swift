@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A member's monotonic clock. It runs at its own rate and sometimes jumps ahead, as after a machine was suspended.
 ///

@@ -1,6 +1,6 @@
-import Base
+import EtcdBase
+import EtcdWire
 import Replica
-import Wire
 
 /// Client requests that wait for answers, and the calls that the world itself makes.
 struct ClientState {
@@ -46,9 +46,13 @@ extension World {
         let node = nodes[submission.slot]
         coverage.requests += 1
         if submission.method == .watch, !node.streams.contains(submission.ticket) { node.streams.append(submission.ticket) }
-        if submission.method == .watchClosed { node.streams.removeAll { $0 == submission.ticket } }
-        let delivery = Delivery.request(
-            loop: 0, ticket: submission.ticket, method: submission.method, bytes: submission.bytes, user: submission.user)
+        if submission.method == nil { node.streams.removeAll { $0 == submission.ticket } }
+        let delivery: Delivery =
+            if let method = submission.method {
+                .request(loop: 0, ticket: submission.ticket, method: method, bytes: submission.bytes, user: submission.user)
+            } else {
+                .watchClosed(ticket: submission.ticket)
+            }
         // A connection delivers in order.
         let arrival = max(now + clientDice.interval(profile.clientLatency), clients.lastRequest[node.slot])
         clients.lastRequest[node.slot] = arrival
@@ -70,10 +74,7 @@ extension World {
         trace.mix(answer.ticket)
         trace.mix(answer.bytes)
         if answer.kind == .streamMessage {
-            node.post(
-                Node.PendingRequest(
-                    ticket: answer.ticket, method: .watchDrained, bytes: Bytes(), count: FramedMessages.prefixBytes + answer.bytes.count),
-                loop: 0)
+            node.post(FlowSignal(ticket: answer.ticket, .watchDrained(bytes: FramedMessages.prefixBytes + answer.bytes.count)))
         }
         guard answer.ticket >= ClientState.ownTickets else {
             load?.answered(answer, now: now)
@@ -88,7 +89,7 @@ extension World {
         clients.connections[node.slot] += 1
         // A member that still runs sees that the streams have ended.
         for ticket in node.streams {
-            node.post(Node.PendingRequest(ticket: ticket, method: .watchClosed, bytes: Bytes(), count: 0), loop: 0)
+            node.post(FlowSignal(ticket: ticket, .watchClosed))
         }
         node.streams = []
         let open = clients.calls

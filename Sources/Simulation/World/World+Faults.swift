@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Replica
 
 /// The injected faults: when they occur, and how long they last.

@@ -1,9 +1,9 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
-import Wire
 
 /// The log that all members have agreed on: for each index the term of the entry and the hash of its content.
 struct CommittedLog {

@@ -1,5 +1,5 @@
-import Base
 import Cluster
+import EtcdBase
 import Raft
 import Replica
 import Storage
@@ -79,7 +79,9 @@ extension World {
         case .input(let input): if node.epoch == epoch { node.post(input) }
         case .request(let loop, let ticket, let method, let bytes, let user):
             guard node.epoch == epoch, node.condition == .up else { return }
-            node.post(Node.PendingRequest(ticket: ticket, method: method, bytes: bytes, count: 0, user: user), loop: Int(loop))
+            node.post(Node.PendingRequest(ticket: ticket, method: method, bytes: bytes, user: user), loop: Int(loop))
+        case .watchClosed(let ticket):
+            if node.epoch == epoch { node.post(FlowSignal(ticket: ticket, .watchClosed)) }
         case .answer(let answer, let connection): arrive(answer, connection: connection)
         }
     }
@@ -197,7 +199,7 @@ extension World {
         clients.nextPeerTicket += 1
         let ticket = clients.nextPeerTicket
         target.peerCalls[ticket] = Node.IncomingCall(from: node.slot, id: call.id, epoch: epoch)
-        target.post(Node.PendingRequest(ticket: ticket, method: call.question, bytes: call.body, count: 0), loop: 1)
+        target.post(Node.PendingRequest(ticket: ticket, method: call.question, bytes: call.body), loop: 1)
     }
 
     func answer(_ call: Node.IncomingCall, with answer: PeerAnswer, from target: Node) {

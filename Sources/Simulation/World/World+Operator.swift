@@ -1,8 +1,8 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
-import Wire
 
 /// The simulated operator adds, promotes, removes and replaces members, one change at a time, and without a risk for the quorum.
 struct OperatorState {

@@ -1,9 +1,9 @@
-import Base
 import Cluster
+import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
-import Wire
 
 /// A whole cluster in one thread: machines with disks and clocks, the members' processes on them, the network between them, their
 /// clients, and faults. Time is virtual, and one seed decides everything: the same options give the same run, bit for bit

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Raft
 import Replica
 
@@ -46,12 +46,13 @@ package struct MemberView: Sendable, Equatable {
 /// A request of a client to a member. The load chooses the tickets; they must be unique in a run, and below 2^40.
 package struct Submission: Sendable {
     package var slot: Int
-    package var method: RequestMethod
+    /// Nil: the client ends the watch stream of this ticket.
+    package var method: RequestMethod?
     package var bytes: Bytes
     package var ticket: UInt64
     package var user: ClientIdentity
 
-    package init(slot: Int, method: RequestMethod, bytes: Bytes, ticket: UInt64, user: ClientIdentity = .root) {
+    package init(slot: Int, method: RequestMethod?, bytes: Bytes, ticket: UInt64, user: ClientIdentity = .root) {
         self.slot = slot
         self.method = method
         self.bytes = bytes

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 extension Backend {
     /// The live row written at `revision`: its mvccpb.KeyValue, valid until the next `committed`. nil for a tombstone and

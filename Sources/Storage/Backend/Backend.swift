@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The store as the replica thread sees it: the committed data, overlaid by what is not committed yet.
 ///

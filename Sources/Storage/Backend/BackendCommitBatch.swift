@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Everything written between two seals, and the log position that it reaches; committed in one transaction. Immutable: the
 /// replica thread reads it as overlay while the background thread writes it to disk.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Deletes the rows that a compaction drops, and computes the compaction's hash in the same pass (formats.md §4.5 and §5.1), in
 /// slices. Background thread.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The first damage that reads of a store have met.
 ///

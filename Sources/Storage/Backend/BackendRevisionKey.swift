@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The key of a revision in bucket `key` (formats.md §4.3): `BE64(main) '_' BE64(sub)`, followed by `'t'` for a tombstone.
 ///

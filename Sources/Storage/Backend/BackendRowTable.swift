@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Where one row of bucket `key` lies in its table's bytes.
 struct RowEntry: Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A bucket's contents, ascending.
 struct BucketCopy: Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The writing side of the store: background thread only.
 ///

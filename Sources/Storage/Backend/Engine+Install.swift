@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 import Glibc
 
 /// Replacing the present store by a database that was received from elsewhere.

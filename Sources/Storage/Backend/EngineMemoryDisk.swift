@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Synchronization
 
 /// The store without a disk, for tests and the simulator. Committed data survives the `Backend`s that read it: to simulate a

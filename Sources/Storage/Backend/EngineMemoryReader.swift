@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The view of a `MemoryDisk`.
 struct MemoryReader {

@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// How a long file gets to the disk.
 package enum WritingPace: Sendable {

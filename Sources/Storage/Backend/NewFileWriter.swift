@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Writes a `NewFile` in order on a second thread, while its owner makes the next bytes. Providing the memory for a file's pages takes the system longer than
 /// everything else in an import.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Gets the rows of bucket `key` while a store's file is checked, so that a start reads the file once and not twice.
 ///

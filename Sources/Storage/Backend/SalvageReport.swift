@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What was found in a damaged store, and what is known to be missing.
 package struct SalvageReport: Sendable {

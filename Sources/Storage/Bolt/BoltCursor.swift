@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Iterates over the entries of one bucket of a bbolt file, ascending.
 ///

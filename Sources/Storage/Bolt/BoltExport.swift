@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Writes the store into a bbolt file, in slices: a snapshot in the format that official tools and members accept (formats.md §6,
 /// without the trailing sha256). Background thread; no compaction may run meanwhile.

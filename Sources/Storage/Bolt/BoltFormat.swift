@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The bytes of a bbolt file (formats.md §4.1). All integers little endian.
 ///

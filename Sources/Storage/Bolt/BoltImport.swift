@@ -1,7 +1,7 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
+import EtcdWire
 import Glibc
-import Wire
 
 /// Copies etcd's bbolt database (a Go member's `db`, a snapshot file, the database part of a leader's snapshot) into a new store,
 /// in slices. Runs on the background thread, or at start.

@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// The meta page in effect: of the two, the valid one with the later transaction.
 struct BoltMeta {

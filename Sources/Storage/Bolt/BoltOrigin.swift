@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Says in a snapshot which data directory it was taken from, by that directory's random number (`DataDirectory.incarnation`).
 ///

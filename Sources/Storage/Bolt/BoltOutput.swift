@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Takes the bytes of a bbolt file in order.
 package protocol BoltOutput: AnyObject {

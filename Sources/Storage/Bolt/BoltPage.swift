@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// One page of a bbolt file with its overflow pages, or the page within an inline bucket's value. Only its own bytes are checked.
 struct BoltPage {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What the first pages of a bbolt file say of the others.
 struct BoltLayout: Equatable {

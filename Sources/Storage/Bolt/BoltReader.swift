@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// Reads a bbolt file that may be damaged in any way: malformed content causes an error that names the page.
 ///

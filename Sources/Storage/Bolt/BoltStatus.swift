@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What `etcdutl snapshot status` prints about a bbolt file (formats.md §5.3).
 package struct BoltStatus: Equatable, Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Builds one bucket's tree from its entries in ascending order, from the leaves up. Memory: a page for each level.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The checksum over all buckets, in slices: Maintenance.Hash (formats.md §5.2) or what `etcdutl snapshot status` prints for a
 /// snapshot made now (§5.3). Background thread. Pending batches must be committed before the first slice, and no compaction may

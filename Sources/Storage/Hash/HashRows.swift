@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// HashKV (formats.md §5.1) in slices: the checksum over all rows with main ≤ revision except those that the index excludes. No
 /// compaction may run meanwhile. Background thread; what is hashed must be committed before the first slice.

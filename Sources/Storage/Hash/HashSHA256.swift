@@ -1,5 +1,5 @@
-import Base
-import COpenSSL
+import CEtcdOpenSSL
+import EtcdBase
 
 /// SHA-256, over bytes given piece by piece.
 @safe

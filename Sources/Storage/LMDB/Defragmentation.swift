@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Glibc
 
 /// Returns unused pages to the file system: copies the data in use to a new file, which then replaces the old one. Background thread.

@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 import Glibc
 
 /// Reads parts of a store's file into memory of its own, the next one on a second thread while the caller uses the one before. One thread at a time

@@ -1,5 +1,6 @@
+import CEtcdSystem
 import CLMDB
-import CSystem
+import EtcdBase
 import Glibc
 import Synchronization
 

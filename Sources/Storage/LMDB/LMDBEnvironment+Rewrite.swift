@@ -1,6 +1,6 @@
-import Base
+import CEtcdSystem
 import CLMDB
-import CSystem
+import EtcdBase
 import Glibc
 
 /// Writing a store anew, beside its file. A defragmentation does that, and a member that opens a store of the first format, which has no checksums,

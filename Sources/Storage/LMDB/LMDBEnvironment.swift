@@ -1,6 +1,6 @@
-import Base
+import CEtcdSystem
 import CLMDB
-import CSystem
+import EtcdBase
 import Synchronization
 
 /// The store's LMDB file: opening, checking, closing.

@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// The LMDB file before LMDB opens it: our lock on it, and the check of its content.
 struct LMDBFile: ~Copyable {
@@ -9,6 +9,7 @@ struct LMDBFile: ~Copyable {
 
     /// Opens or creates the file and locks it against other processes.
     init(_ path: String) throws(BackendError) {
+        try LMDBVersion.linked.checkIsTested(for: path)
         let descriptor = unsafe csystem_open_or_create(path)
         guard descriptor >= 0 else { throw Self.failure(path, "opening") }
         var status = stat()
@@ -30,8 +31,10 @@ struct LMDBFile: ~Copyable {
 
     /// Opens an existing file without our lock, to read what another process may be writing.
     init(reading path: String) throws(BackendError) {
-        descriptor = unsafe csystem_open_for_reading(path)
+        try LMDBVersion.linked.checkIsTested(for: path)
+        let descriptor = unsafe csystem_open_for_reading(path)
         guard descriptor >= 0 else { throw Self.failure(path, "opening") }
+        self.descriptor = descriptor
         self.path = path
         byteCount = Int(lseek(descriptor, 0, SEEK_END))
     }

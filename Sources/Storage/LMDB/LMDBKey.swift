@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// How a bucket's key is stored, since LMDB accepts no key over 511 bytes.
 ///

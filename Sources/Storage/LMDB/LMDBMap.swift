@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 import Glibc
 
 /// The map of a store's file while it is checked: which pages the system should load, and which this process needs no more. Any thread. The

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 extension LMDBMeta {
     /// Both meta pages. Throws if one of them is not what LMDB writes there.

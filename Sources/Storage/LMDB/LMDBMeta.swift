@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A meta page: the state of the store after a transaction.
 struct LMDBMeta {

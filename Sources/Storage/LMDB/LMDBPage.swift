@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// A page of a tree, in the file's map or in a copy. Nothing here is checked: `LMDBStructure.checkNodes` has to accept the page before its nodes
 /// are used.

@@ -1,6 +1,6 @@
-import Base
+import CEtcdSystem
 import CLMDB
-import CSystem
+import EtcdBase
 import Synchronization
 
 /// A read transaction on the store's file. One thread uses it at a time.

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Makes the file of a store that has rows and nothing else yet. From then on LMDB writes to it, as to any other.
 ///
@@ -27,7 +27,10 @@ struct LMDBRowWriter: ~Copyable {
     private static let childrenMax =
         (LMDBFormat.pageBytes - LMDBFormat.headerBytes) / (2 + LMDBFormat.nodeHeaderBytes + RevisionKey.byteCount + 1)
 
-    init(_ path: String, _ pace: WritingPace = .full) throws(BackendError) { file = try NewFileWriter(path, pace) }
+    init(_ path: String, _ pace: WritingPace = .full) throws(BackendError) {
+        try LMDBVersion.linked.checkIsTested(for: path)
+        file = try NewFileWriter(path, pace)
+    }
 
     private var nextPage: UInt64 { firstPending + UInt64(pages.count / LMDBFormat.pageBytes) }
 

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What is intact in a store's file that may be damaged anywhere.
 ///

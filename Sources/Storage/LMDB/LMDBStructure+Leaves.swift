@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The leaves of the buckets, which are nearly all of the file. They are taken in the order of the file.
 extension LMDBStructure {

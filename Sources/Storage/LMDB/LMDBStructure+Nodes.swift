@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The content of single pages. These functions see every key of the store, so that they allocate nothing.
 extension LMDBStructure {

@@ -1,5 +1,5 @@
-import Base
-import CSystem
+import CEtcdSystem
+import EtcdBase
 
 /// Checks a store's file before LMDB uses it. LMDB trusts every number in the file: with a wrong one it ends the process, reads outside of the
 /// file, never comes to an end, or writes over pages that are in use.

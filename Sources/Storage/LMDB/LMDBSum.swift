@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The checksum that the store's file has behind each value: a CRC-32C in four bytes, the highest first.
 ///

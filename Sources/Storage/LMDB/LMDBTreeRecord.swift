@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What LMDB notes about a tree: where it begins, and how much it holds.
 struct LMDBTreeRecord {

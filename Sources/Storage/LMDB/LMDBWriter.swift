@@ -1,5 +1,5 @@
-import Base
 import CLMDB
+import EtcdBase
 
 /// A write transaction on the store's file; ends without effect unless committed. Background thread only.
 @safe

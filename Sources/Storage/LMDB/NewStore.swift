@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 import Glibc
 
 /// The store that an import makes: first all rows, then what is in the other buckets. It gets its name when it is complete and durable, and is

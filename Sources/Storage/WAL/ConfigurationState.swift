@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// raftpb.ConfState: the voters and learners at some index.
 package struct ConfigurationState: Hashable, Sendable {

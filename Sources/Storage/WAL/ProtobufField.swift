@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// One field of a protobuf message, read strictly. The log's messages come from etcd's own encoder, and no checksum covers their
 /// type bytes, so anything that this encoder can't have written is treated as damage.

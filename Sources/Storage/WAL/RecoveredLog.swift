@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What a log holds from a snapshot on: everything that Raft needs to continue, and that the writer needs to append.
 package struct RecoveredLog: Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A raft snapshot, as a .snap file holds it: the v2 store's JSON, and the membership at one index.
 package struct RaftSnapshot: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The name of a raft snapshot file, `hex16(term)-hex16(index).snap`.
 package struct SnapName: Hashable, Comparable, Sendable, CustomStringConvertible {

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Reads the frames of one segment and distinguishes a clean end, an interrupted write and damage (formats.md §2.1, §2.2, §2.6).
 ///

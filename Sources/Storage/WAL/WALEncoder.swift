@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Writes log records in etcd's frame into a buffer and maintains the running checksum (formats.md §2.1, §2.2).
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// What an entry's data is (formats.md §2.7). The raw value is the one on disk.
 @frozen

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Why a log cannot be used: what is wrong, in which file, at which offset.
 package struct WALError: Error, Hashable, Sendable, CustomStringConvertible {

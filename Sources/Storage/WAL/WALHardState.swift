@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Raft's persistent state: the current term, the candidate that got this member's vote in it, and the commit index.
 @usableFromInline

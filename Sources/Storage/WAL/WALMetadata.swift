@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The member and cluster that a log belongs to: the first record after the checksum in every segment.
 package struct WALMetadata: Hashable, Sendable {

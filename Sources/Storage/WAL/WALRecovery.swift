@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// Interprets a log on disk (formats.md §2.5): which segments to read, which entries are valid, when to refuse.
 ///

@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// The name of a segment file, `hex16(sequence)-hex16(index).wal`: its number in the log, counted from 0, and the index of the
 /// first entry it may hold.

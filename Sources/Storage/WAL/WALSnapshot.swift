@@ -1,4 +1,4 @@
-import Base
+import EtcdBase
 
 /// A type-5 record: the log up to `index` is covered by the .snap file of this term and index.
 package struct WALSnapshot: Hashable, Sendable {

@@ -1,7 +1,0 @@
-// The types of the system that ares.h names then belong to CSystem, whichever module a file imports first.
-#include "../CSystem/shim.h"
-#include <netdb.h>
-
-// Later releases have other functions for messages, which Debian 12 lacks.
-#define CARES_NO_DEPRECATED
-#include <ares.h>

@@ -1,0 +1,6 @@
+extension StringProtocol {
+    package var withoutOuterWhitespace: String {
+        guard let first = firstIndex(where: { !$0.isWhitespace }), let last = lastIndex(where: { !$0.isWhitespace }) else { return "" }
+        return String(self[first...last])
+    }
+}

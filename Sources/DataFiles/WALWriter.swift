@@ -1,0 +1,154 @@
+import EtcdBase
+import EtcdPlatform
+import Storage
+
+/// What the last `save` cost.
+package struct WALSaveTimes: Sendable {
+    package var bytes: Int
+    package var write: Interval
+    /// Nil: there was none.
+    package var sync: Interval?
+}
+
+/// Appends to the log on disk: encodes, writes and syncs records, cuts segments, and holds and releases their locks (formats.md
+/// §2.3–§2.5).
+///
+/// Owned by the log thread. One `save` is one write and at most one sync, whatever the number of entries. After a failed write or
+/// sync it accepts nothing more: it is then unknown what reached the disk, and only a restart, which reads the log again, can
+/// find out.
+///
+/// `@unchecked Sendable` because of the buffer alone. The writer is the buffer's only owner and moves to its thread as a whole.
+package struct WALWriter: ~Copyable, @unchecked Sendable {
+    let directory: String
+    let limits: WALLimits
+    /// Without syncs the log survives the process but not the machine.
+    let isSyncing: Bool
+    let metadataBytes: Bytes
+    var encoder: WALEncoder
+    /// Encoded records that are not yet written.
+    var pending = ByteBuffer()
+    /// The segments that are held, ascending; the last one is written to. Invariant: not empty.
+    var segments: [WALSegmentFile]
+    /// Offset of the next write in the last segment.
+    package internal(set) var offset: Int
+    /// The last saved state; every later segment repeats it.
+    package internal(set) var state: WALHardState
+    /// The last saved entry.
+    package internal(set) var lastIndex: LogIndex
+    /// The next segment, created in advance under a temporary name: reserved on disk, locked, empty.
+    var prepared: FileDescriptor?
+    /// Number of prepared segments so far; the temporary name alternates.
+    var preparations = 0
+    /// A write failed, so nothing more is accepted.
+    package internal(set) var hasFailed = false
+    private var times: WALSaveTimes?
+
+    /// Continues a log that `WALReader` has read for appending. First the space after its last record is overwritten with zeros,
+    /// so that the rest of an interrupted write is never mistaken for records.
+    package init(_ recovered: consuming WALReader.Recovered, limits: WALLimits = WALLimits(), unsafeNoSync: Bool = false) throws(WALFileError) {
+        guard let tail = recovered.segments.last, tail.name == recovered.log.tail.segment else {
+            preconditionFailure("the log was read for inspection, not for appending")
+        }
+        let end = recovered.log.tail.offset
+        try asLogWork { () throws(FileError) in
+            try tail.file.zeroData(from: end)
+            // Only a repaired segment has lost its reserved space. On a full disk it continues without: nothing fails until a
+            // write does.
+            do throws(FileError) { try tail.file.allocate(Swift.max(limits.segmentBytes, end)) } catch {
+                guard error.isDiskFull else { throw error }
+            }
+            if !unsafeNoSync {
+                try tail.file.sync()
+                // The previous process may have ended between renaming a file and syncing the directory. New records must not
+                // depend on a name that a power loss undoes.
+                try Files.syncDirectory(recovered.directory)
+                try Files.syncDirectory(Files.directory(of: recovered.directory))
+            }
+        }
+        self.init(
+            directory: recovered.directory, limits: limits, isSyncing: !unsafeNoSync, metadataBytes: recovered.log.metadataBytes,
+            encoder: WALEncoder(continuing: recovered.log.tail.sum), segments: recovered.segments, offset: end,
+            state: recovered.log.state, lastIndex: recovered.log.lastIndex)
+    }
+
+    init(
+        directory: String, limits: WALLimits, isSyncing: Bool, metadataBytes: Bytes, encoder: WALEncoder, segments: [WALSegmentFile],
+        offset: Int, state: WALHardState, lastIndex: LogIndex
+    ) {
+        precondition(!segments.isEmpty)
+        self.directory = directory
+        self.limits = limits
+        self.isSyncing = isSyncing
+        self.metadataBytes = metadataBytes
+        self.encoder = encoder
+        self.segments = segments
+        self.offset = offset
+        self.state = state
+        self.lastIndex = lastIndex
+    }
+
+    /// Adds an entry to the next save.
+    package mutating func add(term: Term, index: LogIndex, kind: WALEntryKind, data: RawSpan) {
+        encoder.append(term: term, index: index, kind: kind, data: data, to: &pending)
+        lastIndex = index
+    }
+
+    /// Writes what was added, and the state unless it is nil or empty, with one write. Then syncs if `sync`, and cuts the segment
+    /// if it is full. After a call with `sync`, everything is durable.
+    package mutating func save(_ newState: WALHardState? = nil, sync: Bool) throws(WALFileError) {
+        guard !hasFailed else { throw .stopped }
+        if var newState, !newState.isEmpty {
+            // A member that has lost its database begins again at index 0. What its log knows to be committed stays so.
+            newState.commit = max(newState.commit, state.commit)
+            encoder.append(newState, to: &pending)
+            state = newState
+        }
+        guard !pending.isEmpty else { return }
+        do {
+            try write(sync: sync)
+            if offset >= limits.segmentBytes { try cut() }
+        } catch {
+            hasFailed = true
+            throw .file(error)
+        }
+    }
+
+    package mutating func save(_ entries: [WALEntry], _ newState: WALHardState? = nil, sync: Bool) throws(WALFileError) {
+        for entry in entries { add(term: entry.term, index: entry.index, kind: entry.kind, data: entry.data.span) }
+        try save(newState, sync: sync)
+    }
+
+    /// Records that the .snap file of this index, which is already durable, covers the log. `newState` must have a commit index
+    /// that confirms the record. Durable on return.
+    package mutating func save(_ snapshot: WALSnapshot, _ newState: WALHardState? = nil) throws(WALFileError) {
+        encoder.append(snapshot, to: &pending)
+        // After a snapshot from the leader, the log continues behind that snapshot.
+        if lastIndex < snapshot.index { lastIndex = snapshot.index }
+        try save(newState, sync: true)
+    }
+
+    /// Releases the segments that hold only entries up to `index`, so that the purge may remove them.
+    package mutating func releaseLocks(before index: LogIndex) {
+        let firstNeeded = segments.lastIndex { $0.name.index < index } ?? 0
+        segments.removeFirst(firstNeeded)
+    }
+
+    private mutating func write(sync: Bool) throws(FileError) {
+        let segment = segments[segments.count - 1]
+        let start = Clock.now
+        try segment.file.write(pending.span, at: offset)
+        let written = Clock.now
+        times = WALSaveTimes(bytes: pending.count, write: written - start)
+        offset += pending.count
+        pending.removeAll(keepingCapacity: pending.capacity <= 1 << 20)
+        guard sync && isSyncing else { return }
+        try segment.file.syncData()
+        times?.sync = Clock.now - written
+    }
+
+    /// What the last write cost; nil if there was none since the last question.
+    package mutating func takeTimes() -> WALSaveTimes? {
+        defer { times = nil }
+        return times
+    }
+}

@@ -1,0 +1,123 @@
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+
+/// One request and its answer, over as many attempts as it takes and is safe.
+///
+/// Decides whether to try again: after "unavailable", if the method is repeatable or the request certainly had no effect, and after the
+/// refusal of a token, with the next one. Every other outcome is the answer. Loop's thread.
+package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
+    private let channel: Channel
+    private let method: GRPCMethod
+    private let request: Bytes
+    private let deadline: Instant
+    private var done: ((Result<Bytes, GRPCStatus>) -> Void)?
+    private var response: Bytes?
+    private var call: GRPCClientCall?
+    private var timer = TimerID.none
+    private var attempt = 0
+    /// Attempts that no server has processed. The first of them do not count as attempts.
+    private var returns = 0
+    /// Refusals by learners. They do not count for about half a second, or until no other member is left to be tried.
+    private var refusals = 0
+    /// The number of the token that the present attempt carries.
+    private var tokenNumber = 0
+    private var tokensReplaced = 0
+
+    init(_ channel: Channel, _ method: GRPCMethod, _ request: Bytes, deadline: Instant, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void) {
+        self.channel = channel
+        self.method = method
+        self.request = request
+        self.deadline = deadline
+        self.done = done
+    }
+
+    func start() {
+        // A call without any time must not slip through on a connection that is ready.
+        guard Clock.now < deadline else {
+            return failed(GRPCStatus(code: GRPCCode.deadlineExceeded, message: "context deadline exceeded", mayHaveRun: false), on: nil)
+        }
+        tokenNumber = channel.login.tokenNumber
+        if method.needsUser, channel.login.mustSignInFirst { return replaceToken() }
+        let metadata = method.carriesToken ? channel.ownMetadata : channel.makeMetadata(nil)
+        let call = GRPCClientCall(method.path, metadata: metadata, deadline: deadline, self)
+        self.call = call
+        call.send(request)
+        call.closeSend()
+        channel.start(call)
+    }
+
+    /// Ends it without calling `done`.
+    package func cancel() {
+        done = nil
+        call?.cancel()
+        channel.loop.cancel(timer)
+    }
+
+    package func received(_ message: Bytes, on call: GRPCClientCall) { response = message }
+
+    package func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
+        self.call = nil
+        guard status.isOK else { return failed(status, on: call.connection) }
+        guard let response else {
+            return finish(.failure(GRPCStatus(code: GRPCCode.internal, message: "the server's answer has no message")))
+        }
+        finish(.success(response))
+    }
+
+    private func failed(_ status: GRPCStatus, on connection: GRPCClientConnection?) {
+        response = nil
+        if method.carriesToken, channel.login.canMend(status.message, after: tokensReplaced) { return replaceToken() }
+        if !status.mayHaveRun, status.code == GRPCCode.unavailable, returns < 3 {
+            returns += 1
+            return pause()
+        }
+        if refusals < 20 || channel.isConnecting, Clock.now < deadline, channel.isRefusedByLearner(status, connection) {
+            refusals += 1
+            return pause()
+        }
+        channel.onAttemptFailed?(attempt, status)
+        let mayRepeat = method.isRepeatable || !status.mayHaveRun
+        guard status.code == GRPCCode.unavailable, mayRepeat, Clock.now < deadline else { return finish(.failure(status)) }
+        attempt += 1
+        pause()
+    }
+
+    private func replaceToken() {
+        tokensReplaced += 1
+        // The login may take longer than this call has time, because other calls wait for it too.
+        if deadline != .distantFuture { timer = channel.loop.schedule(deadline, self) }
+        channel.login.replaceToken(tokenNumber, deadline: deadline) { [self] failure in
+            guard done != nil else { return }
+            channel.loop.cancel(timer)
+            if let failure, !failure.isPassing || Clock.now >= deadline { return finish(.failure(failure)) }
+            if tokensReplaced == 1 { start() } else { pause() }
+        }
+    }
+
+    /// About 25 ms, spread so that many clients do not come back at once.
+    private func pause() {
+        let spread = Int64(Entropy.number() % 25)
+        timer = channel.loop.schedule(Clock.now + .milliseconds(12 + spread), self)
+    }
+
+    package func timerFired(_ tag: UInt64, now: Instant) { start() }
+
+    private func finish(_ outcome: Result<Bytes, GRPCStatus>) {
+        let done = done
+        self.done = nil
+        done?(outcome)
+    }
+}
+
+extension Channel {
+    /// Sends a request; `done` is called once, unless the call is cancelled.
+    @discardableResult
+    package func unary(
+        _ method: GRPCMethod, _ request: Bytes, deadline: Instant, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
+    ) -> UnaryCall {
+        let call = UnaryCall(self, method, request, deadline: deadline, done)
+        call.start()
+        return call
+    }
+}

@@ -1,0 +1,242 @@
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+
+/// The way to a cluster: one link for each endpoint. Calls of any method go to the reachable members in turn, and wait while there
+/// is none.
+///
+/// Decides which member a call goes to, and how long it waits when none can be reached. Leaves retries to `UnaryCall`. Works by callbacks
+/// on one loop, so that a server's loop can embed it: a proxy starts a `GRPCClientCall` here for each call of its clients. `EtcdClient`
+/// waits for the callbacks. Loop's thread.
+package final class Channel: GRPCClientCallQueue, TimerHandler {
+    package let loop: EventLoop
+    package private(set) var configuration: ClientConfiguration
+    /// Whose token this client's own calls carry.
+    package let login: Login
+    /// Further fields of this client's own calls.
+    package var metadata = GRPCMetadata() { didSet { madeMetadata = nil } }
+    /// The fields for the token with that number.
+    private var madeMetadata: (tokenNumber: Int, fields: GRPCMetadata)?
+    /// Is called for each failed attempt of a unary call, with its number and status.
+    package var onAttemptFailed: ((Int, GRPCStatus) -> Void)?
+    /// Is called when a connection changes, with words for people.
+    package var onConnection: ((Endpoint, String) -> Void)?
+    /// Is called when there may be better members for long calls than theirs.
+    package var onLeftOut: (() -> Void)?
+
+    let limits: GRPCClientLimits
+    /// Nil: each call is written at once.
+    let writer: TurnWriter?
+    private var links: [EndpointLink] = []
+    /// To members that are no longer listed, for the calls that run there.
+    private var retired: [EndpointLink] = []
+    private var nextLink = 0
+    /// Calls without a connection, in the order of their start, and some that have ended meanwhile.
+    private var waiting: [GRPCClientCall] = []
+    private var endedWaiting = 0
+    /// Since when no member takes calls; nil while one does, and before the first call.
+    private var unreachableSince: Instant?
+    private var timer = TimerID.none
+    private var isStarted = false
+    private var isClosed = false
+
+    /// Channels of one client share its `login`. `writesOncePerTurn` is for servers, which make many calls in a turn of the loop.
+    package init(_ loop: EventLoop, _ configuration: ClientConfiguration, login: Login? = nil, writesOncePerTurn: Bool = false) {
+        self.loop = loop
+        self.configuration = configuration
+        self.login = login ?? Login(configuration)
+        limits = configuration.limits
+        writer = writesOncePerTurn ? TurnWriter(loop) : nil
+        links = configuration.endpoints.map { EndpointLink($0, self) }
+        self.login.attach(self)
+    }
+
+    /// Ends every connection and every call. A channel that was used must be closed before it is released.
+    package func close() {
+        isClosed = true
+        loop.cancel(timer)
+        for link in links + retired { link.close() }
+        writer?.stop()
+        let ending = waiting
+        waiting = []
+        for call in ending { call.end(Channel.closedStatus) }
+    }
+
+    private static let closedStatus = GRPCStatus(code: GRPCCode.cancelled, message: "the client is closed", mayHaveRun: false)
+
+    // MARK: Calls
+
+    /// Starts a call on the next member that takes calls, as soon as there is one. Nothing is added to the call's metadata.
+    package func start(_ call: GRPCClientCall) {
+        guard !isClosed else { return call.end(Channel.closedStatus) }
+        connect()
+        guard !startNow(call) else { return }
+        if let bound = configuration.queueBound, isBeyond(bound, call) { return call.end(unreachableStatus) }
+        call.wait(in: self, loop)
+        waiting.append(call)
+    }
+
+    /// Starts a call at one member. False when that takes no calls now; the call is unchanged then.
+    package func start(_ call: GRPCClientCall, at endpoint: Endpoint) -> Bool {
+        connect()
+        return links.first { $0.endpoint == endpoint }?.usable?.start(call) ?? false
+    }
+
+    /// Begins to connect to all members, if that has not been done.
+    private func connect() {
+        guard !isStarted, !isClosed else { return }
+        isStarted = true
+        unreachableSince = Clock.now
+        for link in links { link.start() }
+    }
+
+    private func startNow(_ call: GRPCClientCall) -> Bool {
+        // A connection that refuses a call is not offered again.
+        while let connection = rotate() { if connection.start(call) { return true } }
+        return false
+    }
+
+    package func remove(_ call: GRPCClientCall) {
+        endedWaiting += 1
+        guard endedWaiting * 2 > waiting.count else { return }
+        waiting.removeAll(where: \.isOver)
+        endedWaiting = 0
+    }
+
+    // MARK: Without a member
+
+    private var unreachableStatus: GRPCStatus {
+        let last = lastError.isEmpty ? "" : ": \(lastError)"
+        return GRPCStatus(code: GRPCCode.unavailable, message: "no member can be reached\(last)", mayHaveRun: false)
+    }
+
+    /// Whether a call may not wait any more. Sees to it that those who wait are told in time.
+    private func isBeyond(_ bound: CallQueueBound, _ call: GRPCClientCall) -> Bool {
+        let since = unreachableSince ?? Clock.now
+        unreachableSince = since
+        guard Clock.now < since + bound.patience, waiting.count < bound.callsMax else { return true }
+        guard waiting.reduce(call.queuedBytes, { $0 + $1.queuedBytes }) <= bound.bytesMax else { return true }
+        if waiting.isEmpty { schedule(since + bound.patience) }
+        return false
+    }
+
+    private func schedule(_ at: Instant) {
+        loop.cancel(timer)
+        timer = loop.schedule(at, self)
+    }
+
+    /// The patience of the waiting calls may have ended.
+    package func timerFired(_ tag: UInt64, now: Instant) {
+        guard let bound = configuration.queueBound, let unreachableSince else { return }
+        // A member may have come and gone meanwhile.
+        guard unreachableSince + bound.patience <= now else { return schedule(unreachableSince + bound.patience) }
+        let calls = waiting
+        waiting = []
+        endedWaiting = 0
+        let status = unreachableStatus
+        for call in calls { call.end(status) }
+    }
+
+    func linkIsLost() {
+        guard unreachableSince == nil, !links.contains(where: { $0.usable != nil }) else { return }
+        let now = Clock.now
+        unreachableSince = now
+        if let bound = configuration.queueBound, !waiting.isEmpty { schedule(now + bound.patience) }
+    }
+
+    func linkIsReady() {
+        unreachableSince = nil
+        let calls = waiting.filter { !$0.isOver }
+        waiting = []
+        endedWaiting = 0
+        for (position, call) in calls.enumerated() where !call.isOver && !startNow(call) {
+            waiting = calls[position...] + waiting
+            return
+        }
+    }
+
+    /// All fields of this client's own calls.
+    package var ownMetadata: GRPCMetadata {
+        if let madeMetadata, madeMetadata.tokenNumber == login.tokenNumber { return madeMetadata.fields }
+        let fields = makeMetadata(login.token)
+        madeMetadata = (login.tokenNumber, fields)
+        return fields
+    }
+
+    func makeMetadata(_ token: String?) -> GRPCMetadata {
+        var fields: GRPCMetadata = ["client-api-version": "3.6.0"]
+        if let token { fields.append("token", token) }
+        fields.append(metadata)
+        return fields
+    }
+
+    /// Why calls wait, in grpc-go's words.
+    package var unavailableText: String {
+        lastError.isEmpty ? "context deadline exceeded" : "latest balancer error: last connection error: " + lastError
+    }
+
+    private var lastError: String { links.last { !$0.lastError.isEmpty }?.lastError ?? "" }
+
+    // MARK: Members
+
+    /// Replaces the members to choose from. Connections to those that stay are kept, and calls at the others may finish.
+    package func setEndpoints(_ endpoints: [Endpoint]) {
+        guard !isClosed, endpoints != configuration.endpoints else { return }
+        configuration.endpoints = endpoints
+        let earlier = links
+        links = endpoints.map { endpoint in earlier.first { $0.endpoint == endpoint } ?? EndpointLink(endpoint, self) }
+        nextLink = 0
+        for link in earlier where !endpoints.contains(link.endpoint) {
+            retired.append(link)
+            link.retire()
+        }
+        guard isStarted else { return }
+        for link in links where !earlier.contains(where: { $0 === link }) { link.start() }
+        linkIsLost()
+        onLeftOut?()
+    }
+
+    func forget(_ link: EndpointLink) { retired.removeAll { $0 === link } }
+
+    /// Whether a member gets calls only when there is no other, because it has no leader or does not answer.
+    package func leaveOut(_ endpoint: Endpoint, _ isLeftOut: Bool) {
+        for link in links where link.endpoint == endpoint { link.isLeftOut = isLeftOut }
+        onLeftOut?()
+    }
+
+    /// Whether a long call should move: its member is left out, or no longer listed, and another can take it.
+    package func hasBetterMember(than connection: GRPCClientConnection?) -> Bool {
+        (links.filter(\.isLeftOut) + retired).contains { $0.isOver(connection) } && links.contains { !$0.isLeftOut && $0.usable != nil }
+    }
+
+    /// The next connection in turn that takes calls. One to a learner only when there is no other, and then one to a member that is left
+    /// out.
+    private func rotate() -> GRPCClientConnection? {
+        let now = Clock.now
+        return next { !$0.isLeftOut && $0.learnerUntil <= now } ?? next { !$0.isLeftOut } ?? next { _ in true }
+    }
+
+    private func next(where isWanted: (EndpointLink) -> Bool) -> GRPCClientConnection? {
+        for _ in links {
+            let link = links[nextLink]
+            nextLink = (nextLink + 1) % links.count
+            if isWanted(link), let connection = link.usable { return connection }
+        }
+        return nil
+    }
+
+    /// An attempt to connect to a member is under way.
+    var isConnecting: Bool { links.contains(where: \.isConnecting) }
+
+    /// The same for one of them.
+    package func isConnecting(to endpoint: Endpoint) -> Bool { links.contains { $0.endpoint == endpoint && $0.isConnecting } }
+
+    /// Whether a call that ended so may be repeated at another member: a learner refuses most calls without processing them. The
+    /// learner gets no calls for a while from now on.
+    package func isRefusedByLearner(_ status: GRPCStatus, _ connection: GRPCClientConnection?) -> Bool {
+        guard status.message == GRPCError.notSupportedForLearner.text, links.count > 1 else { return false }
+        for link in links where link.isOver(connection) { link.learnerUntil = Clock.now + .seconds(5) }
+        return true
+    }
+}

@@ -1,0 +1,167 @@
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+
+/// Keeps a connection to one endpoint.
+///
+/// Decides the pauses between attempts. Informs its channel when calls can be opened. Loop's thread.
+final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, TimerHandler {
+    let endpoint: Endpoint
+    /// Why the last attempt failed, in Go's words; empty before the first failure.
+    private(set) var lastError = ""
+
+    /// Until then this member counts as a learner, which refuses most calls. It may be promoted at any time.
+    var learnerUntil = Instant(nanoseconds: .min)
+    /// Other members are better.
+    var isLeftOut = false
+    /// The member is no longer listed.
+    private var isRetired = false
+
+    private unowned let channel: Channel
+    private var connection: GRPCClientConnection?
+    private var connector: Connector?
+    /// Where `connection` leads, until it is ready.
+    private var dialled: SocketAddress?
+    /// Addresses that took a connection and then did not speak gRPC.
+    private var suspectAddresses: Set<SocketAddress> = []
+    private var attempts = 0
+    private var timer = TimerID.none
+    private var isClosed = false
+    private var resolver: Resolver?
+
+    init(_ endpoint: Endpoint, _ channel: Channel) {
+        self.endpoint = endpoint
+        self.channel = channel
+    }
+
+    /// A connection on which calls can be opened now.
+    var usable: GRPCClientConnection? {
+        guard let connection, connection.canOpenCalls else { return nil }
+        return connection
+    }
+
+    /// An attempt to connect is under way.
+    var isConnecting: Bool { connector != nil || connection?.canOpenCalls == false }
+
+    func isOver(_ connection: GRPCClientConnection?) -> Bool { connection != nil && connection === self.connection }
+
+    func start() {
+        let place: Connector.Destination.Place
+        switch endpoint.place {
+        case .malformed(let reason): return fail(reason)
+        case .unix(let path): place = .unix(path: path)
+        case .tcp(let host, let port):
+            let server = HostAndPort(host, port)
+            do { place = .init(server, through: try ProxyRules.environment.proxyForGRPC(to: server)) } catch { return fail(error.goText) }
+        }
+        var destination = Connector.Destination(place, host: endpoint.host, isSecure: isSecure)
+        destination.suspectAddresses = suspectAddresses
+        let resolver = resolver ?? Resolver(channel.loop)
+        self.resolver = resolver
+        let made = Connector(destination, dialer: channel.configuration.dialer ?? .plain, resolver: resolver, timeout: channel.limits.dialTimeout)
+        connector = made
+        made.start(self)
+    }
+
+    private var isSecure: Bool { endpoint.isTLS || endpoint.isIndifferentToTLS && channel.configuration.security.isDefault }
+
+    func close() {
+        isClosed = true
+        channel.loop.cancel(timer)
+        connector?.cancel()
+        connector = nil
+        resolver = nil
+        connection?.close()
+    }
+
+    /// No more calls go to this member. The connection ends after the last one that runs.
+    func retire() {
+        isRetired = true
+        channel.loop.cancel(timer)
+        guard let connection, connection.openCalls > 0 else {
+            close()
+            return channel.forget(self)
+        }
+        timer = channel.loop.schedule(Clock.now + .seconds(1), self)
+    }
+
+    // MARK: The connector's side
+
+    func connector(_ connector: Connector, tries address: SocketAddress) { channel.onConnection?(endpoint, "connecting to \(address)") }
+
+    func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) {
+        self.connector = nil
+        let made = GRPCClientConnection(
+            stream, on: channel.loop, address: address.description, authority: endpoint.authority, isSecure: isSecure, limits: channel.limits)
+        made.delegate = self
+        made.writer = channel.writer
+        do throws(SystemError) { try made.start() } catch { return fail(Connector.Failure.connect(address, error).goText) }
+        connection = made
+        dialled = address
+    }
+
+    func connector(_ connector: Connector, failed failure: Connector.Failure) {
+        self.connector = nil
+        channel.onConnection?(endpoint, "no connection: \(failure)")
+        fail(failure.goText)
+    }
+
+    // MARK: The connection's side
+
+    func ready(_ connection: GRPCClientConnection) {
+        attempts = 0
+        dialled = nil
+        suspectAddresses = []
+        lastError = ""
+        channel.onConnection?(endpoint, "connected to \(connection.address)")
+        channel.linkIsReady()
+    }
+
+    func draining(_ connection: GRPCClientConnection) {
+        guard connection === self.connection else { return }
+        self.connection = nil
+        channel.linkIsLost()
+        if isRetired { retire() } else { start() }
+    }
+
+    func closed(_ connection: GRPCClientConnection, _ reason: String) {
+        guard connection === self.connection else { return }
+        self.connection = nil
+        guard !isClosed else { return }
+        guard !isRetired else { return retire() }
+        channel.linkIsLost()
+        channel.onConnection?(endpoint, "the connection to \(connection.address) has ended: \(reason)")
+        guard let dialled else { return fail(nil, reason) }
+        // When all addresses have failed, all get their turn again.
+        if !suspectAddresses.insert(dialled).inserted { suspectAddresses = [dialled] }
+        fail(reason == "i/o timeout" ? Connector.Failure.timedOut(dialled).goText : nil, reason)
+    }
+
+    /// The pauses grow from 50 ms to some seconds: a restarted member is found soon, and an unreachable one costs little.
+    private func fail(_ dialError: String?, _ reason: String = "") {
+        guard !isClosed else { return }
+        lastError = dialError.map { "connection error: desc = \"transport: Error while dialing \($0)\"" } ?? "connection error: desc = \"\(reason)\""
+        let pause = min(channel.configuration.redialPauseMax, .milliseconds(50 << Int64(min(attempts, 6))))
+        attempts += 1
+        timer = channel.loop.schedule(Clock.now + pause, self)
+    }
+
+    func timerFired(_ tag: UInt64, now: Instant) { if isRetired { retire() } else { start() } }
+}
+
+extension Connector.Failure {
+    /// In the words of Go's dialer.
+    fileprivate var goText: String {
+        switch self {
+        case .lookup(let error): "dial tcp: \(error)"
+        case .connect(let address, let error): "dial \(address.isTCP ? "tcp" : "unix") \(address): connect: \(error.reason.goLowercased)"
+        case .timedOut(let address): "dial \(address.isTCP ? "tcp" : "unix") \(address): i/o timeout"
+        case .proxy(let text): text
+        }
+    }
+}
+
+extension String {
+    /// Go writes system errors in lower case.
+    var goLowercased: String { prefix(1).lowercased() + dropFirst() }
+}

@@ -1,0 +1,79 @@
+import EtcdBase
+
+/// How much a client may send of its requests (RFC 9113 §5.2).
+///
+/// Each request has a small window at first. When its message turns out to be longer, memory for the whole message is reserved, and only then the
+/// window is opened for the rest. So what was begun can always be completed, and further messages wait at the client, in the order in which they
+/// began, instead of filling the memory.
+extension HTTP2Session {
+    /// Opens the connection's window again, once half of it is used. Nothing waits there: a message that may not go on would stop those that may.
+    func openConnectionWindow() {
+        let whole = Int(server.limits.connectionWindowBytes)
+        guard receiveWindow <= whole / 2, !isOver else { return }
+        sendWindowUpdate(0, whole - receiveWindow)
+        receiveWindow = whole
+    }
+
+    private func sendWindowUpdate(_ id: Int32, _ bytes: Int) {
+        waiting.append(frame: .windowUpdate, stream: id, count: 4)
+        waiting.append(bigEndian: UInt32(bytes))
+    }
+
+    /// Data of a request has been dealt with, and more is to come.
+    func letContinue(_ stream: ServerStream) {
+        guard !stream.ended, stream.reservation == .none else { return }
+        let left = stream.receiveWindow
+        // Before the end of its prefix, a message has no known length.
+        guard stream.pending.count >= (stream.head.isGRPC ? 5 : 1) else { return openWindow(stream, for: 0) }
+        // A message that ends with its window needs more too: some clients hold back even the empty frame that ends the request.
+        // A body need not state its length, and most are short.
+        guard stream.head.isGRPC ? wholeBytes(stream) - stream.pending.count >= left : left < windowBytes / 2 else { return }
+        stream.reservation = .wanted
+        waitingForMemory.append(stream.handle)
+        reserveMemory()
+    }
+
+    private var windowBytes: Int { Int(server.limits.streamWindowBytes) }
+
+    /// Of the incomplete message, with its prefix; of a body, what it has at most.
+    private func wholeBytes(_ stream: ServerStream) -> Int {
+        guard stream.head.isGRPC else {
+            return min(stream.contentLeft.map { stream.pending.count + $0 } ?? .max, server.bodyBytesMax(stream))
+        }
+        return 5 + Int(stream.pending.span.loadBigEndian32(at: 1))
+    }
+
+    /// The client may send `bytes`, and a window's bytes after them.
+    private func openWindow(_ stream: ServerStream, for bytes: Int) {
+        guard stream.receiveWindow < bytes + windowBytes / 2 else { return }
+        sendWindowUpdate(stream.id, bytes + windowBytes - stream.receiveWindow)
+        stream.receiveWindow = bytes + windowBytes
+    }
+
+    /// Has those go on for which there is memory now.
+    func reserveMemory() {
+        while let handle = waitingForMemory.first {
+            if let stream = server.stream(handle), !stream.ended, stream.reservation == .wanted {
+                let whole = wholeBytes(stream)
+                guard server.reserve(stream, whole, on: connection) else { return connection.arm() }
+                openWindow(stream, for: whole - stream.pending.count)
+            }
+            _ = waitingForMemory.popFirst()
+        }
+    }
+
+    /// When those that wait fail, if the client does not go on with others. It has nothing to do with it while complete calls wait to be served.
+    var memoryDeadline: Instant {
+        guard !waitingForMemory.isEmpty, connection.reservations > 0, connection.pacing.isEmpty else { return .distantFuture }
+        return connection.reservationUsedAt + server.limits.reservationPatience
+    }
+
+    /// The client does not go on with the messages that have their memory. Without this, its other long requests would wait as long as those may take.
+    func refuseWaiting() {
+        while let handle = waitingForMemory.popFirst() {
+            guard let stream = server.stream(handle), !stream.ended, stream.reservation == .wanted else { continue }
+            server.refuseForMemory(
+                stream, "\(connection.unfinishedBytes) bytes of incomplete requests on this connection, which do not go on; complete them first")
+        }
+    }
+}

@@ -1,0 +1,46 @@
+import EtcdPlatform
+
+/// How often clients were disconnected or refused, by reason. Any thread may use it.
+final class TurnedAwayCounts: Sendable {
+    /// They have taken nothing of their answers for too long.
+    let readsNothing = Counter()
+    /// What they began was not complete in time: a TLS handshake, a request, the answer to a ping.
+    let tooLate = Counter()
+    /// Their TLS handshake has failed, or they spoke TLS where it is off, or the reverse.
+    let handshake = Counter()
+    /// By supply.
+    private let heldMost = SharedSupply.allCases.map { _ in Counter() }
+
+    func add(_ reason: DisconnectedClient.Reason) {
+        switch reason {
+        case .readsNothing: readsNothing.add()
+        case .heldMost(let supply): heldMost[supply.rawValue].add()
+        }
+    }
+
+    var all: [(reason: String, count: Counter)] {
+        [("reads-nothing", readsNothing), ("too-late", tooLate), ("handshake", handshake)]
+            + SharedSupply.allCases.map { ("most-" + $0.name, heldMost[$0.rawValue]) }
+    }
+}
+
+extension ServerGroup {
+    /// `listener`: who comes in there, as a label. `limits` are those of all servers of the group.
+    package func register(in registry: MetricsRegistry, listener: String, _ limits: HTTPLimits) {
+        for supply in SharedSupply.allCases {
+            let labels = [(name: "listener", value: listener), (name: "supply", value: supply.name)]
+            registry.sampled("etcd_swift_supply_used", help: "What clients hold of what they share: a number, or bytes.", labels: labels) { [self] in
+                Double(used(supply))
+            }
+            registry.gauge(
+                "etcd_swift_supply_bound", help: "Above this the client that holds the most of the supply is disconnected.", labels: labels
+            ).set(Double(limits.bound(of: supply)))
+        }
+        for (reason, count) in turnedAway.all {
+            registry.sampled(
+                "etcd_swift_turned_away_total", help: "Clients that were disconnected, and requests and connections that were refused.",
+                labels: [("listener", listener), ("reason", reason)], isCounter: true
+            ) { Double(count.value) }
+        }
+    }
+}

@@ -1,0 +1,75 @@
+import EtcdBase
+import EtcdPlatform
+
+/// Writes a log line for clients that were refused or disconnected: of each kind at most one a second, since any client can cause them.
+package struct TurnedAwayLog {
+    private let logger: Logger
+    private let refusal: String
+    private var limiters: [String: LogLimiter] = [:]
+
+    /// `endpoint` is "client" or "peer".
+    package init(_ logger: Logger, endpoint: String) {
+        self.logger = logger
+        refusal = "rejected connection on \(endpoint) endpoint"
+    }
+
+    package mutating func note(_ connection: RefusedConnection, now: Instant) {
+        guard !connection.isProbe else {
+            return logger.debug(refusal, ["remote-addr": .string(connection.address), "error": .string(connection.reason)])
+        }
+        guard let leftOut = admit(refusal, now) else { return }
+        logger.warn(
+            refusal,
+            ["remote-addr": .string(connection.address), "error": .string(connection.reason), "further-ones-not-logged": .int(leftOut)])
+    }
+
+    package mutating func note(_ client: DisconnectedClient, now: Instant) {
+        let words = client.words
+        guard let leftOut = admit(words.message, now) else { return }
+        logger.warn(
+            words.message,
+            [
+                "remote-addr": .string(client.address), words.held: .int(client.held), "reason": .string(words.reason),
+                "further-ones-not-logged": .int(leftOut),
+            ])
+    }
+
+    /// The number of lines that were left out before; nil: this one is too.
+    private mutating func admit(_ message: String, _ now: Instant) -> Int? {
+        limiters[message, default: LogLimiter(linesMax: 1, period: .seconds(1))].admit(now: now)
+    }
+}
+
+extension DisconnectedClient {
+    fileprivate var words: (message: String, held: String, reason: String) {
+        switch reason {
+        case .readsNothing:
+            ("disconnected a client that does not read its answers", "unread-bytes", "it has read nothing for too long")
+        case .heldMost(.unreadBytes):
+            (
+                "disconnected a client that does not read its answers", "unread-bytes",
+                "all clients together had too many unread answers, this one or its host the most"
+            )
+        case .heldMost(.unfinishedBytes):
+            (
+                "disconnected a client that does not complete its requests", "unfinished-bytes",
+                "all clients together had sent too many parts of requests, this one or its host the most"
+            )
+        case .heldMost(.streams):
+            (
+                "disconnected a client with very many open requests", "open-requests",
+                "all clients together had too many open requests, this one or its host the most"
+            )
+        case .heldMost(.keptBytes):
+            (
+                "disconnected a client whose open requests take much memory", "kept-bytes",
+                "all clients together had too much of them, this one or its host the most"
+            )
+        case .heldMost(.connections):
+            (
+                "disconnected a client to make room for another", "connections-of-its-host",
+                "no connection was left (ulimit -n): first those go that ask nothing, then those of the host that has the most"
+            )
+        }
+    }
+}

@@ -1,0 +1,80 @@
+import CEtcdSystem
+import Glibc
+
+/// How much memory the process may use. Each layer fits its bounds to it (docs/resources.md).
+package struct MemoryLimit: Sendable {
+    package let bytes: Int
+    /// For the log: the file or the setting that has this number.
+    package let source: String
+
+    package init(bytes: Int, source: String = "") {
+        self.bytes = bytes
+        self.source = source
+    }
+
+    /// The lowest of all limits, as they were when this was first asked.
+    package static let ofProcess: MemoryLimit = {
+        let pages = sysconf(Int32(_SC_PHYS_PAGES))
+        var limits = [MemoryLimit(bytes: pages > 0 ? pages * Int(getpagesize()) : .max, source: "the machine's memory")]
+        if let (bytes, file) = ControlGroup.ofProcess.memory { limits.append(MemoryLimit(bytes: bytes, source: file)) }
+        if let bytes = resourceLimit(RLIMIT_DATA.rawValue) { limits.append(MemoryLimit(bytes: bytes, source: "ulimit -d")) }
+        // The other half is for the database's map, stacks and code.
+        if let bytes = addressSpace { limits.append(MemoryLimit(bytes: bytes / 2, source: "half of ulimit -v")) }
+        return limits.min { $0.bytes < $1.bytes } ?? limits[0]
+    }()
+
+    /// All bounds fit together as they are written down.
+    package var isAmple: Bool { bytes >= 6 << 30 }
+
+    /// The bound `ample`, or one `part`-th of the memory if that is less. `least`: what one request needs.
+    package func bound(_ ample: Int, part: Int, atLeast least: Int = 0) -> Int { isAmple ? ample : min(ample, max(least, bytes / part)) }
+
+    /// For a minor use that has all bounds of a major one.
+    package func part(_ part: Int) -> MemoryLimit { isAmple ? self : MemoryLimit(bytes: bytes / part, source: source) }
+
+    /// Resident memory that no file stands behind, and that the system therefore cannot take back. Costs three system calls.
+    package static var usedBytes: Int { ProcessMetrics.privateBytes() }
+
+    // MARK: Sockets
+
+    /// The kernel's buffers count for a control group, and grow to megabytes for each socket whose other end does not read.
+    package func fit(socket descriptor: Int32) {
+        guard !isAmple else { return }
+        // What is on its way is not bounded by this, so that a long link stays as fast.
+        Socket.setOption(descriptor, Int32(IPPROTO_TCP), TCP_NOTSENT_LOWAT, Int32(unsentBytesMax))
+        // A buffer of a fixed size does slow a long link down.
+        if bytes <= 1 << 30 { Socket.setOption(descriptor, SOL_SOCKET, SO_RCVBUF, Int32(max(64 << 10, bytes / 4096))) }
+    }
+
+    private var unsentBytesMax: Int { max(32 << 10, bytes / 8192) }
+
+    /// About what the kernel holds for a socket that takes nothing more, after `fit`.
+    package var fullSocketBytes: Int { isAmple ? 0 : unsentBytesMax + 128 << 10 }
+
+    // MARK: The process
+
+    /// `ulimit -v`, or `LimitAS=` of systemd; nil without a limit.
+    package static var addressSpace: Int? { resourceLimit(RLIMIT_AS.rawValue) }
+
+    private static func resourceLimit(_ resource: UInt32) -> Int? {
+        var limit = rlimit()
+        guard unsafe getrlimit(__rlimit_resource_t(resource), &limit) == 0 else { return nil }
+        return Int(exactly: limit.rlim_cur)
+    }
+
+    /// The C library reserves 64 MiB of address space for each thread that allocates. To be called before the second thread starts.
+    package static func fitAllocator() {
+        if let bytes = addressSpace { _ = mallopt(M_ARENA_MAX, Int32(clamping: max(1, bytes >> 30))) }
+    }
+
+    /// The first thing that a service does: fits the allocator, and says in the log what the process has.
+    package static func adopt(_ logger: Logger) {
+        fitAllocator()
+        logger.info(
+            "found the limits of this process",
+            [
+                "memory-bytes": .int(ofProcess.bytes), "memory-limit-from": .string(ofProcess.source),
+                "bounds-lowered": .bool(!ofProcess.isAmple), "processors": .int(Processors.count),
+            ])
+    }
+}

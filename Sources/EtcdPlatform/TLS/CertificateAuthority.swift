@@ -1,0 +1,106 @@
+import CEtcdOpenSSL
+import EtcdBase
+
+/// Signs the certificates of a cluster's members and clients.
+package struct CertificateAuthority {
+    let certificate: OpenSSLObject
+    let key: OpenSSLObject
+
+    /// Why a certificate is made.
+    package enum Reason: String {
+        case missing = "there was none"
+        case old = "the one before ends soon"
+        case foreign = "the one before is of another authority"
+        case incomplete = "the one before lacks a host"
+        /// An earlier run was ended between writing the two files.
+        case unpaired = "the one before does not fit its key"
+    }
+
+    private static let days: Int32 = 3650
+    /// A certificate that ends sooner is replaced.
+    package static let renewalDays: Int64 = 30
+
+    init(certificate: OpenSSLObject, key: OpenSSLObject) {
+        self.certificate = certificate
+        self.key = key
+    }
+
+    /// The authority in these files, or a new one if there are none.
+    package static func use(_ identity: TLSSettings.Identity) throws(TLSError) -> (CertificateAuthority, isNew: Bool) {
+        let isNew = try !identity.exists()
+        if isNew {
+            // Certificates of an authority whose key is lost are still in use, perhaps.
+            if try identity.certificateExists() {
+                throw TLSError(
+                    "\(identity.certificateFile) is there without its key \(identity.keyFile): put the key there, or remove the certificate to begin with a new authority"
+                )
+            }
+            try identity.write(
+                CertificateDraft(
+                    subject: [("O", "etcd"), ("CN", "etcd authority")], hosts: [], days: days,
+                    extensions: [
+                        (NID_basic_constraints, "critical,CA:TRUE"), (NID_key_usage, "critical,keyCertSign,cRLSign"),
+                        (NID_subject_key_identifier, "hash"),
+                    ]))
+        }
+        OpenSSL.start()
+        let (certificate, key) = try identity.read()
+        guard Self.fit(certificate, key) else {
+            throw TLSError("the key in \(identity.keyFile) is not that of the certificate in \(identity.certificateFile)")
+        }
+        return (CertificateAuthority(certificate: certificate, key: key), isNew)
+    }
+
+    private static func fit(_ certificate: OpenSSLObject, _ key: OpenSSLObject) -> Bool {
+        defer { ERR_clear_error() }
+        return unsafe X509_check_private_key(certificate.pointer, key.pointer) == 1
+    }
+
+    /// Sees to it that the files hold a certificate with this name that is valid for the hosts. Members are servers and clients of each other.
+    /// Nil: they did already.
+    package func issue(_ identity: TLSSettings.Identity, name: String, hosts: [String], days: UInt64) throws(TLSError) -> Reason? {
+        guard let reason = try reasonToIssue(identity, hosts) else { return nil }
+        try identity.write(
+            CertificateDraft(
+                subject: [("CN", name)], hosts: hosts, days: Int32(clamping: days),
+                extensions: [
+                    (NID_basic_constraints, "critical,CA:FALSE"), (NID_key_usage, "critical,digitalSignature"),
+                    (NID_ext_key_usage, hosts.isEmpty ? "clientAuth" : "serverAuth,clientAuth"),
+                    (NID_subject_key_identifier, "hash"), (NID_authority_key_identifier, "keyid:always"),
+                ]), issuer: self)
+        return reason
+    }
+
+    private func reasonToIssue(_ identity: TLSSettings.Identity, _ hosts: [String]) throws(TLSError) -> Reason? {
+        guard try identity.exists() else { return .missing }
+        let (found, itsKey) = try identity.read()
+        guard Self.fit(found, itsKey) else { return .unpaired }
+        return withExtendedLifetime(found) {
+            guard unsafe X509_verify(found.pointer, key.pointer) == 1, let present = try? unsafe Certificate(found.pointer) else {
+                ERR_clear_error()
+                return .foreign
+            }
+            if present.secondsLeft < Self.renewalDays * 86_400 { return .old }
+            return hosts.allSatisfy(present.isValid) ? nil : .incomplete
+        }
+    }
+}
+
+extension TLSSettings.Identity {
+    func certificateExists() throws(TLSError) -> Bool { try isThere(certificateFile) }
+
+    /// The first certificate, and the key.
+    fileprivate func read() throws(TLSError) -> (certificate: OpenSSLObject, key: OpenSSLObject) {
+        (try CertificateFile(certificateFile).certificates()[0], try CertificateFile(keyFile).privateKey())
+    }
+
+    /// Both files are there.
+    func exists() throws(TLSError) -> Bool {
+        guard try certificateExists() else { return false }
+        return try isThere(keyFile)
+    }
+
+    private func isThere(_ path: String) throws(TLSError) -> Bool {
+        do throws(FileError) { return try Files.kind(path) != nil } catch { throw TLSError("\(error)") }
+    }
+}

@@ -1,0 +1,52 @@
+import CEtcdOpenSSL
+
+/// What stands between `-----BEGIN …-----` and `-----END …-----` in a file (RFC 7468).
+struct PEMSection {
+    let label: String
+    /// It has lines such as `Proc-Type: 4,ENCRYPTED` before its data.
+    private(set) var hasHeaders = false
+    private(set) var contents: [UInt8] = []
+
+    /// As Go reads them: any text may stand between blocks, lines have any length and may end with CRLF, blanks in the data are ignored,
+    /// and a damaged block is left out. A byte order mark before a block is ignored too.
+    static func all(in file: [UInt8]) -> [PEMSection] {
+        var blocks: [PEMSection] = []
+        var open: PEMSection?
+        var data: [UInt8] = []
+        for var line in file.split(separator: UInt8(ascii: "\n")) {
+            if line.starts(with: [0xEF, 0xBB, 0xBF]) { line = line.dropFirst(3) }
+            while let last = line.last, isBlank(last) { line = line.dropLast() }
+            if let label = label(of: line, after: "-----BEGIN ") {
+                open = PEMSection(label: label)
+                data = []
+            } else if var block = open, line.starts(with: "-----END ".utf8) {
+                open = nil
+                guard label(of: line, after: "-----END ") == block.label, let contents = decode(data) else { continue }
+                block.contents = contents
+                blocks.append(block)
+            } else if data.isEmpty, line.contains(UInt8(ascii: ":")) {
+                open?.hasHeaders = true
+            } else if open != nil {
+                data += line
+            }
+        }
+        return blocks
+    }
+
+    private static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 || byte == 0x0D }
+
+    private static func label(of line: ArraySlice<UInt8>, after start: String) -> String? {
+        guard line.first == UInt8(ascii: "-"), line.starts(with: start.utf8), line.suffix(5).elementsEqual("-----".utf8) else { return nil }
+        return String(decoding: line.dropFirst(start.utf8.count).dropLast(5), as: UTF8.self)
+    }
+
+    /// From base64 with padding.
+    private static func decode(_ data: [UInt8]) -> [UInt8]? {
+        let text = data.filter { !isBlank($0) }
+        var bytes = [UInt8](repeating: 0, count: text.count)
+        let count = unsafe Int(EVP_DecodeBlock(&bytes, text, Int32(text.count)))
+        // OpenSSL counts the padding as zeros.
+        let padding = text.suffix(2).count { $0 == UInt8(ascii: "=") }
+        return count >= padding ? Array(bytes.prefix(count - padding)) : nil
+    }
+}

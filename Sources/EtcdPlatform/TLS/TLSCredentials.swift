@@ -1,0 +1,133 @@
+import CEtcdSystem
+import EtcdBase
+import Synchronization
+
+/// The TLS settings of one kind of listener or outgoing connection, with what their files hold at present. Any thread may use it.
+///
+/// Looks at the files at most once a second, when a connection begins or a metric is read, and loads them again when one has changed: a
+/// new certificate, key, authority or revocation list is in force without a restart. Files that cannot be used leave the old contents in
+/// force. Open connections are not touched.
+package final class TLSCredentials: Sendable {
+    private struct State {
+        var settings: TLSSettings
+        var context: TLSContext?
+        /// Of the files as they were just before the last attempt to load them.
+        var stamps: [Files.Stamp?] = []
+        var checkedAt = Instant(nanoseconds: .min)
+        /// Of the last attempt to load them.
+        var triedAt = Instant(nanoseconds: .min)
+        /// Why what the files hold now is not in force.
+        var fault: TLSError?
+    }
+
+    private let role: TLSContext.Role
+    /// What the credentials are for, as log lines name it.
+    private let purpose: String
+    private let logger: Logger
+    private let state: Mutex<State>
+    private static let pause = Interval.seconds(1)
+    /// Files that could not be used are tried again without a change: the reason may have been the system's, such as too many open files.
+    private static let retryPause = Interval.seconds(60)
+    /// A context is made anew after this time, and with it the keys of the tickets by which clients resume their sessions.
+    private static let lifetime = Interval.seconds(86_400)
+    private static let warningDays = 14.0
+
+    /// Reads no file yet.
+    package init(_ role: TLSContext.Role, _ settings: TLSSettings, purpose: String, logger: Logger) {
+        self.role = role
+        state = Mutex(State(settings: settings))
+        self.purpose = purpose
+        self.logger = logger
+    }
+
+    /// What is in force now. Fails only as long as the files could never be used.
+    @discardableResult
+    package func current(now: Instant = Clock.now) throws(TLSError) -> TLSContext {
+        try state.withLock { state throws(TLSError) in
+            if let context = state.context, now < state.checkedAt + TLSCredentials.pause { return context }
+            state.checkedAt = now
+            // Taken before reading: a change in between is seen the next time.
+            let stamps = state.settings.files.map { Files.stamp($0) }
+            let isChanged = stamps != state.stamps
+            let pause = state.fault == nil ? TLSCredentials.lifetime : TLSCredentials.retryPause
+            if let context = state.context, !isChanged, now < state.triedAt + pause { return context }
+            state.stamps = stamps
+            state.triedAt = now
+            do throws(TLSError) {
+                let made = try TLSContext(role, state.settings)
+                log(made, state.settings.files, isFirst: state.context == nil, isChanged: isChanged)
+                state.context = made
+                state.fault = nil
+                return made
+            } catch {
+                guard let context = state.context else { throw error }
+                state.fault = error
+                logger.error(
+                    "changed TLS files cannot be used; those loaded before stay in force",
+                    ["purpose": .string(purpose), "error": .string(error.description)])
+                return context
+            }
+        }
+    }
+
+    private func log(_ context: TLSContext, _ files: [String], isFirst: Bool, isChanged: Bool) {
+        guard let expiry = context.expiry else { return }
+        let left = expiry - Clock.now
+        let days = left.seconds / 86_400
+        let fields: KeyValuePairs<String, LogValue> = [
+            "purpose": .string(purpose), "subject": .string(context.subject), "files": .strings(files),
+            "days-until-expiry": .int(left.nanoseconds / 86_400_000_000_000),
+        ]
+        if isFirst || isChanged { logger.info(isFirst ? "loaded TLS files" : "loaded changed TLS files; new connections use them", fields) }
+        if days < TLSCredentials.warningDays {
+            logger.warn(days < 0 ? "the TLS certificate has expired" : "the TLS certificate expires soon; put a new one in its place", fields)
+        }
+    }
+
+    /// Puts these settings in force, and looks at their files now. As long as they cannot be used, the earlier ones stay in force.
+    package func use(_ settings: TLSSettings) {
+        state.withLock { state in
+            if settings != state.settings {
+                state.settings = settings
+                state.triedAt = Instant(nanoseconds: .min)
+            }
+            state.checkedAt = Instant(nanoseconds: .min)
+        }
+        _ = try? current()
+    }
+
+    /// There is an own certificate.
+    package var hasIdentity: Bool { state.withLock { $0.settings.identity != nil } }
+
+    /// Days until the own certificate expires, with a fraction; negative afterwards. Nil without a certificate.
+    package var daysUntilExpiry: Double? {
+        guard let expiry = (try? current())?.expiry else { return nil }
+        return (expiry - Clock.now).seconds / 86_400
+    }
+
+    /// What the files hold now cannot be used, and their earlier contents are in force.
+    package var isOutdated: Bool {
+        _ = try? current()
+        return state.withLock { $0.fault != nil }
+    }
+}
+
+extension Dialer {
+    /// Opens connections with TLS where the user asked for it, and plain ones elsewhere. `application` is the protocol to agree on with
+    /// the server (ALPN); nil for HTTP/1.1, as etcd's members do it among each other.
+    package static func secure(_ credentials: TLSCredentials, application: String?) -> Dialer {
+        Dialer { target, loop throws(SystemError) in
+            guard target.isSecure else { return try Dialer.plain.connect(to: target, on: loop) }
+            let context: TLSContext
+            do throws(TLSError) { context = try credentials.current() } catch { throw SystemError("use TLS", error.description, code: EINVAL) }
+            let descriptor = try Socket.connect(to: target.address, from: target.source)
+            do throws(SystemError) {
+                let layer = try TLSLayer(connecting: descriptor, to: target.host, application: application, context, loop: loop)
+                return ByteStream(descriptor, layer: layer, loop: loop)
+            } catch {
+                close(descriptor)
+                throw error
+            }
+        }
+    }
+}

@@ -1,0 +1,175 @@
+import EtcdBase
+
+/// Writes messages as protobuf JSON. The default style is that of etcd's gateway (3.6): proto names, 64-bit integers as strings,
+/// bytes as base64, enumerations as names, no white space. Methods with a name omit zero values, except those with the label
+/// `always`.
+package struct JSONWriter: ~Copyable {
+    private var out = ByteBuffer(capacity: 256)
+    /// True if the innermost object or list already has an element.
+    private var needsComma = false
+    private let style: Style
+    /// Once the text is longer, no more keys and values are added to it.
+    package var bytesMax = Int.max
+    package private(set) var isCutOff = false
+
+    package enum Style: Sendable {
+        case gateway
+        /// The same, with bytes as text where they are UTF-8, else as `{"base64":"…"}`.
+        case gatewayText
+        /// As Go's encoding/json writes the generated types, which is what etcdctl prints: numbers without quotes, enumerations
+        /// as numbers, and characters with a meaning in HTML escaped.
+        case go
+    }
+
+    package init(_ style: Style = .gateway) { self.style = style }
+
+    package var text: [UInt8] { out.span.array }
+
+    /// Returns the text and starts a new one.
+    package mutating func take() -> Bytes {
+        needsComma = false
+        return Bytes(out.freeze())
+    }
+
+    /// Returns what was written since the last part. The text goes on.
+    package mutating func takePart() -> Bytes { Bytes(out.freeze()) }
+
+    package mutating func open() { begin(UInt8(ascii: "{")) }
+    package mutating func close() { end(UInt8(ascii: "}")) }
+
+    /// Ends a line after a complete value.
+    package mutating func endLine() { out.append(UInt8(ascii: "\n")) }
+
+    package mutating func name(_ name: String) {
+        separate()
+        out.append(UInt8(ascii: "\""))
+        out.append(name)
+        out.append(UInt8(ascii: "\""))
+        out.append(UInt8(ascii: ":"))
+        needsComma = false
+    }
+
+    private mutating func begin(_ byte: UInt8) {
+        separate()
+        out.append(byte)
+        needsComma = false
+    }
+
+    private mutating func end(_ byte: UInt8) {
+        out.append(byte)
+        needsComma = true
+    }
+
+    private mutating func separate() {
+        if needsComma { out.append(UInt8(ascii: ",")) }
+        needsComma = true
+    }
+
+    // Values
+
+    package mutating func value(_ value: UInt64) { number(isNegative: false, value) }
+    package mutating func value(_ value: Int64) { number(isNegative: value < 0, value.magnitude) }
+    package mutating func value(_ value: UInt32) { literal(String(value)) }
+    package mutating func value(_ value: Bool) { literal(value ? "true" : "false") }
+
+    package mutating func value<E: OpenEnum>(_ value: E) {
+        if value.isKnown, style != .go { quoted(value.description) } else { literal(String(value.rawValue)) }
+    }
+
+    package mutating func value(_ value: String) {
+        separate()
+        out.append(jsonString: value, style == .go ? .html : .shortForms)
+    }
+
+    package mutating func value(_ value: [UInt8]) {
+        guard out.count <= bytesMax else { return isCutOff = true }
+        guard style == .gatewayText else { return base64(value) }
+        if let text = String(validating: value, as: UTF8.self) { return self.value(text) }
+        open()
+        name("base64")
+        base64(value)
+        close()
+    }
+
+    private mutating func base64(_ value: [UInt8]) {
+        separate()
+        out.append(UInt8(ascii: "\""))
+        Base64.encode(value, into: &out)
+        out.append(UInt8(ascii: "\""))
+    }
+
+    package mutating func value<M: WireMessage>(_ message: M) { message.writeJSON(&self) }
+
+    /// A literal such as a number, written as it is.
+    package mutating func literal(_ text: String) {
+        separate()
+        out.append(text)
+    }
+
+    private mutating func number(isNegative: Bool, _ magnitude: UInt64) {
+        separate()
+        if style != .go { out.append(UInt8(ascii: "\"")) }
+        if isNegative { out.append(UInt8(ascii: "-")) }
+        out.append(decimal: magnitude)
+        if style != .go { out.append(UInt8(ascii: "\"")) }
+    }
+
+    private mutating func quoted(_ text: String) {
+        separate()
+        out.append(UInt8(ascii: "\""))
+        out.append(text)
+        out.append(UInt8(ascii: "\""))
+    }
+
+    // Lists that are not fields of messages
+
+    package mutating func openList() { begin(UInt8(ascii: "[")) }
+    package mutating func closeList() { endList() }
+
+    // Fields
+
+    package mutating func field(_ name: String, uint64 value: UInt64) { if value != 0 { field(name, always: value) } }
+    package mutating func field(_ name: String, int64 value: Int64) { if value != 0 { field(name, always: value) } }
+    package mutating func field(_ name: String, uint32 value: UInt32) { if value != 0 { field(name, always: value) } }
+    package mutating func field(_ name: String, bool value: Bool) { if value { field(name, always: value) } }
+    package mutating func field(_ name: String, string value: String) { if !value.isEmpty { field(name, always: value) } }
+    package mutating func field(_ name: String, bytes value: [UInt8]) { if !value.isEmpty { field(name, always: value) } }
+
+    package mutating func field<E: OpenEnum>(_ name: String, enumeration value: E) {
+        if value.rawValue != 0 { field(name, always: value) }
+    }
+
+    package mutating func field<M: WireMessage>(_ name: String, message: M?) {
+        if let message { field(name, always: message) }
+    }
+
+    package mutating func field(_ name: String, always value: UInt64) { self.name(name); self.value(value) }
+    package mutating func field(_ name: String, always value: Int64) { self.name(name); self.value(value) }
+    package mutating func field(_ name: String, always value: UInt32) { self.name(name); self.value(value) }
+    package mutating func field(_ name: String, always value: Bool) { self.name(name); self.value(value) }
+    package mutating func field(_ name: String, always value: String) { self.name(name); self.value(value) }
+    package mutating func field(_ name: String, always value: [UInt8]) { self.name(name); self.value(value) }
+    package mutating func field<E: OpenEnum>(_ name: String, always value: E) { self.name(name); self.value(value) }
+    package mutating func field<M: WireMessage>(_ name: String, always message: M) { self.name(name); value(message) }
+
+    package mutating func field(_ name: String, list: [UInt64]) { if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() } }
+    package mutating func field(_ name: String, list: [String]) { if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() } }
+    package mutating func field(_ name: String, list: [[UInt8]]) { if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() } }
+
+    package mutating func field<E: OpenEnum>(_ name: String, list: [E]) {
+        if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() }
+    }
+
+    package mutating func field<M: WireMessage>(_ name: String, list: [M]) {
+        if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() }
+    }
+
+    private mutating func beginList(_ name: String, _ isEmpty: Bool) -> Bool {
+        guard !isEmpty else { return false }
+        self.name(name)
+        begin(UInt8(ascii: "["))
+        return true
+    }
+
+    private mutating func endList() { end(UInt8(ascii: "]")) }
+}

@@ -1,0 +1,23 @@
+import EtcdBase
+import MemberPages
+import Service
+
+/// Which pages a member has (Tests/Contract/http.tsv), and for whom.
+struct MemberRoutes {
+    let metrics: MemberMetrics
+    let shared: SharedStatus
+    /// What the v2 API has to know that is no part of a request. Nil: it is off.
+    var settingsV2: (clusterID: ClusterID, name: String)?
+
+    func routes(for audience: Audience, _ replica: any ReplicaAccess) -> [HTTPRoute] {
+        var routes = [.metrics(metrics.registry)] + HealthPages(replica, metrics.health).routes
+        guard audience == .clients else { return routes }
+        routes.append(.version(replica))
+        routes += DebugPages(replica, memberID: metrics.memberID) { [metrics] in metrics.replica.counters }.routes
+        if let (clusterID, name) = settingsV2 {
+            routes +=
+                PagesV2(replica, clusterID: clusterID, memberID: metrics.memberID, name: name, metrics: metrics.v2, traffic: shared.traffic).routes
+        }
+        return routes
+    }
+}

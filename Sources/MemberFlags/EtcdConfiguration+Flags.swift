@@ -1,0 +1,188 @@
+import CommandLine
+import EtcdBase
+import EtcdPlatform
+
+/// Makes a configuration from flags: applies defaults that depend on other flags, and replaces zeros that stand for built-in
+/// values.
+extension EtcdConfiguration {
+    package init(_ flags: FlagSettings) throws(UsageError) {
+        self.init()
+        settings = flags
+        featureGates = try FeatureGates(flags)
+        setIdentity(flags)
+        setAddresses(flags)
+        try setCluster(flags)
+        try setDiscovery(flags)
+        setProxy(flags)
+        setTimes(flags)
+        try setClusterChecks(flags)
+        setStorage(flags)
+        try setLimits(flags)
+        try setAutoCompaction(flags)
+        setService(flags)
+        log = try Log(flags)
+        tracing = try Tracing(flags)
+        try setSecurity(flags)
+        try setAuthentication(flags)
+        try check(flags)
+    }
+
+    private mutating func setIdentity(_ flags: FlagSettings) {
+        name = flags.text("name")
+        dataDirectory = flags.text("data-dir").isEmpty ? name + ".etcd" : flags.text("data-dir")
+        walDirectory = flags.text("wal-dir").isEmpty ? nil : flags.text("wal-dir")
+        initialClusterToken = flags.text("initial-cluster-token")
+        initialClusterState = ClusterState(rawValue: flags.text("initial-cluster-state")) ?? .new
+        forceNewCluster = flags.bool("force-new-cluster")
+        strictReconfigurationCheck = flags.bool("strict-reconfig-check")
+    }
+
+    private mutating func setAddresses(_ flags: FlagSettings) {
+        listenPeerURLs = flags.urls("listen-peer-urls")
+        listenClientURLs = flags.urls("listen-client-urls")
+        listenMetricsURLs = flags.urls("listen-metrics-urls")
+        listenClientHTTPURLs = flags.urls("listen-client-http-urls")
+        advertisePeerURLs = flags.urls("initial-advertise-peer-urls")
+        // The default address is wrong as soon as the member listens elsewhere; `check` then requires the flag, but as in etcd not the key.
+        let isMissing = !flags.isFromFile && flags.isSet("listen-client-urls") && !flags.isSet("advertise-client-urls")
+        advertiseClientURLs = isMissing ? [] : flags.urls("advertise-client-urls")
+        advertiseDefaultHost(flags)
+    }
+
+    private mutating func setCluster(_ flags: FlagSettings) throws(UsageError) {
+        if flags.text("name") != "default", flags.hasDefault("initial-cluster") {
+            initialCluster = [Member(name: name, peerURLs: advertisePeerURLs)]
+            return
+        }
+        do throws(UsageError) { initialCluster = try EtcdConfiguration.members(flags) } catch {
+            guard hasLog else { throw error }
+            initialCluster = [Member(name: name, peerURLs: advertisePeerURLs)]
+            notes.append("\(error.message); ignored, because this member has data")
+        }
+    }
+
+    /// name=URL pairs; a name with several URLs occurs several times.
+    private static func members(_ flags: FlagSettings) throws(UsageError) -> [Member] {
+        try members(flags.text("initial-cluster"), origin: flags.describe("initial-cluster"))
+    }
+
+    /// The members in an initial cluster, ascending by name; `origin` begins the message of an error.
+    package static func members(_ text: String, origin: String) throws(UsageError) -> [Member] {
+        var urls: [String: [TransportURL]] = [:]
+        for part in text.split(separator: ",") where !part.allSatisfy(\.isWhitespace) {
+            let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(\.withoutOuterWhitespace)
+            let name = pair[0]
+            guard pair.count == 2, !pair[1].isEmpty else {
+                throw UsageError("\(origin): empty URL given for \"\(name)\"; write name=URL")
+            }
+            do throws(TransportURLError) { urls[name, default: []].append(try TransportURL(pair[1])) } catch {
+                throw UsageError("\(origin): member \"\(name)\": \(error.reason)")
+            }
+        }
+        return urls.keys.sorted().map { name in
+            Member(name: name, peerURLs: (urls[name] ?? []).sorted { $0.text < $1.text })
+        }
+    }
+
+    private mutating func setTimes(_ flags: FlagSettings) {
+        heartbeatInterval = .milliseconds(Int64(clamping: flags.uint("heartbeat-interval")))
+        electionTimeout = .milliseconds(Int64(clamping: flags.uint("election-timeout")))
+        initialElectionTickAdvance = flags.bool("initial-election-tick-advance")
+        preVote = flags.bool("pre-vote")
+        // Smaller values are raised to the default, as in etcd; `warnings` reports that.
+        raftReadTimeout = max(flags.duration("raft-read-timeout"), .seconds(5))
+        raftWriteTimeout = max(flags.duration("raft-write-timeout"), .seconds(5))
+        keepAliveMinTime = time("grpc-keepalive-min-time", flags)
+        keepAliveInterval = time("grpc-keepalive-interval", flags)
+        keepAliveTimeout = time("grpc-keepalive-timeout", flags)
+        let progress = time("watch-progress-notify-interval", flags)
+        watchProgressNotifyInterval = progress == .zero ? .seconds(600) : max(progress, .milliseconds(100))
+        warningApplyDuration = EtcdConfiguration.nonZero(flags.duration("warning-apply-duration"), or: .milliseconds(100))
+        warningUnaryRequestDuration = EtcdConfiguration.nonZero(flags.duration("warning-unary-request-duration"), or: .milliseconds(300))
+    }
+
+    private mutating func setClusterChecks(_ flags: FlagSettings) throws(UsageError) {
+        guard flags.duration("learner-auto-promote-after") >= .zero else {
+            throw UsageError("\(flags.describe("learner-auto-promote-after")): must not be negative")
+        }
+        learnerAutoPromotion = flags.bool("learner-auto-promote") ? flags.duration("learner-auto-promote-after") : nil
+        downgradeCheckInterval = EtcdConfiguration.nonZero(time("downgrade-check-time", flags), or: .seconds(5))
+        let corrupt = time("corrupt-check-time", flags)
+        corruptCheckInterval = corrupt == .zero ? nil : corrupt
+        let compact = flags.duration("compact-hash-check-time")
+        guard compact > .zero else { throw UsageError("\(flags.describe("compact-hash-check-time")): must be more than 0") }
+        compactHashCheckInterval = featureGates[.compactHashCheck] ? compact : nil
+        try setMaxClusterVersion(flags)
+    }
+
+    private mutating func setMaxClusterVersion(_ flags: FlagSettings) throws(UsageError) {
+        let text = flags.text("max-cluster-version")
+        guard !text.isEmpty else { return }
+        guard ["3.5", "3.6"].contains(text) else {
+            throw UsageError("\(flags.describe("max-cluster-version")): expected 3.5 or 3.6")
+        }
+        maxClusterVersion = text
+    }
+
+    private mutating func setStorage(_ flags: FlagSettings) {
+        let count = flags.uint("snapshot-count")
+        snapshotCount = count == 0 ? 10_000 : count
+        let entries = flags.uint("snapshot-catchup-entries")
+        snapshotCatchUpEntries = entries == 0 ? 5000 : entries
+        maxSnapshots = flags.uint("max-snapshots")
+        maxWALs = flags.uint("max-wals")
+        unsafeNoFsync = flags.bool("unsafe-no-fsync")
+        let quota = flags.int("quota-backend-bytes")
+        backendQuota = quota < 0 ? nil : quota == 0 ? 2 << 30 : quota
+        backendBatchInterval = EtcdConfiguration.nonZero(flags.duration("backend-batch-interval"), or: .milliseconds(100))
+        compactionSleepInterval = EtcdConfiguration.nonZero(flags.duration("compaction-sleep-interval"), or: .milliseconds(10))
+    }
+
+    private mutating func setLimits(_ flags: FlagSettings) throws(UsageError) {
+        maxTxnOperations = flags.uint("max-txn-ops")
+        let streams = UInt32(clamping: flags.uint("max-concurrent-streams"))
+        maxConcurrentStreams = streams == 0 ? .max : streams
+        let threads = flags.uint("client-threads")
+        guard threads <= EtcdConfiguration.clientThreadsMax else {
+            throw UsageError("\(flags.describe("client-threads")): must be at most \(EtcdConfiguration.clientThreadsMax)")
+        }
+        clientThreads = threads == 0 ? nil : Int(threads)
+        sharesTurns = flags.bool("shared-turns")
+        busyPollTime = flags.duration("busy-poll-time")
+        guard busyPollTime >= .zero, busyPollTime <= .milliseconds(1) else {
+            throw UsageError("\(flags.describe("busy-poll-time")): must be from 0 to 1ms")
+        }
+        backendBatchLimit = count("backend-batch-limit", flags, zeroMeans: 10_000)
+        compactionBatchLimit = count("compaction-batch-limit", flags, zeroMeans: 1000)
+        disarmsSpaceAlarm = flags.bool("auto-disarm-nospace")
+        maxLearners = count("max-learners", flags, zeroMeans: 0)
+        // A request with its overhead in the log must fit into 32-bit lengths too.
+        let bytes = flags.uint("max-request-bytes")
+        if bytes > 0 { maxRequestBytes = Int(min(bytes, 1 << 30)) }
+        if maxRequestBytes != bytes { note("max-request-bytes", flags, "is not from 1 byte to 1 GiB and counts as \(maxRequestBytes)") }
+    }
+
+    private static let clientThreadsMax: UInt64 = 64
+
+    /// Zero and, as in etcd, negative mean the built-in value.
+    private static func nonZero(_ value: Interval, or builtIn: Interval) -> Interval { value <= .zero ? builtIn : value }
+
+    private mutating func setService(_ flags: FlagSettings) {
+        enableGRPCGateway = flags.bool("enable-grpc-gateway")
+        enableV2 = flags.bool("enable-v2")
+        isV2Open = enableV2 && flags.isSet("enable-v2")
+        corsOrigins = EtcdConfiguration.unlessAll(flags.list("cors"))
+        namesAllOrigins = flags.isSet("cors") && flags.list("cors").contains { $0.withoutOuterWhitespace == "*" }
+        hostWhitelist = EtcdConfiguration.unlessAll(flags.list("host-whitelist"))
+        socketReusePort = flags.bool("socket-reuse-port")
+        socketReuseAddress = flags.bool("socket-reuse-address")
+        metrics = MetricsDetail(rawValue: flags.text("metrics")) ?? .basic
+        if ![metrics.rawValue, ""].contains(flags.text("metrics")) { note("metrics", flags, "is neither basic nor extensive and counts as basic") }
+        if !flags.text("experimental-enable-v2v3").isEmpty { note("experimental-enable-v2v3", flags, "has no effect") }
+    }
+
+    private static func unlessAll(_ list: [String]) -> [String] {
+        let items = list.map(\.withoutOuterWhitespace)
+        return items.contains("*") ? [] : items
+    }
+}

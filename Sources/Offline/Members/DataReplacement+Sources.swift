@@ -1,0 +1,69 @@
+import Cluster
+import CommandLine
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
+
+/// Where the new data of a whole cluster comes from.
+extension DataReplacement {
+    /// Builds a new cluster with the data of a snapshot. Members that are in neither list get no data. A `revisionBump` also marks all earlier
+    /// revisions as compacted.
+    package func prepare(
+        snapshot: String, voters: [EtcdConfiguration.Member], learners: [EtcdConfiguration.Member], token: String, revisionBump: UInt64,
+        skipsHashCheck: Bool
+    ) throws(ToolError) {
+        let founders = (voters + learners).map { member in
+            let urls = member.peerURLs.map(\.text).sorted()
+            let isLearner = learners.contains { $0.name == member.name }
+            return ClusterMember(id: Identity.member(peerURLs: urls, token: token), name: member.name, peerURLs: urls, isLearner: isLearner)
+        }
+        guard Set(founders.map(\.id)).count == founders.count else { throw ToolError("two members have the same peer URLs: give each its own") }
+        // A restore begins another history. By the id, backups and members of the earlier one are kept apart from it.
+        let clusterID = ClusterID(Entropy.number())
+        for founder in founders {
+            let restore = SnapshotRestore(
+                snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
+                founders: founders.sorted { $0.id < $1.id }, token: token, skipsHashCheck: skipsHashCheck, revisionBump: revisionBump,
+                marksCompacted: revisionBump > 0, logger: Logger(level: .error), chosenClusterID: clusterID)
+            try restore.run { _, _ in }
+        }
+    }
+
+    /// Copies what an earlier restore of the whole cluster has kept. That stays where it is.
+    package func prepare(kept: String, founders: [String]) throws(ToolError) {
+        let members = try directories.members(keeping: kept)
+        if let missing = founders.first(where: { !members.contains($0) }) {
+            throw ToolError(
+                "\(kept) has the data of \(members.joined(separator: ", ")), and not of \(missing): only what was kept of a whole cluster can be "
+                    + "put back")
+        }
+        for name in members {
+            let (source, target) = ("\(directories.keptFolder(name))/\(kept)/member", staging(name) + "/member")
+            try reported {
+                guard try Files.kind(source) != nil else { return }
+                // The copy begins another history than the original may have had since. So it gets other numbers (`BoltOrigin`).
+                try Self.copyTree(source, to: target, without: ["incarnation", "incarnations"])
+            }
+        }
+    }
+
+    private static func copyTree(_ source: String, to target: String, without: Set<String> = []) throws(FileError) {
+        guard try Files.kind(source) == .directory else { return try copyFile(source, to: target) }
+        try Files.makeDirectory(target)
+        for name in try Files.list(source) where !without.contains(name) { try copyTree("\(source)/\(name)", to: "\(target)/\(name)") }
+        try Files.syncDirectory(target)
+    }
+
+    private static func copyFile(_ source: String, to target: String) throws(FileError) {
+        let from = try FileDescriptor(source)
+        let to = try FileDescriptor(target, [.write, .create, .exclusive])
+        var buffer = ByteBuffer()
+        var offset = 0
+        while try from.read(1 << 20, at: offset, into: &buffer) > 0 {
+            try to.write(buffer.span, at: offset)
+            offset += buffer.count
+            buffer.removeAll()
+        }
+        try to.sync()
+    }
+}

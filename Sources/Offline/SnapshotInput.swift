@@ -1,0 +1,73 @@
+import EtcdBase
+import EtcdPlatform
+import Storage
+
+/// A snapshot file from a user: a bbolt database, followed by the sha256 of its bytes if `snapshot save` wrote it (formats.md
+/// §6). It is never changed.
+package struct SnapshotInput: ~Copyable {
+    let path: String
+    private let file: FileDescriptor
+    let bytes: Int
+
+    package init(_ path: String) throws(ToolError) {
+        let file = try Self.reporting { () throws(FileError) in try FileDescriptor(path) }
+        let bytes = try Self.size(file)
+        guard bytes > 0 else { throw ToolError("\(path) is empty: not a snapshot") }
+        self.init(path: path, file: file, bytes: bytes)
+    }
+
+    private init(path: String, file: consuming FileDescriptor, bytes: Int) {
+        self.path = path
+        self.file = file
+        self.bytes = bytes
+    }
+
+    private static func size(_ file: borrowing FileDescriptor) throws(ToolError) -> Int {
+        do throws(FileError) { return try file.size() } catch { throw ToolError("\(error)") }
+    }
+
+    private static func reporting(_ open: () throws(FileError) -> FileDescriptor) throws(ToolError) -> FileDescriptor {
+        do throws(FileError) { return try open() } catch {
+            throw error.isNotFound ? ToolError("stat \(error.path): no such file or directory") : ToolError("\(error)")
+        }
+    }
+
+    func checkDigest(_ progress: (Int) -> Bool) throws(ToolError) { try Self.checkDigest(of: file, progress) }
+
+    /// Compares the digest of a snapshot with the bytes before it. `progress` receives the number of bytes read so far, and returns whether to go on.
+    package static func checkDigest(of file: borrowing FileDescriptor, _ progress: (Int) -> Bool) throws(ToolError) {
+        let bytes = try size(file)
+        try checkHasDigest(bytes)
+        let end = bytes - SHA256.byteCount
+        var digest = SHA256()
+        var position = 0
+        var buffer = ByteBuffer(capacity: 1 << 20)
+        var expected: [UInt8] = []
+        do throws(FileError) {
+            while position < end {
+                buffer.removeAll()
+                let count = min(1 << 20, end - position)
+                try file.read(count, at: position, into: &buffer)
+                digest.update(buffer.span)
+                position += count
+                guard progress(position) else { return }
+            }
+            buffer.removeAll()
+            try file.read(SHA256.byteCount, at: end, into: &buffer)
+            expected = buffer.span.array
+        } catch {
+            throw ToolError("\(error)")
+        }
+        let found = digest.finalize()
+        guard found == expected else {
+            throw ToolError("expected sha256 \(goList(expected)), got \(goList(found))")
+        }
+    }
+
+    /// A database is a whole number of pages, so 32 more bytes show that there is a digest.
+    static func checkHasDigest(_ bytes: Int) throws(ToolError) {
+        guard bytes % 512 == SHA256.byteCount else { throw ToolError("snapshot missing hash but --skip-hash-check=false") }
+    }
+
+    private static func goList(_ bytes: [UInt8]) -> String { "[" + bytes.map(String.init).joined(separator: " ") + "]" }
+}

@@ -1,0 +1,271 @@
+import Cluster
+import CommandLine
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import Replica
+import Storage
+import StoreV2
+
+/// `etcdutl snapshot restore`: creates the data directory of a new member in a new cluster from a snapshot (formats.md §6).
+///
+/// A restore completes or has no effect: everything is built and synced under `<data-dir>/member.restoring`, and the last step
+/// gives it its final name. An interrupted restore leaves nothing on which a member could start, and can be repeated. A dedicated
+/// log directory gets its name before that last step; the file `member.restoring/wal-dir` shows a repeated restore that it may
+/// replace that directory.
+///
+/// A `member` that is there already may be a mount point, or have one in it, and cannot be replaced. Then the files are written in their places, and
+/// the last step removes `member/member.restoring`.
+package struct SnapshotRestore {
+    var snapshot: String
+    var name: String
+    var dataDirectory: String
+    /// Nil: inside the data directory.
+    var walDirectory: String?
+    /// The founding members of the new cluster.
+    var founders: [ClusterMember]
+    var token: String
+    var skipsHashCheck: Bool
+    /// Added to the latest revision, so that no client sees a revision twice; 0 for none.
+    var revisionBump: UInt64
+    /// Marks all earlier revisions as compacted, so that watchers must start again.
+    var marksCompacted: Bool
+    var logger: Logger
+    /// Nil: the id follows from the founders, so that each of them can be restored by itself.
+    var chosenClusterID: ClusterID?
+
+    package init(
+        snapshot: String, name: String, dataDirectory: String, walDirectory: String?, founders: [ClusterMember], token: String,
+        skipsHashCheck: Bool, revisionBump: UInt64, marksCompacted: Bool, logger: Logger, chosenClusterID: ClusterID? = nil
+    ) {
+        self.snapshot = snapshot
+        self.name = name
+        self.dataDirectory = dataDirectory
+        self.walDirectory = walDirectory
+        self.founders = founders
+        self.token = token
+        self.skipsHashCheck = skipsHashCheck
+        self.revisionBump = revisionBump
+        self.marksCompacted = marksCompacted
+        self.logger = logger
+        self.chosenClusterID = chosenClusterID
+    }
+
+    private var log: String { walDirectory ?? dataDirectory + "/member/wal" }
+    private var member: String { dataDirectory + "/member" }
+    /// Decided once, by `run`.
+    var isInPlace = false
+    private var building: String { "\(isInPlace ? member : dataDirectory)/\(DataDirectory.restoring)" }
+    private var snap: String { (isInPlace ? member : building) + "/snap" }
+    /// Where the log is built. A log inside `member` gets its final name together with everything else.
+    private var logWhileBuilding: String {
+        let member = PathText.absolute(member) + "/"
+        let wanted = PathText.absolute(log)
+        return !isInPlace && wanted.hasPrefix(member) ? building + "/" + wanted.dropFirst(member.count) : wanted
+    }
+    private var isLogApart: Bool { logWhileBuilding == PathText.absolute(log) }
+    private var logNote: String { building + "/wal-dir" }
+
+    /// `progress` receives the approximate numbers of bytes done and in total.
+    package func run(_ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
+        MemoryLimit.fitAllocator()
+        var restore = self
+        restore.isInPlace = (try? Files.kind(member)) == .directory
+        try restore.build(progress)
+    }
+
+    private func build(_ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
+        if !isInPlace || !isLogLeftBehind { try checkEmpty(dataDirectory, "data-dir") }
+        if isLogApart, !isLogLeftBehind { try checkEmpty(log, "wal-dir") }
+        let input = try SnapshotInput(snapshot)
+        logger.info("restoring snapshot", fields)
+        let digest = skipsHashCheck ? nil : try DigestCheck(of: input)
+        let lock = try begin()
+        // Two threads read the file at the same time: one for the digest, one for its content.
+        var digestThread = digest.map { digest in HelperThread { digest.run() } }
+        let room = (try? Files.freeBytes(building)) ?? .max
+        do {
+            try clear()
+            if isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
+            try Files.makeDirectories(snap)
+            let v2 = try restoreDatabase(input, digest, progress)
+            digestThread.take()?.wait()
+            if let fault = digest?.fault { throw fault }
+            if isLogApart, !isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
+            try writeLog(v2)
+            try complete(lock)
+        } catch {
+            // The directory was empty or missing before, and stays as it was unless this run has written the log.
+            if isLogApart, (try? WALReader.exists(log)) == true { try? Files.removeContents(log) }
+            if isInPlace { try? Files.removeContents(snap) }
+            try? Files.removeTree(building)
+            if case .bolt? = error as? BackendError {} else { digest?.stop() }
+            digestThread.take()?.wait()
+            // What else is wrong with a damaged file follows from that.
+            throw digest?.fault ?? explained(error, room: room, input.bytes)
+        }
+        do throws(FileError) { try Files.syncDirectory(isInPlace ? member : dataDirectory) } catch { throw ToolError("\(error)") }
+        logger.info("restored snapshot", fields)
+    }
+
+    private func complete(_ lock: borrowing FileDescriptor) throws(FileError) {
+        guard !isInPlace else {
+            // In one step, so that the note is there as long as the directory is.
+            try Files.rename(building, to: member + "/restored.tmp")
+            return try Files.removeTree(member + "/restored.tmp")
+        }
+        if isLogApart { try Files.remove(logNote) }
+        try Files.remove(lock.path)
+        try Files.syncDirectory(building)
+        try Files.rename(building, to: member)
+    }
+
+    /// The store reports a write without disk space as an input/output error, so this adds how much space there was.
+    private func explained(_ error: any Error, room: Int64, _ snapshotBytes: Int) -> ToolError {
+        let needed = Int64(snapshotBytes) + Int64(WALLimits().segmentBytes)
+        guard room < needed else { return error as? ToolError ?? ToolError("\(error)") }
+        let (has, wants) = (GoText.size(UInt64(max(0, room))), GoText.size(UInt64(needed)))
+        return ToolError("\(error); the disk of \(dataDirectory) had \(has) free, and about \(wants) are needed")
+    }
+
+    /// The lock against a second restore into the same directory, held while the descriptor is open.
+    private func begin() throws(ToolError) -> FileDescriptor {
+        do throws(FileError) {
+            try Files.makeDirectories(building)
+            let lock = try FileDescriptor(building + "/lock", [.write, .create])
+            if try lock.lockExclusively() { return lock }
+        } catch {
+            throw ToolError("\(error)")
+        }
+        throw ToolError("another restore into \(dataDirectory) is in progress; wait until it ends")
+    }
+
+    /// Removes what an interrupted restore has left.
+    private func clear() throws(FileError) {
+        if isLogLeftBehind {
+            try Files.removeContents(log)
+            if isInPlace { try Files.removeContents(snap) }
+        }
+        for name in try Files.list(building) where name != "lock" { try Files.removeTree(building + "/" + name) }
+    }
+
+    /// True if an interrupted restore to the same place created the log directory.
+    private var isLogLeftBehind: Bool {
+        guard isLogApart, let note = try? Files.read(logNote, bytesMax: 1 << 16) else { return false }
+        return note.array == Array(logWhileBuilding.utf8)
+    }
+
+    private var fields: KeyValuePairs<String, LogValue> {
+        [
+            "path": .string(snapshot), "wal-dir": .string(log), "data-dir": .string(dataDirectory),
+            "snap-dir": .string(dataDirectory + "/member/snap"),
+        ]
+    }
+
+    /// Files of an interrupted restore do not count: they may be replaced.
+    private func checkEmpty(_ path: String, _ flag: String) throws(ToolError) {
+        if (try? holdsNothing(path)) == true { return }
+        throw ToolError("\(flag) \"\(path)\" not empty or could not be read")
+    }
+
+    /// The directories that a restore would make may be there, as mount points.
+    private func holdsNothing(_ path: String) throws(FileError) -> Bool {
+        guard try Files.kind(path) != nil else { return true }
+        let own = [member + "/snap", log].map { PathText.absolute($0) + "/" }
+        for name in try Files.list(path) where name != DataDirectory.restoring && name != Files.lostAndFound {
+            let inner = PathText.absolute("\(path)/\(name)")
+            // A log that an interrupted restore has written may lie in the data directory.
+            if inner == PathText.absolute(log), isLogLeftBehind { continue }
+            guard own.contains(where: { $0.hasPrefix(inner + "/") }), try holdsNothing(inner) else { return false }
+        }
+        return true
+    }
+
+    /// Returns the text of the v2 store for the `.snap` file.
+    private func restoreDatabase(_ input: borrowing SnapshotInput, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> Bytes {
+        let path = snap + "/lmdb"
+        let mapBytes = Engine.mapBytes(forFileOf: input.bytes)
+        var work = try BoltImport(input.path, to: path, mapBytes: mapBytes)
+        let total = digest == nil ? input.bytes : 2 * input.bytes
+        while try work.step() == .more {
+            progress((digest?.bytesRead ?? 0) + min(work.bytesRead, input.bytes), total)
+            if let fault = digest?.fault { throw fault }
+        }
+        var backend = try Backend(try Engine.open(imported: path, mapBytes: mapBytes))
+        let writer = backend.makeWriter()
+        logger.info("Trimming membership information from the backend...")
+        trim(.members, &backend)
+        trim(.membersRemoved, &backend)
+        for member in founders {
+            backend.put(.members, key: Bytes(member.id.hex).span, value: Bytes(member.json).span)
+            logger.info(
+                "added member",
+                [
+                    "cluster-id": .string(clusterID.hex), "local-member-id": "0", "added-peer-id": .string(member.id.hex),
+                    "added-peer-peer-urls": .strings(member.peerURLs), "added-peer-is-learner": .bool(false),
+                ])
+        }
+        var v2 = try V2Store(from: backend)
+        v2.found(founders)
+        v2.storeChanges(in: &backend)
+        try bumpRevision(&backend)
+        backend.setFoundingIndex(LogIndex(UInt64(founders.count)), term: Term(1))
+        if let fault = backend.fault { throw fault }
+        if let batch = backend.seal() { try writer.commit(batch) }
+        try writer.sync()
+        var text = ByteBuffer()
+        v2.writeSnapshot(withKeys: false, into: &text)
+        return Bytes(text.freeze())
+    }
+
+    private func trim(_ bucket: Bucket, _ backend: inout Backend) {
+        var keys: [[UInt8]] = []
+        backend.scan(bucket) { key, _ in
+            keys.append(key.array)
+            return true
+        }
+        for key in keys { backend.delete(bucket, key: Bytes(key).span) }
+    }
+
+    private func bumpRevision(_ backend: inout Backend) throws(ToolError) {
+        guard revisionBump > 0 || marksCompacted else { return }
+        guard revisionBump > 0 else { throw ToolError("--mark-compacted required if --bump-revision is set") }
+        var latest: Int64 = 1
+        backend.scanRows(from: .least, through: .greatest) { revision, _, _ in
+            latest = max(latest, revision.main)
+            return true
+        }
+        let (bumped, overflow) = latest.addingReportingOverflow(Int64(clamping: revisionBump))
+        guard !overflow, bumped < .max else { throw ToolError("--bump-revision \(revisionBump): revision \(latest) plus this is too large") }
+        logger.info(
+            "bumping latest revision",
+            ["latest-revision": .int(latest), "bump-amount": .uint(revisionBump), "new-latest-revision": .int(bumped)])
+        backend.append(Revision(main: bumped, sub: 0), tombstone: false, ByteBuffer().span)
+        guard marksCompacted else { return }
+        logger.info("marking revision compacted", ["revision": .int(bumped)])
+        backend.scheduleCompaction(to: bumped)
+    }
+
+    private var clusterID: ClusterID { chosenClusterID ?? Identity.cluster(founders: founders.map(\.id)) }
+
+    /// The founding entries, the `.snap` file that covers them, and its record.
+    private func writeLog(_ v2: Bytes) throws {
+        guard let me = founders.first(where: { $0.name == name }), let first = founders.first(where: { !$0.isLearner }) else {
+            throw ToolError("couldn't find local name \"\(name)\" in the initial cluster configuration")
+        }
+        // The same entries as a founding member writes, but with a vote for the member with the lowest id (formats.md §6).
+        let log = FoundLog(founders: founders, me: me.id)
+        var state = log.state
+        state.vote = first.id
+        let snapshot = RaftSnapshot(
+            index: state.commit, term: state.term,
+            configuration: ConfigurationState(
+                voters: founders.filter { !$0.isLearner }.map(\.id.rawValue), learners: founders.filter(\.isLearner).map(\.id.rawValue)),
+            data: v2)
+        try SnapFiles(snap).save(snapshot)
+        var wal = try WALWriter.create(
+            logWhileBuilding, metadata: WALMetadata(memberID: me.id, clusterID: clusterID), entries: log.entries,
+            state: state)
+        try wal.save(snapshot.record)
+    }
+}

@@ -1,0 +1,20 @@
+import MVCC
+import StoreV2
+
+/// Backpressure, and clients that leave.
+extension Replica {
+    mutating func take(_ signal: FlowSignal, of batch: RequestBatch, _ responses: ResponseBuilder) {
+        let (loop, ticket) = (batch.loop, signal.ticket)
+        switch signal.kind {
+        case .partTaken: longAnswers.wantsMore(ClientStream(loop: loop, ticket: ticket))
+        case .answerDropped:
+            if longAnswers.end(ClientStream(loop: loop, ticket: ticket)) { responses.audit?.end(ticket, code: 1) }
+        case .watchDrained(let bytes): watches.hub.drained(WatchStreamID(loop: loop, rawValue: ticket), bytes: bytes)
+        case .watchClosed:
+            reads.dropPostponedWatches(ticket, loop: loop)
+            watches.hub.closeStream(WatchStreamID(loop: loop, rawValue: ticket))
+        case .v2WatchClosed: state.v2.stopWatching(V2WatchClient(loop: loop, ticket: ticket))
+        case .loginUsed(let caller): if caller != 0 { _ = try? user(batch.callers[Int(caller) - 1], in: batch.block) }
+        }
+    }
+}

@@ -1,0 +1,41 @@
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+
+/// One path of the plain HTTP interface, and what answers it. Loop's thread.
+package struct HTTPRoute {
+    /// Answers the request, now or later.
+    package typealias Answer = (HTTPRequest, PageReply) -> Void
+
+    /// The whole path, or what it begins with where it ends in `/*`.
+    package let path: String
+    /// Empty: the answer decides.
+    let methods: [String]
+    let answer: Answer
+
+    package init(_ path: String, methods: [String] = ["GET", "HEAD"], _ answer: @escaping Answer) {
+        self.path = path
+        self.methods = methods
+        self.answer = answer
+    }
+
+    package static func metrics(_ registry: MetricsRegistry, methods: [String] = ["GET", "HEAD"]) -> HTTPRoute {
+        HTTPRoute("/metrics", methods: methods) { _, reply in reply.send(200, MetricsRegistry.contentType, Bytes(registry.exposition())) }
+    }
+
+    /// The pages of any service: `/metrics`; `/livez`, which `etcd healthcheck` asks; and `/health`, which fails while there is a `complaint`.
+    package static func standard(_ registry: MetricsRegistry, complaint: @escaping () -> String?) -> [HTTPRoute] {
+        [
+            metrics(registry, methods: []),
+            HTTPRoute("/livez", methods: []) { _, reply in reply.send(200, "text/plain; charset=utf-8", Bytes("ok\n")) },
+            HTTPRoute("/health", methods: []) { _, reply in
+                let complaint = complaint()
+                var text = ByteBuffer()
+                text.append("{\"health\":\"\(complaint == nil)\",\"reason\":")
+                text.append(jsonString: complaint ?? "")
+                text.append("}\n")
+                reply.send(complaint == nil ? 200 : 503, "application/json", Bytes(text.freeze()))
+            },
+        ]
+    }
+}

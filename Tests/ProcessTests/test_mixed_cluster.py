@@ -169,6 +169,45 @@ def test_a_snapshot_from_one_kind_to_another(clusters, sender, receiver):
     cluster.same_hash()
 
 
+def test_a_watch_that_cannot_be_resumed_fails_the_test_with_the_reason(clusters):
+    member = clusters(KIND).any()
+    revisions = [member.put(b"k").header.revision for _ in range(3)]
+    member.call("Compact", revision=revisions[-1])
+    with contextlib.closing(Watching(member, start=revisions[0])) as watching:
+        with pytest.raises(AssertionError, match=f"cancelled the watch .* compacted at revision {revisions[-1]}"):
+            watching.wait(revisions[-1])
+
+
+@pytest.mark.parametrize("compacts", [False, True])
+def test_a_watch_at_3_5_1_goes_on_after_a_snapshot(clusters, compacts):
+    """A slow machine can make a running member need a snapshot. Here it misses more messages than a leader sends ahead."""
+    cluster = clusters(KIND, KIND, "3.5.1", kind_flags=SHORT_LOGS | {"3.5.1": []})
+    leader, _, behind = cluster.members
+    cluster.move_leader(leader)
+    with contextlib.closing(Watching(behind, start=2)) as watching:
+        # The watch has to have caught up before the next events, so that they are sent as they happen.
+        watching.wait(leader.put(b"k").header.revision)
+        for _ in range(5):
+            last = leader.put(b"k").header.revision
+        watching.wait(last)
+        if compacts:
+            behind.call("Compact", revision=last - 1)
+
+        def missed_too_much():
+            behind.pause()
+            try:
+                for _ in range(1000):
+                    leader.put(b"k", b"x" * 20_000)
+            finally:
+                behind.resume()
+            cluster.wait_health()
+            return behind.snapshots_received >= 1
+        until(missed_too_much, f"a snapshot for {behind}")
+        last = leader.put(b"k").header.revision
+        watching.wait(last)
+    assert watching.order == list(range(2, last + 1))
+
+
 # Random load
 
 KEYS = [f"{prefix}/{number:02}".encode() for prefix in ("a", "b", "c") for number in range(20)]
@@ -177,9 +216,10 @@ KEYS = [f"{prefix}/{number:02}".encode() for prefix in ("a", "b", "c") for numbe
 class RandomClient(threading.Thread):
     """Sends random requests to random members, one at a time, until all clients together have enough answers."""
 
-    def __init__(self, cluster, number: int, budget):
+    def __init__(self, cluster, number: int, budget, watches):
         super().__init__(daemon=True)
         self.cluster, self.random, self.budget = cluster, random.Random(f"{SEED}/mixed/{number}"), budget
+        self.watches = watches
         self.leases = [10 * (number + 1) + n for n in range(4)]
         self.clients: dict[str, Client] = {}
         self.puts: list[int] = []
@@ -237,10 +277,11 @@ class RandomClient(threading.Thread):
             return "LeaseRevoke", {"ID": source.choice(self.leases)}
         if kind < 0.98:
             return "LeaseTimeToLive", {"ID": source.choice(self.leases), "keys": True}
-        if kind < 0.985 and self.puts and self.puts[0] < self.puts[-1] - 2000:
+        received = min(watching.revision for watching in self.watches)
+        if kind < 0.985 and self.puts and self.puts[0] < received:
             # At the revision of a put, because 3.5.1 keeps other rows of a deletion at the compacted revision than later
-            # releases. Far in the past, so that watches at stopped members miss nothing.
-            old = [revision for revision in self.puts if revision < self.puts[-1] - 2000]
+            # releases. Below what all watches have received, so that they can be resumed however long a member is away.
+            old = [revision for revision in self.puts if revision < received]
             self.puts = self.puts[len(old):]
             return "Compact", {"revision": old[-1]}
         return "LeaseLeases", {}
@@ -274,7 +315,7 @@ def test_random_operations_leave_the_same_history_everywhere(clusters):
     watches = [Watching(member) for member in cluster.members]
     writer = Writer(cluster, pause=0.02)
     budget = Budget(OPERATIONS)
-    clients = [RandomClient(cluster, number, budget) for number in range(8)]
+    clients = [RandomClient(cluster, number, budget, watches) for number in range(8)]
     led, restarted = set(), []
     steps = [(act, member) for act in ("lead", "restart", "lead", "die") for member in cluster.members]
     part = max(1, OPERATIONS // (len(steps) + 2))

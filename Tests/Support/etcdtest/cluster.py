@@ -305,13 +305,16 @@ class Cluster:
 
 
 class Watching:
-    """A watch on all keys at one member, which is resumed when the member is back."""
+    """A watch on all keys at one member, which is resumed when the member is back.
+
+    A test that compacts must stay below `revision`. Otherwise the member cancels the watch, and `wait` fails with that reason."""
 
     def __init__(self, member: Member, start=0):
         self.member, self.start = member, start
         # Revision -> its events, and the revisions in the order in which they were received.
         self.events: dict[int, list] = {}
         self.order: list[int] = []
+        self.cancellation = ""
         self.closing = threading.Event()
         self.created = threading.Event()
         self.call = None
@@ -319,9 +322,14 @@ class Watching:
         self.thread.start()
         assert self.created.wait(PATIENCE)
 
+    @property
+    def revision(self) -> int:
+        """The last revision that was received, or 0."""
+        return self.order[-1] if self.order else 0
+
     def _read(self) -> None:
         client = self.member.connect()
-        while not self.closing.is_set():
+        while not self.closing.is_set() and not self.cancellation:
             requests = queue.Queue()
             first = self.order[-1] + 1 if self.order else self.start
             requests.put(watch.WatchRequest(create_request=watch.WatchCreateRequest(key=b"\0", range_end=b"\0", start_revision=first)))
@@ -331,10 +339,24 @@ class Watching:
                     if response.created and not response.canceled and not self.order and not self.start:
                         self.start = response.header.revision + 1
                     self.created.set()
+                    if self.closing.is_set() or self._goes_back(response):
+                        break
+                    if response.canceled:
+                        self.cancellation = response.cancel_reason or f"compacted at revision {response.compact_revision}"
+                        break
                     self._take(response)
+            self.call.cancel()
             requests.put(None)
             self.closing.wait(0.05)
         client.close()
+
+    def _goes_back(self, response) -> bool:
+        """3.5.1 sends an open watch its past events again when it installs a snapshot, or cancels it if they are compacted (etcd #15271).
+        A new watch then goes on from the next revision. No other kind of member may do this."""
+        if getattr(self.member, "kind", None) != "3.5.1":
+            return False
+        back_to = response.events[0].kv.mod_revision if response.events else response.compact_revision
+        return 0 < back_to <= self.revision
 
     def _take(self, response) -> None:
         for event in response.events:
@@ -345,8 +367,9 @@ class Watching:
                 (event.type, event.kv.key, event.kv.value, event.kv.create_revision, event.kv.version, event.kv.lease))
 
     def wait(self, revision) -> None:
-        until(lambda: self.order and self.order[-1] >= revision,
+        until(lambda: self.revision >= revision or self.cancellation,
               lambda: f"events up to {revision} at {self.member}, there are {self.order[-3:]}")
+        assert not self.cancellation, f"{self.member} cancelled the watch after revision {self.revision}: {self.cancellation}"
 
     def close(self) -> None:
         self.closing.set()

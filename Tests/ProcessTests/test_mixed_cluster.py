@@ -208,6 +208,15 @@ def test_a_watch_at_3_5_1_goes_on_after_a_snapshot(clusters, compacts):
     assert watching.order == list(range(2, last + 1))
 
 
+def test_a_client_waits_for_a_member_that_is_slow_to_accept_it(clusters):
+    member = clusters(KIND).any()
+    member.pause()
+    with contextlib.closing(member.connect()) as client:
+        assert answer(lambda: client.call("Status", timeout=1)).code == "DEADLINE_EXCEEDED"
+        member.resume()
+        assert client.call("Status").leader == member.id
+
+
 # Random load
 
 KEYS = [f"{prefix}/{number:02}".encode() for prefix in ("a", "b", "c") for number in range(20)]

@@ -19,7 +19,7 @@ from etcdtest.websocket import WebSocket
 PASSWORD, OTHER, VALUE = "pass-4711 of root", "other-4712", b"value-4713"
 SET = {"ETCD_ROOT_PASSWORD": PASSWORD}
 FAST = ["--bcrypt-cost", "4"]
-RECONNECT = [(f"grpc.{name}_reconnect_backoff_ms", 100) for name in ("initial", "min", "max")]
+RECONNECT = [(f"grpc.{name}_reconnect_backoff_ms", 100) for name in ("initial", "max")]
 NO_USER = "etcdserver: user name is empty"
 CALLS = {
     "Range": {"key": b"k", "serializable": True}, "Put": {"key": b"k", "prev_kv": True}, "DeleteRange": {"key": b"k"}, "Txn": {},

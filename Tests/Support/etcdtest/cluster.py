@@ -29,7 +29,8 @@ KIND = os.environ.get("CLUSTER_OF", "ours")
 # A snapshot after every 50 entries, and too few entries in the log for a member that missed more.
 SHORT_LOG = ["--snapshot-count", "50", "--experimental-snapshot-catchup-entries", "20"]
 # A restarted member is reached at once, instead of after the second that a channel waits by default.
-RECONNECT = [("grpc.initial_reconnect_backoff_ms", 50), ("grpc.min_reconnect_backoff_ms", 50), ("grpc.max_reconnect_backoff_ms", 200)]
+# `grpc.min_reconnect_backoff_ms` is left out: despite its name, it is the time after which an attempt to connect is given up.
+RECONNECT = [("grpc.initial_reconnect_backoff_ms", 50), ("grpc.max_reconnect_backoff_ms", 200)]
 
 
 def patiently(change):

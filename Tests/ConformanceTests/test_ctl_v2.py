@@ -1,5 +1,6 @@
 """`ETCDCTL_API=2 etcdctl`, ours and the official one. Each has an official server of its own with the same history, so that indices are equal."""
 
+import math
 import os
 import re
 import signal
@@ -37,6 +38,8 @@ class Side:
         text = re.sub(r"For more details, read the documentation at \S+\n\n", "", text)
         text = re.sub(r"(etcdctl version: )\S+", r"\1<version>", text)
         text = re.sub(r'"expiration":"[^"]*"', '"expiration":"…"', text)
+        # The time that is left, rounded up to a multiple of 50 s, as all that the tests set are.
+        text = re.sub(r'("ttl":|TTL: )(\d+)', lambda match: f"{match[1]}{math.ceil(int(match[2]) / 50) * 50}", text)
         return re.sub(r"\b[0-9a-f]{15,16}\b", "<id>", text)
 
 

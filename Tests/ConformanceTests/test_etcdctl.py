@@ -36,7 +36,6 @@ def masked(side, text: str) -> str:
     # The place and time of log lines on standard error.
     text = re.sub(r'"ts":"[^"]+"', '"ts":"<time>"', text)
     text = re.sub(r"etcd-endpoints://0x[0-9a-f]+/", "etcd-endpoints://<pointer>/", text)
-    text = re.sub(r"remaining\(\d+s\)", "remaining(<n>s)", text)
     # The id of a lease, which the server chose.
     text = re.sub(r"\b[0-9a-f]{16}\b", "<id>", text)
     return text
@@ -140,6 +139,14 @@ def test_compaction(filled, ctl):
     same(filled, ctl, "get", "a", f"--rev={revision - 4}")
 
 
+def without_time_left(text: str, granted: int) -> str:
+    """Masks the remaining TTL in the output of `lease timetolive`, which must be a little below the granted one. That one stays."""
+    remaining = re.compile(r'(remaining\(|"ttl":|"TTL" : )(-?\d+)')
+    [(_, seconds)] = remaining.findall(text)
+    assert granted - PATIENCE <= int(seconds) <= granted, text
+    return remaining.sub(r"\1<n>", text)
+
+
 def test_leases(both, ctl):
     granted = both.each(lambda side: run(side, ctl, ["lease", "grant", "500"]))
     both.same("lease grant", *granted)
@@ -148,11 +155,9 @@ def test_leases(both, ctl):
     both.ok("LeaseGrant", TTL=600, ID=0x1234)
     both.ok("LeaseGrant", TTL=700, ID=0x1235)
     both.put(b"k1", b"v", lease=0x1234)
-    same(both, ctl, "lease", "timetolive", "1234")
-    same(both, ctl, "lease", "timetolive", "1234", "--keys")
+    for options in ([], ["--keys"], ["--keys", "-w", "json"], ["--keys", "-w", "fields"]):
+        same(both, ctl, "lease", "timetolive", "1234", *options, change=lambda text: without_time_left(text, granted=600))
     same(both, ctl, "lease", "timetolive", "9999")
-    for writer in ("json", "fields"):
-        same(both, ctl, "lease", "timetolive", "1234", "--keys", "-w", writer, change=lambda t: re.sub(r'("?\bTTL"? ?: ?)\d+', r"\1<n>", t))
     same(both, ctl, "lease", "list", change=lambda t: "\n".join(sorted(t.splitlines())))
     same(both, ctl, "lease", "keep-alive", "--once", "1234")
     same(both, ctl, "lease", "keep-alive", "--once", "9999")

@@ -51,9 +51,9 @@ except etcd.EtcdNotFile:
 client.delete("/dir", recursive=True)
 assert client.pop("/app/a").value == "4"
 
-# Times to live.
-assert client.write("/short", "lived", ttl=60).ttl == 60
-assert client.refresh("/short", ttl=90).ttl == 90
+# Times to live. An answer has the time that is left when the request is applied.
+assert 30 < client.write("/short", "lived", ttl=60).ttl <= 60
+assert 60 < client.refresh("/short", ttl=90).ttl <= 90
 
 # Waiting, for what comes and from an earlier index on.
 began = client.write("/watched", "0").modifiedIndex

@@ -115,7 +115,8 @@ def test_a_key_whose_time_is_over_is_gone_and_watchers_are_told(v2, key):
     assert '"set"' in watch.event()
     assert '"expire"' in watch.event()
     assert v2.get(key + "/a")[0] == 404
-    v2.ask("PUT", key + "/dir", "dir=true&ttl=1")
+    # Time enough to put a key into it on a slow machine. The reference cannot shorten a directory's time afterwards.
+    v2.ask("PUT", key + "/dir", "dir=true&ttl=5")
     v2.put(key + "/dir/x", "1")
     assert ['"set"' in watch.event(), '"set"' in watch.event(), '"expire"' in watch.event()] == [True, True, True]
     assert v2.get(key + "/dir/x")[0] == 404

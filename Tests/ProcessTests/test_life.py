@@ -65,7 +65,7 @@ def test_a_stop_under_load_answers_the_accepted_requests(stopped, number):
                 time.sleep(0.002)
     thread = threading.Thread(target=load)
     thread.start()
-    time.sleep(0.4)
+    until(lambda: len(futures) > 500 and futures[500][1].done(), "answers to the load", pause=0.005)
     server.signal(number)
     status = server.wait_exit()
     halt.set()

@@ -5,6 +5,8 @@ import signal
 import socket
 import threading
 
+import pytest
+
 from etcdtest import paths
 from etcdtest.dns import Names
 from etcdtest.metrics import scrape, values
@@ -13,6 +15,7 @@ from etcdtest.server import Server, free_port
 from etcdtest.waiting import PATIENCE, until
 
 
+@pytest.mark.timed
 def test_a_member_stays_in_use_when_the_address_that_it_advertises_leads_nowhere():
     with Server(paths.OURS, flags=["--advertise-client-urls", f"http://127.0.0.1:{free_port()}"]).start() as member:
         def refreshes():

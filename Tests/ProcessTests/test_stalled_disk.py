@@ -40,6 +40,7 @@ def frozen(folder):
         subprocess.run(["fsfreeze", "--unfreeze", str(folder)], check=True)
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("writers", [1, 2, 20])
 def test_while_the_disk_stalls_only_writes_wait(stopped, writers):
     folder = stopped.directory / "disk"

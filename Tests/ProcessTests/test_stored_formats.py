@@ -1,0 +1,88 @@
+"""What an earlier release stored opens whole: data directories, snapshots and backups.
+
+The fixtures are those of Tests/Fixtures/make_stored_format.py. A new format adds its folder there, and its number here.
+"""
+
+import contextlib
+import json
+import re
+import subprocess
+
+import pytest
+
+from etcdtest import paths
+from etcdtest.pair import answer
+from etcdtest.stored import Administrator, content
+from etcdtest.utl import restore, run
+
+FORMATS = [1, 2]
+# The release that wrote format 1 had no etcd-backup.
+FORMATS_OF_BACKUPS = FORMATS[1:]
+
+
+def unpack(number: int, part: str, server) -> dict:
+    """Unpacks into the server's directory. Returns what the release that wrote it answered about the content."""
+    archive = paths.ROOT / "Tests/Fixtures" / f"format-{number}" / f"{part}.tar.xz"
+    subprocess.run(["tar", "--extract", "--no-same-owner", "-f", archive, "-C", server.directory], check=True)
+    return json.loads((server.directory / "content.json").read_text())
+
+
+def check_whole(server, expected: dict) -> None:
+    """The member has the content and takes a write, and has both after a kill and after a stop."""
+    # Without the flag, the v2 API is closed while authentication is on. A short election timeout makes the starts quick.
+    server.flags = ["--enable-v2", "--heartbeat-interval=10", "--election-timeout=100"]
+    with contextlib.closing(Administrator(server.start())) as root:
+        check_content(root, expected)
+        if "users" in expected:
+            check_permissions(server)
+        for alarm in root.call("Alarm").alarms:
+            root.call("Alarm", action="DEACTIVATE", memberID=alarm.memberID, alarm=alarm.alarm)
+        assert root.call("Put", key=b"written today", value=b"1", lease=3).header.revision == expected["keys"]["revision"] + 1
+        written = content(root, expected)
+    assert written["keys"]["events"][:-1] == expected["keys"]["events"]
+    for end in (server.kill, server.stop):
+        end()
+        with contextlib.closing(Administrator(server.start())) as root:
+            check_content(root, written)
+
+
+def check_content(root: Administrator, expected: dict) -> None:
+    for kind, found in content(root, expected).items():
+        assert found == expected[kind], kind
+
+
+def check_permissions(server) -> None:
+    with contextlib.closing(Administrator(server)) as alice:
+        alice.sign_in("alice")
+        assert alice.call("Range", key=b"key/015").count == 1
+        assert answer(lambda: alice.call("Range", key=b"txn/b")).code == "PERMISSION_DENIED"
+
+
+@pytest.mark.parametrize("part", ["stopped", "killed"])
+@pytest.mark.parametrize("number", FORMATS)
+def test_a_data_directory_opens_whole(stopped, number, part):
+    check_whole(stopped, unpack(number, part, stopped))
+
+
+@pytest.mark.parametrize("number", FORMATS)
+def test_a_snapshot_is_restored_whole(stopped, number):
+    expected = unpack(number, "snapshot", stopped)
+    restore(paths.OUR_UTL, stopped.directory / "snapshot.db", stopped)
+    check_whole(stopped, expected)
+
+
+@pytest.mark.parametrize("number", FORMATS_OF_BACKUPS)
+def test_a_backup_is_listed_and_restored_whole(stopped, number):
+    expected = unpack(number, "backup", stopped)
+    backups, fetched = stopped.directory / "backups", stopped.directory / "fetched.db"
+    [listed] = json.loads(run(paths.BACKUP, "list", "--to", backups, "-w", "json").stdout)
+    assert listed["revision"] == expected["keys"]["revision"]
+    run(paths.BACKUP, "fetch", "--to", backups, fetched)
+    restore(paths.OUR_UTL, fetched, stopped)
+    check_whole(stopped, expected)
+
+
+def test_the_format_that_is_written_today_has_a_fixture(member):
+    assert member.stop() == 0
+    database = (member.data / "member/snap/lmdb").read_bytes()
+    assert {int(number) for number in re.findall(rb"etcd store format(\d+)", database)} == {FORMATS[-1]}

@@ -63,13 +63,21 @@ struct DiscoveryServer: Sendable {
             requests.server = server
             calls.server = server
             let opening = Opening(registry, loop, settings.fixedTokens, logger) { [listeners, logger] in
-                do throws(SystemError) { for listener in listeners { try server.serve(listener) } } catch {
+                do throws(SystemError) {
+                    for listener in listeners { try server.serve(listener) }
+                    // A member in this process tells of itself.
+                    if end == .signal { service.tellReady() }
+                } catch {
                     logger.error("the discovery service cannot serve", ["error": .string("\(error)")])
                     loop.stop()
                 }
             }
             opening.goOn()
-            if end == .signal { try service.run { _ in server.beginDrain(deadline: loop.now + .seconds(5)) } } else { loop.run() }
+            if end == .signal {
+                try service.run(isReady: false) { _ in server.beginDrain(deadline: loop.now + .seconds(5)) }
+            } else {
+                loop.run()
+            }
             channel.close()
             return 0
         } catch { throw StartError("\(error)") }

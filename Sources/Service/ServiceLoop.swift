@@ -8,6 +8,7 @@ import EtcdPlatform
 package final class ServiceLoop {
     package let loop: EventLoop
     private let logger: Logger
+    private let manager = ServiceManager(environment: ProcessEnvironment.all, processID: getpid())
     private var pageServers: [HTTPServer] = []
 
     package init(logger: Logger) throws(StartError) {
@@ -25,8 +26,11 @@ package final class ServiceLoop {
         do throws(SystemError) { for listener in listeners { try server.serve(listener) } } catch { throw StartError("\(error)") }
     }
 
+    /// For a service that is not ready when its loop begins to run.
+    package func tellReady() { manager.tell(.ready) }
+
     /// Runs until the loop is stopped. `shutDown` gets the number of a signal, and sees to that; without it a signal stops the loop at once.
-    package func run(shutDown: ((Int32) -> Void)? = nil) throws(StartError) {
+    package func run(isReady: Bool = true, shutDown: ((Int32) -> Void)? = nil) throws(StartError) {
         let signals: Signals
         do throws(SystemError) {
             signals = try Signals(loop) { [logger, loop] number in
@@ -34,8 +38,7 @@ package final class ServiceLoop {
                 if let shutDown { shutDown(number) } else { loop.stop() }
             }
         } catch { throw StartError("\(error)") }
-        let manager = ServiceManager(environment: ProcessEnvironment.all, processID: getpid())
-        manager.tell(.ready)
+        if isReady { tellReady() }
         loop.run()
         manager.tell(.stopping)
         signals.cancel()

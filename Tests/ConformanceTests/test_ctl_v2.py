@@ -94,6 +94,9 @@ def test_version_and_help(sides):
         # Help texts are our own.
         official, ours = (side.run(line.split(), "") for side in sides)
         assert (official[0], official[2]) == (ours[0], ours[2]) == (0, "") and "USAGE" in official[1] and "USAGE" in ours[1], line
+    for command in ("role grant", "auth enable"):
+        official, ours = (side.run([*command.split(), "--help"], "") for side in sides)
+        assert f"etcdctl {command}" in official[1] and f"etcdctl {command}" in ours[1], command
 
 
 def test_programs_that_a_watch_starts(sides):

@@ -267,7 +267,9 @@ def test_the_quota_raises_an_alarm_and_freed_space_allows_writes_again(stopped):
     stopped.start()
     client.close()
     client = Client(stopped.address)
-    assert client.call("Range", key=b"fill/", range_end=b"fill0", count_only=True).count == len(acknowledged)
+    there = [pair.key for pair in client.call("Range", key=b"fill/", range_end=b"fill0", keys_only=True).kvs]
+    # As in etcd, the refused write has its effect if the database has grown between its admission and its turn.
+    assert there in (list(acknowledged), [*acknowledged, b"fill/%05d" % len(acknowledged)])
     with pytest.raises(grpc.RpcError, match="database space exceeded"):
         client.call("Put", key=b"a", value=b"b")
     revision = client.call("DeleteRange", key=b"fill/", range_end=b"fill0").header.revision

@@ -27,7 +27,9 @@ struct SeparateFlagsParser {
                 chain.append(next)
                 let own = CommandParser.flags(of: chain).own
                 known += own
-                rest = try read(SeparateFlagsParser.flagsFirst(Array(rest.dropFirst()), own), own, &given, &parsed)
+                rest.removeFirst()
+                // What follows a subcommand belongs to that.
+                rest = try read(next.subcommands.isEmpty ? SeparateFlagsParser.flagsFirst(rest, own) : rest, own, &given, &parsed)
             }
             parsed.arguments = rest
         } catch { parsed.failure = error }

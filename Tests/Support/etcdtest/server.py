@@ -114,7 +114,7 @@ class Server:
         """A detached server belongs to no terminal: it goes on when the program that started it is interrupted or ends."""
         environment = {k: v for k, v in os.environ.items() if not k.startswith("ETCD")}
         environment.update(self.environment)
-        if "SHARED_TURNS" in os.environ and pathlib.Path(self.binary) == paths.OURS:
+        if "SHARED_TURNS" in os.environ:
             environment["ETCD_SHARED_TURNS"] = os.environ["SHARED_TURNS"]
         self.log_offset = self.log_path.stat().st_size if self.log_path.exists() else 0
         with open(self.log_path, "ab") as log:

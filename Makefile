@@ -2,7 +2,7 @@
 # reference etcd under .build) and says so.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-swift test-conformance test-process test-proxy test-long sim sim-bugs fuzz release bench hot-functions soak check fix generate check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-proxy test-long sim sim-bugs fuzz release bench hot-functions soak check fix generate check-generated clean setup
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
@@ -52,12 +52,20 @@ image: ## build the container images etcd-swift:latest and etcd-swift:compat fro
 	@$(CLUSTER) image
 
 test: ## install what is missing, check, build and run all tests (SEED=n repeats the random cases)
-	@.ci/setup.sh packages tests docker
+	@.ci/setup.sh packages programs docker
 	@python3 .ci/run-tests.py
+
+test-quick: ## the tests that find most mistakes, with the debug build: a few minutes after a change to one module
+	@.ci/setup.sh packages tests
+	@python3 .ci/run-tests.py quick
+
+test-races: ## run members under ThreadSanitizer (its own build)
+	@.ci/setup.sh packages tests
+	@.ci/races.sh
 
 test-swift: ## run only the unit tests
 	@.ci/setup.sh packages
-	@.ci/build.sh tests --build-tests
+	@.ci/build.sh tests --build-tests -debug-info-format none
 	swift test --skip-build --disable-xctest
 
 test-conformance: release ## compare ours with the official etcd and etcdctl
@@ -78,9 +86,13 @@ test-process: release ## test real processes: kill -9, bad input, full disks, cl
 	$(PYTEST) -n 4 -m "not timed" Tests/ProcessTests
 	$(PYTEST) -m timed Tests/ProcessTests
 
-test-long: release ## test for about an hour: random operations in a mixed cluster, rounds of kill -9, ranges of a gigabyte, the stories with every compose file
+test-long: release ## test for about two hours: random operations in a mixed cluster, rounds of kill -9, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
 	@.ci/setup.sh tests
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/test_mixed_cluster.py Tests/ProcessTests/test_crash.py
+	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/test_crash.py
+	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/test_tls_chains.py
+	SECURE=1 $(PYTEST) Tests/ConformanceTests/test_ctl_differential.py
+	SIM_SEEDS=1999 .ci/sim.sh test
 	LARGE_VALUES=1000 $(PYTEST) Tests/ProcessTests/test_long_ranges.py
 	@.ci/setup.sh docker
 	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/test_docker_stories.py Tests/ProcessTests/test_docker.py -k stories

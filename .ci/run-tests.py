@@ -1,4 +1,4 @@
-"""Runs every suite, goes on after a failure of a test, and closes with one line that counts all tests.
+"""Runs every suite, goes on after a failure of a test, and closes with one line that counts all tests. With `quick` it runs those of `make test-quick`.
 
 Suites that mostly wait run side by side, and builds take the processor time that they leave; each draws its own ports (etcdtest.server.free_port).
 What two of them print is never mixed: one prints at once, the other when the first is done. Exit status 0 only if every step
@@ -83,42 +83,63 @@ LEAN = ["-debug-info-format", "none"]
 # All that is shipped but the simulator, of which the tests have a build with planted bugs.
 PROGRAMS = ["etcd-suite", "etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-discovery", "etcd-backup", "etcd-proxy"]
 
+UNIT_BUILD = ["sh", ".ci/build.sh", "tests", "--build-tests", *LEAN]
+UNIT_TESTS = ["swift", "test", "--skip-build", "--disable-xctest"]
+CRASH_TESTS = ["Tests/ProcessTests/test_crash.py", "Tests/ProcessTests/test_kill.py"]
+
 # One stage after the other. The lanes of a stage run side by side, the steps of a lane one after the other.
 STAGES = [
     [
         # Its modules are compiled one after the other for the most part, each on one core.
         [Step("release", ["env", f"BUILD_FLAGS={' '.join(LEAN)}", "sh", ".ci/release.sh", *PROGRAMS], needed=True)],
         [
+            # Debian's packages are there by now: none may change under a compiler.
+            Step("setup", ["sh", ".ci/setup.sh", "tests"], needed=True),
             Step("check", [*YIELDING, "sh", ".ci/format.sh", "check"], needed=True),
-            Step("simulator", [*YIELDING, "sh", ".ci/sim.sh", "build"]),
         ],
+        [Step("simulator", [*YIELDING, "sh", ".ci/sim.sh", "build"])],
     ],
     [
         [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],
-        [pytest_step("conformance", "Tests/ConformanceTests", "--durations=5")],
+        [pytest_step("conformance", "Tests/ConformanceTests", "-n", "2", "--durations=5")],
         [
-            Step("build", [*YIELDING, "sh", ".ci/build.sh", "tests", "--build-tests", *LEAN], needed=True),
+            Step("build", [*YIELDING, *UNIT_BUILD], needed=True),
             Step("generated code", ["sh", "Sources/wire-generator/generate.sh", "--check"]),
         ],
     ],
     [
+        [Step("unit tests", UNIT_TESTS, swift_counts)],
+        [pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed")],
         [
-            Step("unit tests", ["swift", "test", "--skip-build", "--disable-xctest"], swift_counts),
-            pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed"),
-        ],
-        [
-            # All of it would take too long a second time. These files have most commands of etcdctl.
-            pytest_step(
-                "conformance with TLS and users", "Tests/ConformanceTests/test_ctl_differential.py", "Tests/ConformanceTests/test_ctl_auth.py",
-                before=["env", "SECURE=1"]),
+            # `make test-long` has most other commands of etcdctl so too.
+            pytest_step("conformance with TLS and users", "Tests/ConformanceTests/test_ctl_auth.py", before=["env", "SECURE=1"]),
             # `make test-proxy` runs all of it. In these files, clients share most at the proxy.
             pytest_step(
                 "conformance through etcd-proxy", "Tests/ConformanceTests/test_watch.py", "Tests/ConformanceTests/test_lease.py",
                 "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"]),
+            pytest_step("crashes without shared turns", *CRASH_TESTS, before=["env", "SHARED_TURNS=false"]),
         ],
         [Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "test"], sim_counts)],
         # With the same build, which holds the planted bugs switched off.
         [pytest_step("planted bugs", "Tests/SimulatorTests", "--noconftest", before=YIELDING)],
+    ],
+]
+
+# These suites take two thirds of the time of all unit tests.
+SLOW_SUITES = "FuzzTests|PeerSnapshotTests|SnapshotPipeTests|HostilePeerTests|SharedWatchesModelTests|KeyIndexTests|DamageTests|WorldTests"
+# The debug build has all programs, and a change to one module compiles little more than that.
+DEBUG_PROGRAMS = [
+    "env", "ETCD_UNDER_TEST=.build/debug/etcd", "ETCDCTL_UNDER_TEST=.build/debug/etcdctl", "ETCDUTL_UNDER_TEST=.build/debug/etcdutl",
+    "ETCD_PROXY_UNDER_TEST=.build/debug/etcd-proxy", "ETCD_BACKUP_UNDER_TEST=.build/debug/etcd-backup",
+    "ETCD_DISCOVERY_UNDER_TEST=.build/debug/etcd-discovery", "ROUNDS=3"]
+QUICK_CONFORMANCE = ["put", "range", "delete", "txn", "compact", "watch", "gateway", "users", "v2_keys", "ctl_offline"]
+QUICK_PROCESS = ["stored_formats", "promised_names", "crash", "cluster_start"]
+QUICK_STAGES = [
+    [[Step("build", UNIT_BUILD, needed=True)], [Step("check", ["sh", ".ci/format.sh", "check"])]],
+    [
+        [Step("unit tests", [*UNIT_TESTS, "--skip", SLOW_SUITES], swift_counts)],
+        [pytest_step("conformance", *(f"Tests/ConformanceTests/test_{name}.py" for name in QUICK_CONFORMANCE), "-n2", before=DEBUG_PROGRAMS)],
+        [pytest_step("process", *(f"Tests/ProcessTests/test_{name}.py" for name in QUICK_PROCESS), before=DEBUG_PROGRAMS)],
     ],
 ]
 
@@ -236,4 +257,4 @@ def main(stages=STAGES) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(QUICK_STAGES if sys.argv[1:] == ["quick"] else STAGES))

@@ -2,7 +2,8 @@
 # Installs what the make targets need on a Debian machine, and prints what it installs. Every step looks first and does nothing
 # when its result is there, so that a second run takes no time.
 #   setup.sh packages     Debian packages that a build needs: the C libraries, protoc with its own .proto files, python3
-#   setup.sh tests        what the Python suites need: the Debian packages whose programs they run, .build/venv with grpcio,
+#   setup.sh programs     Debian packages whose programs the Python suites run
+#   setup.sh tests        all that those suites need: these packages, .build/venv with grpcio,
 #                         pytest and the official etcd 3.5.1, .build/reference with etcd and etcdctl 3.5.16 of Debian trixie, and
 #                         .build/prometheus and .build/promtool, which read our metrics, alert rules and dashboard
 #   setup.sh venv         .build/venv alone, which also has the linter and the type checker
@@ -46,9 +47,11 @@ install_missing() {
 # shellcheck disable=SC2086
 packages() { install_missing $build_packages; }
 
+# shellcheck disable=SC2086
+programs() { install_missing $test_packages; }
+
 tests() {
-    # shellcheck disable=SC2086
-    install_missing $test_packages
+    programs
     venv
     reference
     prometheus
@@ -179,7 +182,7 @@ plugin() {
 
 for step in "$@"; do
     case $step in
-    packages | tests | docker | venv) $step ;;
+    packages | programs | tests | docker | venv) $step ;;
     *) echo "setup.sh: unknown step \"$step\"" >&2; exit 2 ;;
     esac
 done

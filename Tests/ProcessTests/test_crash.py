@@ -20,7 +20,7 @@ from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE
 from history import Event, History, Violation
 
-ROUNDS = int(os.environ.get("ROUNDS", "50"))
+ROUNDS = int(os.environ.get("ROUNDS", "25"))
 WRITERS = 6
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 

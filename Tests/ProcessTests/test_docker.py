@@ -133,7 +133,7 @@ def test_a_cluster_is_soon_healthy(cluster, capsys):
 
 
 @pytest.mark.bounded(1000)
-@pytest.mark.parametrize("cluster", ["static", "tls-dns", *(["tls-discovery"] if os.environ.get("ALL_WAYS") else [])], indirect=True)
+@pytest.mark.parametrize("cluster", ["tls-dns", *(["static", "tls-discovery"] if os.environ.get("ALL_WAYS") else [])], indirect=True)
 def test_the_stories_in_containers(engine, cluster):
     cluster.up()
     founding, log = FOUNDING[cluster.topology.bootstrap], cluster.log(0)
@@ -148,8 +148,6 @@ def test_the_stories_in_containers(engine, cluster):
         kept = cluster.everything(0)
         engine.reboot()
         until(lambda: cluster.everything(None) == kept, "the cluster is back after a reboot")
-    if cluster.topology.way == "static":
-        a_backup_is_restored_by_its_date_and_outlives_the_cluster(cluster)
 
 
 @pytest.fixture
@@ -159,7 +157,11 @@ def official(engine):
     return "etcd:3.5.16"
 
 
-def a_backup_is_restored_by_its_date_and_outlives_the_cluster(cluster):
+@pytest.mark.bounded(600)
+@pytest.mark.parametrize("cluster", ["static"], indirect=True)
+def test_a_backup_is_restored_by_its_date_and_outlives_the_cluster(cluster):
+    cluster.up()
+    assert FOUNDING["static"] in cluster.log(0)
     kept = cluster.everything(0)
     cluster.compose("--profile", "backup", "up", "--detach", "--wait", "backup")
     until(lambda: "revision" in cluster.engine.docker("exec", "etcd-backup-1", "etcd-backup", "list", "-w", "simple"),

@@ -46,7 +46,7 @@ def stories():
 
 
 @pytest.mark.bounded(900)
-@pytest.mark.parametrize("way", WAYS if os.environ.get("ALL_WAYS") else ["static", "dns", "tls-discovery"])
+@pytest.mark.parametrize("way", WAYS if os.environ.get("ALL_WAYS") else ["static", "tls-discovery"])
 def test_the_readmes_stories(engine, shell, way):
     compose = "docker compose" if way == "static" else f"docker compose -f compose/{way}.yml"
     commands = list(stories())

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdPlatform
 import Synchronization
 

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Runs the process tests in which threads share most against members that ThreadSanitizer watches, and fails if it reports anything.
 # The build has its own folder. Arguments take the place of the usual tests, and go to pytest.
+# The sanitizer does not see reference counts. So it also reports an array that two threads have shared and one changes later: hand it over instead.
 set -eu
 cd "$(dirname "$0")/.."
 scratch=.build/races

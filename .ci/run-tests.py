@@ -125,7 +125,7 @@ STAGES = [
     ],
 ]
 
-# These suites take two thirds of the time of all unit tests.
+# These suites take half of the time of all unit tests.
 SLOW_SUITES = "FuzzTests|PeerSnapshotTests|SnapshotPipeTests|HostilePeerTests|SharedWatchesModelTests|KeyIndexTests|DamageTests|WorldTests"
 # The debug build has all programs, and a change to one module compiles little more than that.
 DEBUG_PROGRAMS = [

@@ -57,12 +57,12 @@ struct OpenBatch: ~Copyable {
     mutating func take(loop: UInt8, deliveredBytes: Int, queuedBytes: Int) -> RequestBatch {
         // The next batch is about as large. The allocator is quickest with blocks below a kilobyte, and a lone request needs no more.
         let capacity = max(bytes.count, 512)
+        let signals = exchange(&self.signals, with: [])
         let taken = RequestBatch(
             loop: loop, block: bytes.freeze(), requests: requests, signals: signals, callers: callers, deliveredBytes: deliveredBytes,
             queuedBytes: queuedBytes)
         bytes.reserve(capacity)
         requests.removeAll(keepingCapacity: true)
-        if !signals.isEmpty { signals.removeAll(keepingCapacity: true) }
         callers.removeAll(keepingCapacity: true)
         number += 1
         lastClient = 0

@@ -209,7 +209,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         if !requests.isEmpty {
             replica.post(
                 .requests(RequestBatch(loop: index, block: bytes.freeze(), requests: requests, deliveredBytes: deliveredBytes)))
-            requests.removeAll(keepingCapacity: true)
+            requests = []
         }
     }
 

@@ -77,7 +77,9 @@ def sim_counts(output: str) -> tuple[int, int, int]:
 
 
 # Compilers and the simulator keep a core busy and have no real time in them, so that they give way to the suites that have.
-YIELDING = ["nice", "-n", "19"]
+# `nice` is only for systems that refuse the other: under root, SwiftPM gives its compilers the usual niceness again.
+IDLE = ["chrt", "--idle", "0"]
+YIELDING = IDLE if subprocess.run([*IDLE, "true"], capture_output=True).returncode == 0 else ["nice", "-n", "19"]
 # Nobody debugs these builds, and the compiler saves time by that.
 LEAN = ["-debug-info-format", "none"]
 # All that is shipped but the simulator, of which the tests have a build with planted bugs.

@@ -17,9 +17,9 @@ build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev 
     protobuf-compiler libprotobuf-dev python3 make git binutils"
 # `openssl` makes certificates, `ip` makes the networks that the partition tests cut, h2load measures, the shells read etcdctl's completion scripts,
 # systemd-analyze reads the unit, dnsmasq serves names, curl sends the README's requests, cfssl and easyrsa make certificates as
-# Kubernetes' manual does, bindfs is a file system in user space, and libseccomp loads the unit's filter.
+# Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, and xz unpacks the stored formats.
 test_packages="python3-venv openssl iproute2 nghttp2-client mount util-linux e2fsprogs zsh fish systemd dnsmasq-base curl
-    golang-cfssl easy-rsa bindfs libseccomp2"
+    golang-cfssl easy-rsa bindfs libseccomp2 xz-utils"
 
 say() { echo "setup: $*"; }
 

@@ -377,6 +377,11 @@ def test_downgrades(both):
                          f"the downgrade at every member of the {side.label}") for side in both.sides]
         assert enabled == [True, True]
     carried_out("ENABLE")
+    # Since 3.6 the leader soon lowers the cluster's version to the target, and later targets are judged by that.
+    lowered = one_minor(at["ours"], 1)
+    until(lambda: {json.loads(http(member.endpoint + "/version")[2])["etcdcluster"] for member in both.sides[1].cluster.members} == {lowered},
+          f"the version {lowered} at our members")
+    at["ours"] = lowered
     for action in ("VALIDATE", "ENABLE"):
         ask(action, 1)
         ask(action, 2)

@@ -4,6 +4,7 @@ of 3.6 use."""
 import hashlib
 import json
 import urllib.parse
+import uuid
 
 import pytest
 
@@ -60,7 +61,7 @@ def token(registry, request):
 
     def make(protocol, size=3):
         # A word of the test's name, so that the registry's log can be read.
-        made.append(Token(registry, protocol, f"{request.node.name.split('[')[0][5:25]}-{id(made)}-{len(made)}", size))
+        made.append(Token(registry, protocol, f"{request.node.name.split('[')[0][5:25]}-{uuid.uuid4().hex[:12]}-{len(made)}", size))
         return made[-1]
     yield make
     for one in made:

@@ -31,8 +31,12 @@ def test_client_threads_serve_as_one_and_end_together(stopped):
     """Each connection belongs to one of three threads. All see the same keys and events, and a stop drains all of them."""
     stopped.flags = ["--client-threads=3"]
     server = stopped.start()
-    names = [path.read_text().strip() for path in pathlib.Path(f"/proc/{server.process.pid}/task").glob("*/comm")]
-    assert sorted(name for name in names if name.startswith("clients-")) == ["clients-1", "clients-2"]
+
+    def threads():
+        names = [path.read_text().strip() for path in pathlib.Path(f"/proc/{server.process.pid}/task").glob("*/comm")]
+        return sorted(name for name in names if name.startswith("clients-"))
+    # A thread takes its name when it first runs.
+    until(lambda: threads() == ["clients-1", "clients-2"], lambda: f"two more threads for clients: {threads()}")
     clients = [Client(server.address) for _ in range(6)]
     create = watch.WatchRequest(create_request=watch.WatchCreateRequest(key=b"k", range_end=b"l"))
     streams = [

@@ -23,7 +23,7 @@ package enum DataDirectoryError: Error, Hashable, Sendable, CustomStringConverti
             return "data directory: \(error)"
         case .log(let error): return "data directory: \(error)"
         case .notADirectory(let path):
-            return "data directory: \(path) is not a directory. Remove it, or choose another directory with --data-dir."
+            return "data directory: \(path) is not a directory. Move it away, or choose another directory with --data-dir."
         case .notWritable(let path):
             return "data directory: \(path) is not writable. \(FileAccess.write.advice(for: path))"
         case .memberFolder(let path):
@@ -37,11 +37,11 @@ package enum DataDirectoryError: Error, Hashable, Sendable, CustomStringConverti
             return "data directory: \(path) has layout \(found), but this program knows layouts up to \(DataDirectory.layout). "
                 + "Use the release that wrote it, or a newer one."
         case .damagedIncarnation(let path, let found):
-            return "data directory: \(path) should hold 16 hexadecimal digits, but holds \"\(found.prefix(40))\". Restore the directory from a "
-                + "backup, or remove the member from its cluster and add it again with an empty directory."
+            return "data directory: \(path) should hold 16 hexadecimal digits, but holds \"\(found.prefix(40))\". "
+                + "\(Advice.replaceMember)."
         case .logMissing(let path, let snapshot):
-            return "data directory: there is a snapshot \(snapshot), but no log in \(path). Put the log back, restore the directory from a backup, "
-                + "or remove the member from its cluster and add it again with an empty directory."
+            return "data directory: there is a snapshot \(snapshot), but no log in \(path). Check --wal-dir, or put the log back. "
+                + "\(Advice.replaceMember)."
         }
     }
 }

@@ -11,6 +11,8 @@ package struct WALReader {
     package enum Use: Sendable {
         /// Segments are locked, and repaired where needed.
         case append
+        /// The same, but `.snap` files that the log does not confirm stay until the caller knows that it is the right log.
+        case trial
         /// Nothing is changed: for tools that read a copy or a stopped member's log.
         case inspection
     }
@@ -20,6 +22,8 @@ package struct WALReader {
         package let log: RecoveredLog
         /// The .snap file from which the log was read; nil when the log begins at index 0.
         package let snapshot: RaftSnapshot?
+        /// Those that `Use.trial` has left.
+        package let unconfirmed: [SnapName]
         let directory: String
         let segments: [WALSegmentFile]
     }
@@ -75,10 +79,13 @@ package struct WALReader {
         var unconfirmed: [SnapName] = []
         for name in candidates.reversed() {
             guard let snapshot = try load(name, from: snapshots) else { continue }
-            do {
+            do throws(WALFileError) {
                 let log = try read(from: WALSnapshot(index: snapshot.index, term: snapshot.term))
+                if let recorded = log.snapshot.configuration, !Self.haveSameMembers(recorded, snapshot.configuration) {
+                    throw WALFileError.log(WALError(.snapshotOfOthers(name)))
+                }
                 try remove(unconfirmed, from: snapshots)
-                return recovered(log, snapshot)
+                return recovered(log, snapshot, unconfirmed)
             } catch {
                 guard case .log(let problem) = error, problem.isAboutSnapshot else { throw error }
                 notice("snapshot file \(name) is not confirmed by the log and is skipped: \(problem)")
@@ -87,7 +94,11 @@ package struct WALReader {
         }
         let log = try read(from: WALSnapshot())
         try remove(unconfirmed, from: snapshots)
-        return recovered(log, nil)
+        return recovered(log, nil, unconfirmed)
+    }
+
+    private static func haveSameMembers(_ one: ConfigurationState, _ other: ConfigurationState) -> Bool {
+        Set(one.voters + one.learners) == Set(other.voters + other.learners)
     }
 
     /// A file that the log does not confirm was written just before a crash. If it stayed, the purge would take it for the newest and
@@ -97,8 +108,9 @@ package struct WALReader {
         try asLogWork { () throws(FileError) in try snapshots.remove(unconfirmed) }
     }
 
-    private func recovered(_ log: RecoveredLog, _ snapshot: RaftSnapshot?) -> Recovered {
-        Recovered(log: log, snapshot: snapshot, directory: directory, segments: log.segments.compactMap { opened[$0] })
+    private func recovered(_ log: RecoveredLog, _ snapshot: RaftSnapshot?, _ unconfirmed: [SnapName]) -> Recovered {
+        Recovered(
+            log: log, snapshot: snapshot, unconfirmed: use == .trial ? unconfirmed : [], directory: directory, segments: log.segments.compactMap { opened[$0] })
     }
 
     private func load(_ name: SnapName, from snapshots: SnapFiles) throws(WALFileError) -> RaftSnapshot? {
@@ -106,7 +118,7 @@ package struct WALReader {
         switch loaded {
         case .success(let snapshot): return snapshot
         case .failure(let failure):
-            guard use == .append else {
+            guard use != .inspection else {
                 notice("snapshot file \(name) is damaged and is skipped: \(failure)")
                 return nil
             }
@@ -141,8 +153,8 @@ package struct WALReader {
     private mutating func open(_ name: WALSegmentName) throws(WALFileError) -> WALSegmentFile {
         if let open = opened[name] { return open }
         let path = "\(directory)/\(name)"
-        let file = try asLogWork { () throws(FileError) in try FileDescriptor(path, use == .append ? .write : []) }
-        if use == .append {
+        let file = try asLogWork { () throws(FileError) in try FileDescriptor(path, use == .inspection ? [] : .write) }
+        if use != .inspection {
             guard try asLogWork({ () throws(FileError) in try file.lockExclusively() }) else { throw .locked(path: path) }
         }
         let segment = WALSegmentFile(name: name, file: file)
@@ -151,7 +163,7 @@ package struct WALReader {
     }
 
     private func repair(_ segment: WALSegmentFile, _ tear: WALError.Tear, at offset: Int) throws(WALFileError) {
-        guard use == .append else {
+        guard use != .inspection else {
             notice("\(tear) in \(segment.name) at offset \(offset); the log is read up to there")
             return
         }

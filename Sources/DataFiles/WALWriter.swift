@@ -23,7 +23,7 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     let limits: WALLimits
     /// Without syncs the log survives the process but not the machine.
     let isSyncing: Bool
-    let metadataBytes: Bytes
+    var metadataBytes: Bytes
     var encoder: WALEncoder
     /// Encoded records that are not yet written.
     var pending = ByteBuffer()
@@ -125,6 +125,11 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
         // After a snapshot from the leader, the log continues behind that snapshot.
         if lastIndex < snapshot.index { lastIndex = snapshot.index }
         try save(newState, sync: true)
+    }
+
+    /// Where the segments are that a start would read.
+    package var files: [(path: String, place: FilePlace)] {
+        segments.map { ($0.file.path, FilePlace(of: $0.file.descriptor, path: $0.file.path)) }
     }
 
     /// Releases the segments that hold only entries up to `index`, so that the purge may remove them.

@@ -2,21 +2,37 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import Glibc
 import Member
 import MemberFlags
 import Service
+import Synchronization
 
 /// The service's own store: a member without others, which only this process can reach. Its sockets lie beside its data directory.
 enum TokenStore {
     /// Sockets have short paths (unix(7)).
     private static let pathBytesMax = 107
 
+    /// Stays open as long as the process.
+    private static let folderDescriptor = Mutex<Int32?>(nil)
+
+    /// Makes the directory, and returns a path to it that is short enough.
+    private static func socketFolder(_ directory: String) throws(StartError) -> String {
+        do throws(FileError) {
+            try Files.makeDirectories(directory)
+            guard "\(directory)/members.sock".utf8.count > pathBytesMax else { return directory }
+            let folder = try FileDescriptor(directory, .directory)
+            let descriptor = folderDescriptor.withLock { kept in
+                kept = kept ?? fcntl(folder.descriptor, F_DUPFD_CLOEXEC, 0)
+                return kept ?? -1
+            }
+            return "/proc/self/fd/\(descriptor)"
+        } catch { throw StartError("--data-dir: \(error)") }
+    }
+
     static func start(in directory: String, logger: Logger) throws(StartError) -> Member {
-        let sockets = ["members.sock", "clients.sock"].map { "\(directory)/\($0)" }
-        guard let longest = sockets.max(by: { $0.utf8.count < $1.utf8.count }), longest.utf8.count <= pathBytesMax else {
-            throw StartError("--data-dir is \"\(directory)\": its path is too long for a socket; use one of at most 90 characters")
-        }
-        do throws(FileError) { try Files.makeDirectories(directory) } catch { throw StartError("--data-dir: \(error)") }
+        let folder = try socketFolder(directory)
+        let sockets = ["members.sock", "clients.sock"].map { "\(folder)/\($0)" }
         let arguments = [
             "--name=discovery", "--data-dir=\(directory)/store", "--listen-peer-urls=unix://\(sockets[0])",
             "--listen-client-urls=unix://\(sockets[1])",
@@ -33,6 +49,7 @@ enum TokenStore {
     }
 
     static func client(of directory: String) -> ClientConfiguration {
-        ClientConfiguration(endpoints: [Endpoint("unix://\(directory)/clients.sock")])
+        // If the directory cannot be made, `start` says so.
+        ClientConfiguration(endpoints: [Endpoint("unix://\((try? socketFolder(directory)) ?? directory)/clients.sock")])
     }
 }

@@ -42,9 +42,13 @@ package final class LastLine: Sendable {
             var place = unsafe UnsafeMutableBufferPointer(rebasing: text[timeStart..<timeStart + WallTime.microsecondsTextBytes]).mutableSpan
             WallTime.write(microseconds: Int64(time.tv_sec) * 1_000_000 + Int64(time.tv_nsec) / 1000, to: &place)
         }
-        for descriptor in descriptors { unsafe _ = write(descriptor, text.baseAddress, text.count) }
+        for descriptor in descriptors {
+            // A full pipe must not keep the process from ending.
+            var room = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+            if unsafe poll(&room, 1, 1000) != 0 { unsafe _ = write(descriptor, text.baseAddress, text.count) }
+        }
         for index in unsafe files.indices {
-            let descriptor = unsafe open(files[index], O_WRONLY | O_APPEND | O_CLOEXEC)
+            let descriptor = unsafe open(files[index], O_WRONLY | O_APPEND | O_CLOEXEC | O_NONBLOCK)
             unsafe _ = write(descriptor, text.baseAddress, text.count)
         }
         _exit(1)

@@ -45,6 +45,17 @@
         case renewalForgotten
         /// Each member decides by its own clock whether a lease has expired.
         case applyByLocalClock
+
+        // Broken surroundings and operators' mistakes
+        /// A leader whose disk stalls goes on leading (15247).
+        case stalledLeaderStays
+        /// Leases run on while their only member stands still.
+        case leaseRunsDuringPause
+        /// A new member answers before it has caught up.
+        case newMemberAnswers
+        /// Members that were restored from different snapshots form one cluster (9096).
+        case originIgnored
+
         // Keys and watches
         /// Watchers miss the changes that a snapshot brought.
         case watchGapAfterSnapshot

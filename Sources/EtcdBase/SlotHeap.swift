@@ -35,6 +35,11 @@ package struct SlotHeap {
         }
     }
 
+    /// Adds `distance` to all ranks, in O(n).
+    package mutating func shift(by distance: Int64) {
+        for place in nodes.indices { nodes[place].rank += distance }
+    }
+
     /// Has no effect when the slot isn't in the heap.
     package mutating func remove(_ slot: UInt32) {
         guard contains(slot) else { return }

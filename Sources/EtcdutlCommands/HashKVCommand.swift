@@ -2,7 +2,7 @@ import CommandLine
 import EtcdBase
 import Offline
 
-/// `etcdutl hashkv`: the hash that members compare with each other, computed for a snapshot file or a Go member's database.
+/// `etcdutl hashkv`: the hash that members compare with each other, computed for a snapshot file or a stopped member's database.
 enum HashKVCommand {
     static let command = Command(
         "hashkv", arguments: "<filename>", "Compute the hash by which members compare their data",
@@ -14,8 +14,9 @@ enum HashKVCommand {
             guard input.arguments.count == 1 else { throw ToolError("hashkv requires exactly one argument", status: 128) }
             let revision = input.flags.int("rev")
             guard revision >= 0 else { throw ToolError("--rev=\(revision): a revision is not negative; 0 is the latest", status: 128) }
-            _ = try SnapshotInput(input.arguments[0])
-            StandardStreams.output(text(try FileHash(of: input.arguments[0], revision: revision), format))
+            let file = try PortableSnapshot(input.arguments[0])
+            defer { withExtendedLifetime(file) {} }
+            StandardStreams.output(text(try FileHash(of: file.path, revision: revision), format))
         }
     }
 

@@ -70,6 +70,7 @@ enum MigrateCommand {
         try Files.rename(building, to: "\(snap)/db")
         try Files.syncDirectory(snap)
         for name in try Files.list(snap) where name.hasPrefix("lmdb") { try Files.remove("\(snap)/\(name)") }
+        if try Files.kind(member.directory.formerGoDatabase) != nil { try Files.remove(member.directory.formerGoDatabase) }
         try Files.syncDirectory(snap)
         Logger.tool.info(
             "the data directory is ready for a Go etcd",

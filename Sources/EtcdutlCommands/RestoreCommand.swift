@@ -28,7 +28,7 @@ enum RestoreCommand {
                 CommandFlag("initial-cluster-token", nil, .string, "etcd-cluster", "name of the new cluster, to keep it apart from others"),
                 CommandFlag("initial-advertise-peer-urls", nil, .string, "http://localhost:2380", "this member's URLs in --initial-cluster"),
                 CommandFlag("name", nil, .string, "default", "this member's name in --initial-cluster"),
-                CommandFlag("skip-hash-check", nil, .bool, "false", "take a file without a checksum, such as a Go member's copied database"),
+                CommandFlag("skip-hash-check", nil, .bool, "false", "take a file without a checksum, such as a stopped member's database"),
                 CommandFlag("initial-memory-map-size", nil, .uint, mapSize, "has no effect here"),
                 CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision, so that clients never see one again that they have seen"),
                 CommandFlag("mark-compacted", nil, .bool, "false", "have all watches begin anew; always together with --bump-revision"),

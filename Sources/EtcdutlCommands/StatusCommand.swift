@@ -12,10 +12,10 @@ enum StatusCommand {
         EtcdutlProgram.reporting { () throws(ToolError) in
             let format = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("snapshot status requires exactly one argument", status: 128) }
-            // Reports a file that can't be a snapshot with a clearer message.
-            _ = try SnapshotInput(input.arguments[0])
+            let file = try PortableSnapshot(input.arguments[0])
+            defer { withExtendedLifetime(file) {} }
             let status: BoltStatus
-            do throws(BoltError) { status = try BoltStatus(of: input.arguments[0]) } catch { throw ToolError("\(error)") }
+            do throws(BoltError) { status = try BoltStatus(of: file.path) } catch { throw ToolError("\(error)") }
             StandardStreams.output(text(status, format))
         }
     }

@@ -180,6 +180,21 @@ package struct Lessor: ~Copyable {
         }
     }
 
+    /// A renewal has come that cannot be answered yet. The lease must not end while it waits.
+    package mutating func keep(_ id: LeaseID, now: Instant) {
+        guard isPrimary, let slot = slots[id], leases[Int(slot)].deadline > now else { return }
+        let deadline = Swift.max(leases[Int(slot)].deadline, now + .seconds(leases[Int(slot)].ttl))
+        leases[Int(slot)].deadline = deadline
+        due.set(slot, rank: deadline.nanoseconds)
+    }
+
+    /// No renewal could come for so long, and that time does not count. O(n).
+    package mutating func postponeDeadlines(by time: Interval) {
+        guard isPrimary else { return }
+        for slot in leases.indices where leases[slot].id != .zero { leases[slot].deadline = leases[slot].deadline + time }
+        due.shift(by: time.nanoseconds)
+    }
+
     package struct Status: Equatable {
         package var grantedTTL: Int64
         /// Seconds left, rounded down; 0 if the lease has expired.

@@ -41,6 +41,8 @@ package final class Member {
     /// Nil: there is none.
     private(set) var audit: AuditLog?
     private var failure: String?
+    /// The member stops in order, but not with success.
+    private var hasLostFile = false
     var isStopping = false
     private var drainedCount = 0
 
@@ -61,6 +63,8 @@ package final class Member {
         case ready
         case removed
         case failed(String)
+        /// A file that the member writes is no longer in its data directory.
+        case lostFile(String)
         /// The last connection of one more client loop is closed.
         case drained
         /// The replica's thread has got to an `echo`.
@@ -180,9 +184,10 @@ package final class Member {
     }
 
     private func makePeers(_ found: Bootstrapped, _ connections: Int, _ status: SharedStatus, _ dialer: Dialer) -> PeerThread {
-        let identity = PeerIdentity(
+        var identity = PeerIdentity(
             memberID: found.memberID, clusterID: found.clusterID, serverVersion: Release.etcdVersion.description,
             peerURLs: flags.advertisePeerURLs.map(\.text), incarnation: found.directory.incarnation)
+        identity.origin = found.origin
         let control = control
         var configuration = ReplicaConfiguration(flags)
         (configuration.memberID, configuration.clusterID) = (found.memberID, found.clusterID)
@@ -227,7 +232,7 @@ package final class Member {
                             segmentsKept: Int(clamping: flags.maxWALs), snapshotsKept: Int(clamping: flags.maxSnapshots), inbox: logInbox.inbox,
                             replica: replicaInbox, peers: peerWork, logger: logger, metrics: metrics,
                             space: SpaceGuard(parts.walDirectory, data: directory.snap),
-                            lookInterval: flags.heartbeatInterval)
+                            lookInterval: flags.heartbeatInterval, onLoss: { control.post(.lostFile($0)) })
                     }
                 })
             threads.append(
@@ -235,7 +240,7 @@ package final class Member {
                     var thread = BackgroundThread(
                         writer: parts.writer, mapBytes: Bootstrap<HTTPRemotePeers>.mapBytes(flags), directory: directory.snap,
                         inbox: backgroundInbox, replica: replicaInbox, logger: logger, metrics: metrics, pause: flags.compactionSleepInterval,
-                        rowsPerSlice: flags.compactionBatchLimit)
+                        rowsPerSlice: flags.compactionBatchLimit, onLoss: { control.post(.lostFile($0)) })
                     thread.run()
                 })
             threads.append(
@@ -295,6 +300,9 @@ package final class Member {
         guard failure == nil else { return 1 }
         tracing?.stop()
         for thread in threads.reversed() { thread.join() }
+        // The last writes may have failed.
+        handler.turn(now: Clock.now)
+        guard failure == nil, !hasLostFile else { return 1 }
         logger.info("closed etcd server", ["name": .string(flags.name), "data-dir": .string(flags.dataDirectory)])
         return 0
     }
@@ -317,6 +325,7 @@ package final class Member {
                 case .ready: member.becameReady()
                 case .removed: member.removed()
                 case .failed(let reason): member.failed(reason)
+                case .lostFile(let what): member.lost(what)
                 case .drained: member.drained()
                 case .alive: member.service.tell(.alive)
                 }
@@ -326,6 +335,7 @@ package final class Member {
     }
 
     private func becameReady() {
+        guard !isStopping else { return }
         isReady = true
         logger.info("ready to serve client requests")
         service.tell(.ready)
@@ -347,7 +357,9 @@ package final class Member {
     private func removed() {
         guard !isStopping else { return }
         logger.warn("server error", ["error": .string("the member has been permanently removed from the cluster")])
-        logger.warn("data-dir used by this member must be removed", ["data-dir": .string(flags.dataDirectory)])
+        logger.warn(
+            "this data directory cannot run in its cluster again. Remove it only if that cluster is healthy: otherwise it may hold the last copy of "
+                + "the data, of which --force-new-cluster makes a new cluster", ["data-dir": .string(flags.dataDirectory)])
         stop()
     }
 
@@ -356,6 +368,19 @@ package final class Member {
         failure = reason
         logger.error("the member cannot go on", ["error": .string(reason)])
         loop.stop()
+    }
+
+    /// No call gets time to finish. The database gets its last batch, since it may be all that is left.
+    private func lost(_ what: String) {
+        guard !hasLostFile else { return }
+        (hasLostFile, isStopping) = (true, true)
+        let reason =
+            "\(what). No start would find what is written from now on. Put the files back and start again. If only the log is lost, etcdutl snapshot "
+            + "restore --skip-hash-check takes member/snap/lmdb. \(Advice.replaceMember)"
+        logger.error("the member cannot go on", ["error": .string(reason)])
+        service.tell(.stopping)
+        replicaInbox.post(.handOver)
+        close()
     }
 
     /// Streams end at once; running calls get five seconds to finish. A second signal does not wait for them.
@@ -377,24 +402,6 @@ package final class Member {
         for client in clients { client.commands.post(.stop) }
         loop.stop()
     }
-}
-
-/// Hands each thread the part that only it may own; each is taken once.
-final class ThreadParts: @unchecked Sendable {
-    let walDirectory: String
-    let writer: BackendWriter
-    private var replica: Replica?
-    private var wal: WALWriter?
-
-    init(replica: consuming Replica, wal: consuming WALWriter, walDirectory: String, writer: BackendWriter) {
-        self.walDirectory = walDirectory
-        self.writer = writer
-        self.replica = .some(replica)
-        self.wal = .some(wal)
-    }
-
-    func takeReplica() -> Replica { replica.take()! }
-    func takeWAL() -> WALWriter { wal.take()! }
 }
 
 /// Moves a client loop from the thread that makes it to its own.

@@ -31,7 +31,8 @@ package struct HealthPages {
         if let alarm = status.alarms.lazy.map({ $0.name ?? "UNKNOWN" }).first(where: { !excluded.contains($0) }) {
             return answerHealth(reply, failure: "ALARM \(alarm)")
         }
-        if !isSerializable, status.leader == .zero { return answerHealth(reply, failure: "RAFT NO LEADER") }
+        // The replica's refusal says why there is none.
+        if !isSerializable, status.leader == .zero, !status.isOutvoted { return answerHealth(reply, failure: "RAFT NO LEADER") }
         replica.ask(ReplicaQuestion(isSerializable ? .probeSerializable : .probeLinearizable), for: reply) { answer in
             if case .failure(_, let text) = answer { answerHealth(reply, failure: "RANGE ERROR:\(text)") } else { answerHealth(reply) }
         }

@@ -185,13 +185,16 @@ package struct SnapshotRestore {
     private func restoreDatabase(_ input: borrowing SnapshotInput, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> Bytes {
         let path = snap + "/lmdb"
         let mapBytes = Engine.mapBytes(forFileOf: input.bytes)
-        var work = try BoltImport(input.path, to: path, mapBytes: mapBytes)
+        let source = try PortableSnapshot(input.path, scratch: building)
+        defer { withExtendedLifetime(source) {} }
+        var work = try BoltImport(source.path, to: path, mapBytes: mapBytes)
         let total = digest == nil ? input.bytes : 2 * input.bytes
         while try work.step() == .more {
             progress((digest?.bytesRead ?? 0) + min(work.bytesRead, input.bytes), total)
             if let fault = digest?.fault { throw fault }
         }
         var backend = try Backend(try Engine.open(imported: path, mapBytes: mapBytes))
+        try checkVersion(of: backend)
         let writer = backend.makeWriter()
         logger.info("Trimming membership information from the backend...")
         trim(.members, &backend)
@@ -216,6 +219,18 @@ package struct SnapshotRestore {
         var text = ByteBuffer()
         v2.writeSnapshot(withKeys: false, into: &text)
         return Bytes(text.freeze())
+    }
+
+    /// No member would start on the result.
+    private func checkVersion(of backend: borrowing Backend) throws(ToolError) {
+        let newest = ClusterVersions.newestServed(by: ReplicaConfiguration().version)
+        let rows = [backend.value(.cluster, key: Array("clusterVersion".utf8)), backend.value(.meta, key: MetaKey.storageVersion.bytes)]
+        guard let version = rows.compactMap({ $0.flatMap { Version(String(decoding: $0, as: UTF8.self)) } }).max(), version.minorRelease > newest else {
+            return
+        }
+        throw ToolError(
+            "\(snapshot) is of a cluster at version \(version), and this release serves the data of versions up to \(newest). Restore it with the "
+                + "release that it comes from, or take a snapshot after etcdctl downgrade enable")
     }
 
     private func trim(_ bucket: Bucket, _ backend: inout Backend) {

@@ -26,6 +26,8 @@ package struct Replica: ~Copyable {
     let committedAtStart: LogIndex
     /// Linearizable reads that wait until enough is applied.
     var reads: ReadQueue
+    /// Requests that wait until this member has caught up with its cluster.
+    var early = EarlyRequests()
     /// Answers that are made piece by piece.
     var longAnswers = LongAnswers()
     /// The loops have yet to take many answers. Until the driver says otherwise, nothing is made that can wait.
@@ -43,6 +45,8 @@ package struct Replica: ~Copyable {
 
     /// Batches on their way into the database.
     var commits: CommitTracking
+    /// Whether the log's disk answers.
+    var disk = DiskWatch()
     /// Work of the background thread that is not done yet.
     var jobs = JobTracking()
     var compactions: CompactionTracking
@@ -55,6 +59,8 @@ package struct Replica: ~Copyable {
     var commitNews: CommitNews
     /// Membership changes, versions and comparisons of the data.
     var monitors = ClusterMonitors()
+    /// With which data the members began.
+    var origins: OriginMonitor
     /// What the driver was last told about the cluster.
     var published = PublishedCluster()
     var counted = ReplicaCounters()
@@ -86,6 +92,7 @@ package struct Replica: ~Copyable {
         compactions = CompactionTracking(configuration.autoCompaction, now: now)
         snapshots = SnapshotTracking(index: self.state.applied)
         leadership = Leadership(now: now)
+        origins = OriginMonitor(own: configuration.origin)
         commitNews = CommitNews(wait: configuration.commitNewsWait)
         meter = RequestMeter(clock: configuration.stopwatch)
         self.now = now
@@ -118,6 +125,8 @@ package struct Replica: ~Copyable {
         case link(MemberID, isUp: Bool)
         /// The member's appends come by a new connection from now on. Some may have gone astray before.
         case appendsBegin(from: MemberID)
+        /// More is known about the data with which the members began.
+        case origins(Origins)
         case snapshotSent(to: MemberID, succeeded: Bool)
         case callAnswered(UInt64, PeerAnswer)
         /// A computation with a password has ended.
@@ -134,7 +143,7 @@ package struct Replica: ~Copyable {
             case .persisted(_, let entries): entries.count
             case .peer(let messages): Self.weight(of: messages)
             case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .appendsBegin, .snapshotSent,
-                .callAnswered, .passwordDone, .diskSpace, .tick:
+                .origins, .callAnswered, .passwordDone, .diskSpace, .tick:
                 nil
             }
         }
@@ -151,7 +160,7 @@ package struct Replica: ~Copyable {
             // Index 0: the sender knows of a later term.
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero }
             case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .appendsBegin, .snapshotSent,
-                .callAnswered, .passwordDone, .diskSpace, .tick:
+                .origins, .callAnswered, .passwordDone, .diskSpace, .tick:
                 false
             }
         }
@@ -180,6 +189,7 @@ package struct Replica: ~Copyable {
             monitors.link(member, isUp: isUp, now: self.now)
             advanceFirstElection()
         case .appendsBegin(let member): appendsBegin(from: member)
+        case .origins(let known): (origins.known, origins.membershipVersion) = (known, nil)
         case .snapshotSent(let member, let succeeded): snapshotSent(to: member, succeeded: succeeded)
         case .callAnswered(let id, let answer): callAnswered(id, answer, into: &effects)
         case .passwordDone(let id, let result): passwordDone(id, result, into: &effects)
@@ -207,6 +217,7 @@ package struct Replica: ~Copyable {
         func consider(_ deadline: Instant?) { if let deadline, deadline < next { next = deadline } }
         consider(proposals.hasUnproposed ? now : proposals.nextDeadline)
         consider(reads.nextDeadline)
+        consider(early.nextDeadline)
         consider(passwords.nextDeadline)
         consider(leaseCalls.nextDeadline)
         consider(leadership.nextDeadline)
@@ -250,6 +261,9 @@ extension Replica {
         exchangeWithRaft(into: &effects)
         // An entry may have been applied in part, and no phase can go on from there.
         guard !state.store.backend.isDamaged else { return }
+        watchDisk(into: &effects)
+        compareOrigins(into: &effects)
+        admitEarlyRequests(into: &effects)
         proposeByItself(into: &effects)
         answerWaiting(into: &effects)
         // A second time, for what the two phases above have proposed, and for reads that have become proposals. Otherwise that would wait

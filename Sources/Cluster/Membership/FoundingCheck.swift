@@ -59,6 +59,7 @@ package enum FoundingCheck {
     static func replacing(_ me: ClusterMember, isRemoved: Bool) -> String {
         (isRemoved ? "To come back as a new member: " : "If it is lost, replace the member: etcdctl member remove \(me.id.hex), then ")
             + "etcdctl member add \(me.name.isEmpty ? "NAME" : me.name) --peer-urls=\(me.peerURLs.joined(separator: ",")), "
-            + "then start it with --initial-cluster-state=existing, the --initial-cluster that was printed, and an empty --data-dir"
+            + "then start it with --initial-cluster-state=existing, the --initial-cluster that was printed, and an empty --data-dir. "
+            + "Do so only if the member does not run elsewhere, and keep whatever is left of its data"
     }
 }

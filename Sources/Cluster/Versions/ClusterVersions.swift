@@ -6,6 +6,10 @@ package enum ClusterVersions {
     /// The version until all founding members have answered.
     package static let minimum = Version(3, 0)
 
+    /// Release 3.7 has the stored formats and the log entries of 3.6 (etcd's `schemaChanges` lists nothing for it). So a member of 3.6 can go on from
+    /// its data, and lowers the cluster's version when no member of 3.7 is left.
+    package static func newestServed(by own: Version) -> Version { own.minorRelease == Version(3, 6) ? Version(3, 7) : own.minorRelease }
+
     package enum Decision: Sendable, Equatable {
         case keep
         case set(Version)
@@ -39,6 +43,7 @@ package enum ClusterVersions {
             }
             return .set(target)
         }
+        if reports.allSatisfy({ $0?.server.map { $0.minorRelease < current.minorRelease } ?? false }) { return .set(lowest) }
         return current.minorRelease < lowest && current.major == lowest.major ? .set(lowest) : .keep
     }
 
@@ -52,7 +57,7 @@ package enum ClusterVersions {
 
     /// Why a member of release `own` must not run in a cluster of this version; nil if it may.
     package static func startRefusal(own: Version, cluster: Version?) -> String? {
-        guard let cluster, own.minorRelease < cluster.minorRelease else { return nil }
+        guard let cluster, newestServed(by: own) < cluster.minorRelease else { return nil }
         return "invalid downgrade; server version is lower than determined cluster version: this server is \(own), the cluster is at "
             + "\(cluster). Start a release of at least \(cluster.minorRelease), or downgrade the cluster first with the release it runs "
             + "(etcdctl downgrade enable)"

@@ -1,3 +1,4 @@
+import CEtcdSystem
 import EtcdBase
 import Glibc
 import Synchronization
@@ -36,20 +37,34 @@ package enum LogOutput: Sendable {
         }
     }
 
-    /// A line that can't be written is lost, because there is nowhere to report the failure.
-    func write(_ line: RawSpan, _ level: LogLevel) {
+    /// Waits as long as the output needs. False: the line is lost, and there is nowhere to report why.
+    @discardableResult
+    func write(_ line: RawSpan, _ level: LogLevel) -> Bool {
         switch self {
         case .memory(let collector): collector.append(line)
-        case .file(let file): try? file.append(line)
+        case .file(let file): return (try? file.append(line)) != nil
         case .journal(let journal): journal.append(line, level)
-        case .descriptor(let descriptor):
-            var written = 0
-            while written < line.byteCount {
-                let rest = line._extracting(unchecked: written, count: line.byteCount - written)
-                let count = unsafe rest.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }
-                if count > 0 { written += count } else if errno != EINTR { return }
+        case .descriptor(let descriptor): return Self.write(line, to: descriptor)
+        }
+        return true
+    }
+
+    private static func write(_ line: RawSpan, to descriptor: Int32) -> Bool {
+        var written = 0
+        while written < line.byteCount {
+            let rest = line._extracting(unchecked: written, count: line.byteCount - written)
+            let count = unsafe rest.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }
+            if count > 0 {
+                written += count
+            } else if errno == EAGAIN {
+                // Whoever shares the descriptor has made it non-blocking. Half a line would spoil the next one too.
+                var room = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+                unsafe _ = poll(&room, 1, -1)
+            } else if errno != EINTR {
+                return false
             }
         }
+        return true
     }
 }
 

@@ -13,6 +13,7 @@ package struct Logger: Sendable {
     private let threshold: LogThreshold
     let format: LogFormat
     let outputs: [LogOutput]
+    private let queues = LogQueues()
 
     package init(level: LogLevel = .info, format: LogFormat = .json, outputs: [LogOutput] = [.standardError]) {
         threshold = LogThreshold(level)
@@ -25,9 +26,11 @@ package struct Logger: Sendable {
     /// The logger for code that was not given one. Writes JSON of level info to standard error until `bootstrap`.
     package static var standard: Logger { installed.withLock { $0 } }
 
-    /// Makes this the standard logger. To be called once, at start.
+    /// Makes this the standard logger, whose outputs hold up nobody from now on (`LogQueue`). To be called once, at start, when signals are blocked.
     package static func bootstrap(_ logger: Logger) {
         installed.withLock { $0 = logger }
+        logger.queues.start(logger.outputs, logger.format)
+        atexit { Logger.standard.queues.flush() }
         LastLine.format.withLock { $0 = { logger.lastLine($0) } }
     }
 
@@ -40,8 +43,11 @@ package struct Logger: Sendable {
 
     /// Goes on in new files where the present ones have been renamed or removed.
     package func reopenFiles() {
-        for case .file(let file) in outputs {
-            do throws(FileError) { try file.reopen() } catch { warn("a log file cannot be opened again", ["error": .error(error)]) }
+        let complain: @Sendable (FileError) -> Void = { warn("a log file cannot be opened again", ["error": .error($0)]) }
+        let queues = queues.all
+        for queue in queues { queue.reopen(onFailure: complain) }
+        for case .file(let file) in outputs where queues.isEmpty {
+            do throws(FileError) { try file.reopen() } catch { complain(error) }
         }
     }
 
@@ -85,7 +91,9 @@ package struct Logger: Sendable {
         var out = ByteBuffer(capacity: 512)
         let line = LogLine(level: level, message: message, fields: fields, file: file, line: line)
         format.append(line, microseconds: Logger.wallMicroseconds(), to: &out)
-        for output in outputs { output.write(out.span, level) }
+        let queues = queues.all
+        for queue in queues { queue.write(out.span, level) }
+        for output in outputs where queues.isEmpty { output.write(out.span, level) }
     }
 
     private static func wallMicroseconds() -> Int64 {

@@ -7,6 +7,9 @@ package enum ProcessMetrics {
     package static func register(in registry: MetricsRegistry) {
         let started = Double(Clock.wallNanoseconds) / 1e9
         registry.sampled("process_cpu_seconds_total", help: "Processor time that this process has used.", isCounter: true, cpuSeconds)
+        registry.sampled("etcd_swift_log_lines_dropped_total", help: "Log lines that an output did not take.", isCounter: true) {
+            Double(LogQueue.droppedLines.load(ordering: .relaxed))
+        }
         registry.sampled("process_open_fds", help: "Open files and connections.", openDescriptors)
         registry.sampled("process_max_fds", help: "Files and connections that may be open at once.") { limit(RLIMIT_NOFILE.rawValue) }
         registry.sampled("os_fd_used", help: "The same as process_open_fds, under etcd's name.", openDescriptors)

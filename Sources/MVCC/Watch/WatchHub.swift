@@ -108,6 +108,17 @@ package struct WatchHub: ~Copyable {
         send(stream, .init(watchID: watchID, revision: store.currentRevision, canceled: true), into: &outputs)
     }
 
+    /// Cancels the stream's watchers that start at `revision` as compacted, if the store has not come so far. Their clients then list anew.
+    package mutating func cancelFuture(_ id: WatchStreamID, from revision: Int64, store: borrowing Store, into outputs: inout WatchOutputs) {
+        guard let stream = streamSlots[id], revision > store.currentRevision + 1 else { return }
+        var watcher = streams[Int(stream)].firstWatcher
+        while watcher != Self.none {
+            let record = watchers[Int(watcher)]
+            if record.state == .waiting, record.next == revision { cancelCompacted(watcher, store.currentRevision, into: &outputs) }
+            watcher = record.nextInStream
+        }
+    }
+
     /// The stream has ended. Nothing more is sent to it.
     package mutating func closeStream(_ id: WatchStreamID) {
         guard let stream = streamSlots.removeValue(forKey: id) else { return }

@@ -10,6 +10,7 @@ final class AuditLog: Sendable {
     private enum Work: Sendable {
         /// The time is in microseconds since 1970.
         case records([AuditRecord], at: Int64)
+        case reopen
         case stop
     }
 
@@ -37,9 +38,7 @@ final class AuditLog: Sendable {
     }
 
     /// Goes on in a new file if the present one has been renamed or removed.
-    func reopenFile() {
-        do throws(FileError) { try file.reopen() } catch { logger.warn("the audit log cannot be opened again", ["error": .error(error)]) }
-    }
+    func reopenFile() { inbox.post(.reopen) }
 
     /// `run` returns when everything that was added before is written.
     func stop() { inbox.post(.stop) }
@@ -53,13 +52,16 @@ final class AuditLog: Sendable {
             inbox.drain(into: &batch)
             var isStopping = false
             for work in batch {
-                guard case .records(let records, let time) = work else {
-                    isStopping = true
-                    continue
+                switch work {
+                case .records(let records, let time):
+                    for record in records { AuditLine.append(record, microseconds: time, to: &lines) }
+                    waiting.wrappingSubtract(records.count, ordering: .relaxed)
+                    if lines.count > 1 << 20 { write(&lines, &warnedAt) }
+                case .reopen:
+                    if !lines.isEmpty { write(&lines, &warnedAt) }
+                    do throws(FileError) { try file.reopen() } catch { logger.warn("the audit log cannot be opened again", ["error": .error(error)]) }
+                case .stop: isStopping = true
                 }
-                for record in records { AuditLine.append(record, microseconds: time, to: &lines) }
-                waiting.wrappingSubtract(records.count, ordering: .relaxed)
-                if lines.count > 1 << 20 { write(&lines, &warnedAt) }
             }
             batch.removeAll(keepingCapacity: true)
             let count = leftOut.exchange(0, ordering: .relaxed)

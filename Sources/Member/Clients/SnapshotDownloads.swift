@@ -33,6 +33,7 @@ final class SnapshotDownloads: TimerHandler {
         }
         if SnapshotTransfer.Content.areTooMany { endLongestSnapshot() }
         calls.streams[stream] = .snapshot(transfer)
+        transfer.log = SnapshotLog(beginning: file, to: server.clientAddress(stream).string, logger)
         scheduleSnapshotCheck()
         send(stream, transfer)
     }
@@ -49,6 +50,7 @@ final class SnapshotDownloads: TimerHandler {
     }
 
     private func endSnapshot(_ stream: StreamHandle, _ text: String) {
+        if case .snapshot(let transfer?) = calls.streams[stream] { transfer.log?.outcome = .failed(text) }
         calls.finish(stream, code: GRPCCode.resourceExhausted, text)
     }
 
@@ -107,8 +109,10 @@ final class SnapshotDownloads: TimerHandler {
                 if awaitingBytes.isEmpty { _ = loop.schedule(loop.now + Self.bytesInterval, self, tag: Self.bytesTag) }
                 return awaitingBytes.append(stream)
             }
+            transfer.log?.outcome = .sent
             calls.finish(stream)
         } catch {
+            transfer.log?.outcome = .failed("\(error)")
             calls.finish(stream, code: 2, "\(error)")
         }
     }

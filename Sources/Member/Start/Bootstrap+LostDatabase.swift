@@ -72,7 +72,7 @@ extension Bootstrap {
         try putAside(directory)
         // The log refers to none that is left. The next one needs the room.
         _ = try directory.snapshots.removeReceived()
-        return try assemble(directory, walDirectory, log, wal, .memory(MemoryDisk()), now: now)
+        return try assemble(directory, walDirectory, log, wal, .memory(MemoryDisk()), try storedOrigin(directory), now: now)
     }
 
     private func bytes(in directory: String) throws(FileError) -> Int64 {

@@ -18,6 +18,8 @@ struct Bootstrapped {
     let directory: DataDirectory
     let memberID: MemberID
     let clusterID: ClusterID
+    /// Nil: it is learnt from the leader.
+    let origin: Origin?
     /// Taken by the threads that own them.
     let parts: ThreadParts
 }
@@ -83,8 +85,9 @@ struct Bootstrap<Peers: RemotePeers> {
     private func begin(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
         for name in ["lmdb", "db"] where try Files.kind("\(directory.snap)/\(name)") != nil {
             throw StartError(
-                "there is a database \(directory.snap)/\(name), but no log in \(walDirectory): the log was lost or moved. Put it back, "
-                    + "restore the directory from a backup, or start with an empty --data-dir; nothing was changed")
+                "there is a database \(directory.snap)/\(name), but no log in \(walDirectory): the log was lost or moved, and nothing was changed. "
+                    + "Check --wal-dir, or put the log back. Without it, etcdutl snapshot restore --skip-hash-check makes a new cluster of that "
+                    + "database. \(Advice.replaceMember)")
         }
         // Whoever forces a cluster has data, and has named the wrong directory: an empty cluster would take the place of theirs.
         guard !flags.forceNewCluster else {
@@ -115,7 +118,8 @@ struct Bootstrap<Peers: RemotePeers> {
         logger.info(
             "starting local member",
             ["local-member-id": .string(cluster.me.id.hex), "cluster-id": .string(cluster.id.hex), "name": .string(flags.name)])
-        return try assemble(directory, walDirectory, log, wal, openEngine(directory), now: now)
+        let engine = try openEngine(directory)
+        return try assemble(directory, walDirectory, log, wal, engine, try newOrigin(of: Backend(engine), directory), now: now)
     }
 
     /// A founder that answers for another cluster has seen other records, perhaps before all were there: two clusters would come to work.
@@ -137,7 +141,7 @@ struct Bootstrap<Peers: RemotePeers> {
             switch FoundingCheck.judge(me: cluster.me, cluster: cluster.id, dataDirectory: flags.dataDirectory, answer) {
             case .sameFounding: break
             case .otherCluster(let text): others.append(text)
-            case .refusal(let text): throw StartError(text)
+            case .refusal(let text): throw StartError(RemoteCluster.twin(at: cluster.me.peerURLs, peers) ?? text)
             }
         }
         return others
@@ -170,6 +174,8 @@ struct Bootstrap<Peers: RemotePeers> {
     private func join(
         as place: JoinDecision<Peers>.Place, _ directory: DataDirectory, _ walDirectory: String, now: Instant
     ) throws -> Bootstrapped {
+        // What is left of an earlier member says nothing about this one.
+        if try Files.kind(directory.originFile) != nil { try Files.remove(directory.originFile) }
         let wal = try WALWriter.create(
             walDirectory, metadata: WALMetadata(memberID: place.me.id, clusterID: place.clusterID), unsafeNoSync: flags.unsafeNoFsync)
         logger.info(
@@ -177,7 +183,7 @@ struct Bootstrap<Peers: RemotePeers> {
             ["local-member-id": .string(place.me.id.hex), "cluster-id": .string(place.clusterID.hex), "name": .string(flags.name)])
         let log = FoundLog(
             memberID: place.me.id, clusterID: place.clusterID, remotes: place.members)
-        return try assemble(directory, walDirectory, log, wal, openEngine(directory), now: now)
+        return try assemble(directory, walDirectory, log, wal, openEngine(directory), nil, now: now)
     }
 
     // MARK: An old member
@@ -189,6 +195,7 @@ struct Bootstrap<Peers: RemotePeers> {
         if flags.discovery != nil, flags.settings?.text("discovery-srv").isEmpty == true {
             logger.info("the discovery token is ignored, since this member has data", ["wal-dir": .string(walDirectory)])
         }
+        try refuseCopiedSnapshot(directory)
         do {
             guard directory.hasDatabase else { throw LostDatabase(reason: "there is none") }
             return try resume(directory, walDirectory, now: now)
@@ -198,25 +205,26 @@ struct Bootstrap<Peers: RemotePeers> {
         }
     }
 
-    func readLog(_ walDirectory: String, _ directory: DataDirectory) throws(WALFileError) -> WALReader.Recovered {
+    func readLog(_ walDirectory: String, _ directory: DataDirectory, use: WALReader.Use = .append) throws(WALFileError) -> WALReader.Recovered {
         let logger = logger
-        return try WALReader.recover(walDirectory, snapshots: directory.snapshots) { notice in
+        return try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: use) { notice in
             logger.warn("write-ahead log", ["notice": .string(notice)])
         }
     }
 
     /// Goes on from the log and the database.
     func resume(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
-        let recovered = try readLog(walDirectory, directory)
+        let recovered = try readLog(walDirectory, directory, use: .trial)
         var found = FoundLog(recovered)
+        let (engine, checked) = try checkedDatabase(for: found, hasAllChanges: recovered.log.hasAllChanges, directory, walDirectory)
+        var origin = checked
+        try directory.snapshots.remove(recovered.unconfirmed)
         var wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
-        let engine = try upToDate(openEngine(directory), directory, found)
         if flags.forceNewCluster {
-            // What is forced stays in the log, so that the database has to be readable before.
             let database = try Backend(engine)
-            database.scanRows { _, _, _ in true }
-            if let fault = database.fault { throw fault }
-            try force(&found, &wal)
+            // This reads all of the database. What is forced stays in the log, so that it has to be readable before.
+            origin = try newOrigin(of: database, directory)
+            try force(&found, &wal, removed: (try? Membership(clusterID: found.clusterID, from: database).removed) ?? [])
         }
         logger.info(
             "restarting local member",
@@ -224,16 +232,26 @@ struct Bootstrap<Peers: RemotePeers> {
                 "local-member-id": .string(found.memberID.hex), "cluster-id": .string(found.clusterID.hex),
                 "commit-index": .uint(found.state.commit.rawValue), "entries": .int(Int64(found.entries.count)),
             ])
-        return try assemble(directory, walDirectory, found, wal, engine, now: now)
+        return try assemble(directory, walDirectory, found, wal, engine, origin, now: now)
     }
 
-    private func force(_ found: inout FoundLog, _ wal: inout WALWriter) throws {
+    private func force(_ found: inout FoundLog, _ wal: inout WALWriter, removed: Set<MemberID>) throws {
         let forced = try ForcedCluster(
             found.memberID, peerURLs: flags.advertisePeerURLs.map(\.text), configuration: found.snapshot?.configuration,
-            base: found.base.index, entries: found.entries, state: found.state)
-        try wal.save(forced.added, forced.state, sync: true)
+            base: found.base.index, entries: found.entries, state: found.state, removed: removed, spareID: MemberID(Entropy.number() | 1))
         found.entries += forced.added
         found.state = forced.state
+        if forced.me == found.memberID {
+            try wal.save(forced.added, forced.state, sync: true)
+        } else {
+            logger.warn(
+                "this member had been removed from its cluster, and founds the new one under another id",
+                ["former-member-id": .string(found.memberID.hex), "local-member-id": .string(forced.me.hex)])
+            found.memberID = forced.me
+            try wal.rewrite(
+                as: WALMetadata(memberID: forced.me, clusterID: found.clusterID), after: found.snapshot?.record ?? WALSnapshot(),
+                entries: found.entries, forced.state)
+        }
         logger.info(
             "forcing restart member",
             [
@@ -244,8 +262,8 @@ struct Bootstrap<Peers: RemotePeers> {
 
     // MARK: Both
 
-    /// Opens the database. In a Go member's directory, imports its database first and leaves the original unchanged.
-    private func openEngine(_ directory: DataDirectory) throws(BackendError) -> Engine {
+    /// Opens the database. In a Go member's directory, imports its database first.
+    func openEngine(_ directory: DataDirectory) throws(BackendError) -> Engine {
         let path = directory.database
         let mapBytes = Self.mapBytes(flags)
         do throws(BackendError) {
@@ -261,7 +279,7 @@ struct Bootstrap<Peers: RemotePeers> {
     }
 
     /// A `.snap` file newer than the database came from the leader with a database of its own, whose import was interrupted.
-    private func upToDate(_ engine: Engine, _ directory: DataDirectory, _ found: FoundLog) throws -> Engine {
+    func upToDate(_ engine: Engine, _ directory: DataDirectory, _ found: FoundLog) throws -> Engine {
         let applied = try engine.appliedIndex()
         let index = found.base.index
         let received = ReceivedDatabase.path(in: directory.snap, index: index)
@@ -291,15 +309,18 @@ struct Bootstrap<Peers: RemotePeers> {
 
     func assemble(
         _ directory: DataDirectory, _ walDirectory: String, _ found: FoundLog, _ wal: consuming WALWriter, _ engine: Engine,
-        now: Instant
+        _ origin: Origin?, now: Instant
     ) throws -> Bootstrapped {
+        var configuration = replicaConfiguration
+        configuration.origin = origin
         let recovered = try Replica.recover(
-            replicaConfiguration, from: found, engine: engine,
+            configuration, from: found, engine: engine,
             places: .init(database: directory.snap, log: walDirectory), wallMilliseconds: Clock.wallNanoseconds / 1_000_000,
             random: RandomSource(seed: Entropy.number()), now: now)
+        try putGoDatabaseAside(directory)
         let writer = recovered.writer
         return Bootstrapped(
-            directory: directory, memberID: found.memberID, clusterID: found.clusterID,
+            directory: directory, memberID: found.memberID, clusterID: found.clusterID, origin: origin,
             parts: ThreadParts(replica: recovered.takeReplica(), wal: wal, walDirectory: walDirectory, writer: writer))
     }
 }

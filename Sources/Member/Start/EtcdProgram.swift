@@ -36,15 +36,19 @@ package enum EtcdProgram {
         }
         switch invocation {
         case .help(let text):
-            StandardStreams.outputLine(text)
-            exit(0)
+            end(printing: text)
         case .version:
-            StandardStreams.outputLine(
-                "etcd Version: \(Release.etcdVersion)\nServer: \(Release.name) \(Release.version)\nOS/Arch: \(Release.platform)")
-            exit(0)
+            end(printing: "etcd Version: \(Release.etcdVersion)\nServer: \(Release.name) \(Release.version)\nOS/Arch: \(Release.platform)")
         case .serve(let flags, let warnings):
             exit(serve(flags, warnings, arguments, proxy))
         }
+    }
+
+    private static func end(printing text: String) -> Never {
+        StandardStreams.outputLine(text)
+        guard let failure = StandardStreams.outputFailure else { exit(0) }
+        StandardStreams.errorLine("Error: \(failure)")
+        exit(1)
     }
 
     private static func serve(_ flags: EtcdConfiguration, _ warnings: [String], _ arguments: [String], _ proxy: Proxy) -> Int32 {

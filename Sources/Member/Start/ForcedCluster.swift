@@ -9,13 +9,18 @@ import Storage
 /// All of its entries count as committed. The member may have acknowledged the last ones before its log said that they were, and the members that
 /// could know better are lost.
 struct ForcedCluster: Equatable {
+    /// The member's id, or a new one if it had been removed: no member takes such an id again.
+    let me: MemberID
     /// Appended to the log.
     let added: [WALEntry]
     let state: WALHardState
 
+    /// `removed`: as the database has them.
     init(
-        _ me: MemberID, peerURLs: [String], configuration: ConfigurationState?, base: LogIndex, entries: [WALEntry], state: WALHardState
+        _ former: MemberID, peerURLs: [String], configuration: ConfigurationState?, base: LogIndex, entries: [WALEntry], state: WALHardState,
+        removed: Set<MemberID> = [], spareID: MemberID = .zero
     ) throws(StartError) {
+        var isRemoved = removed.contains(former)
         var voters = Set((configuration?.voters ?? []).map { MemberID($0) })
         var learners = Set((configuration?.learners ?? []).map { MemberID($0) })
         for id in (configuration?.votersOutgoing ?? []) + (configuration?.learnersNext ?? []) { learners.insert(MemberID(id)) }
@@ -27,6 +32,9 @@ struct ForcedCluster: Equatable {
                 throw StartError("log entry \(entry.index) holds a configuration change that cannot be read: \(error)")
             }
             for single in change.changes where single.member != .zero && single.kind != .updateMember {
+                // The removal of the last voter has no effect.
+                if single.kind == .removeMember, voters == [single.member] { continue }
+                if single.kind == .removeMember, single.member == former { isRemoved = true }
                 voters.remove(single.member)
                 learners.remove(single.member)
                 switch single.kind {
@@ -36,14 +44,20 @@ struct ForcedCluster: Equatable {
                 }
             }
         }
+        let me = isRemoved ? spareID : former
+        self.me = me
         var changes: [ConfigurationChange] = []
         // First this member: the configuration must never be without a voter.
         if !voters.contains(me) {
-            let member = ClusterMember(id: me, name: "", peerURLs: peerURLs)
+            // Its successor may have its URLs, and no two members can.
+            let member = ClusterMember(id: me, name: "", peerURLs: isRemoved ? ["http://\(me.hex).invalid:2380"] : peerURLs)
             let context = learners.contains(me) ? ForcedCluster.promotion(of: me) : Bytes(member.json)
             changes.append(ConfigurationChange([.init(.addVoter, me)], context: context))
         }
         for id in voters.union(learners).subtracting([me]).sorted() { changes.append(ConfigurationChange([.init(.removeMember, id)])) }
+        if isRemoved {
+            changes.append(ConfigurationChange([.init(.updateMember, me)], context: Bytes(ClusterMember(id: me, name: "", peerURLs: peerURLs).json)))
+        }
         let term = max(state.term, Term(1))
         let last = max(entries.last?.index ?? base, state.commit)
         added = changes.enumerated().map { position, change in

@@ -32,6 +32,9 @@ struct JoinDecision<Peers: RemotePeers> {
             throw StartError("cannot fetch cluster info from peer urls: \(error.description)")
         }
         let me = try match(local, with: cluster)
+        if !me.clientURLs.isEmpty, let twin = RemoteCluster.twin(at: me.peerURLs, peers) {
+            throw StartError("member \(me.id.hex) (\"\(me.name)\") has already been bootstrapped: \(twin)")
+        }
         try check(cluster, besides: me.id)
         return Place(me: me, clusterID: cluster.id, members: cluster.members)
     }
@@ -43,6 +46,8 @@ struct JoinDecision<Peers: RemotePeers> {
     }
 
     /// Pairs the listed members with the running cluster's by their addresses. Returns this member.
+    ///
+    /// Equal texts are paired first. What a name resolves to may be outdated, and is then often the address of another member.
     private func match(_ local: InitialCluster, with cluster: RemoteCluster) throws(StartError) -> ClusterMember {
         let listed = cluster.members.map { "\($0.id.hex) \($0.peerURLs.joined(separator: ","))" }.joined(separator: "; ")
         guard cluster.members.count == local.members.count else {
@@ -53,7 +58,15 @@ struct JoinDecision<Peers: RemotePeers> {
         }
         var rest = local.members
         var me: ClusterMember?
+        var unmatched: [ClusterMember] = []
         for existing in cluster.members {
+            guard let position = rest.firstIndex(where: { $0.peerURLs == urls(existing.peerURLs).map(\.text).sorted() }) else {
+                unmatched.append(existing)
+                continue
+            }
+            if rest.remove(at: position).name == flags.name { me = existing }
+        }
+        for existing in unmatched {
             var reason = ""
             let position = rest.firstIndex { candidate in
                 guard let difference = comparison.difference(urls(existing.peerURLs), urls(candidate.peerURLs)) else { return true }
@@ -66,8 +79,15 @@ struct JoinDecision<Peers: RemotePeers> {
                         + "[\(existing.peerURLs.joined(separator: " "))]), last resolver error (\(reason)); --initial-cluster must have the "
                         + "same peer URLs as the cluster (\(listed))")
             }
-            let name = rest.remove(at: position).name
-            if name == flags.name { me = existing }
+            let candidate = rest.remove(at: position)
+            guard candidate.name == flags.name else { continue }
+            guard existing.clientURLs.isEmpty else {
+                throw StartError(
+                    "error validating peerURLs: \(candidate.peerURLs.joined(separator: ",")), the address of this member, resolves to that of member "
+                        + "\(existing.id.hex) (\"\(existing.name)\"), which has run before. Check the name's DNS record, and start with exactly the "
+                        + "URL that was given to etcdctl member add (\(listed))")
+            }
+            me = existing
         }
         guard let me else { preconditionFailure("equal numbers of members were paired") }
         return me

@@ -28,6 +28,13 @@ struct RemoteCluster: Equatable {
         throw StartError("could not retrieve cluster information from the given URLs")
     }
 
+    /// Why a member without data must not start, if another process answers at its own address. It does not listen there yet.
+    static func twin(at urls: [String], _ peers: some RemotePeers) -> String? {
+        guard let url = urls.first(where: { (try? ask($0, peers, .seconds(1)).get()) != nil }) else { return nil }
+        return "a running member answers at \(url), the address of this one, and must not be removed. Check --name and "
+            + "--initial-advertise-peer-urls, and what the address resolves to"
+    }
+
     static func ask(_ url: String, _ peers: some RemotePeers, _ timeout: Interval) -> Result<RemoteCluster, RemoteFailure> {
         switch peers.get("/members", at: url, timeout: timeout) {
         case .failure(let failure): return .failure(failure)

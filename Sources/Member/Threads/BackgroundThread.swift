@@ -44,15 +44,19 @@ struct BackgroundThread: ~Copyable {
     private var sharers: [UInt64: [UInt64]] = [:]
     /// The job that writes a snapshot for clients, as long as the database is still what it shows.
     private var presentSnapshot: UInt64?
+    /// While `current` is one.
+    private var defragmentation: DefragmentationLog?
     /// When `current` began.
     private var begunAt = Instant(nanoseconds: 0)
     /// A map of this size could not be enlarged ahead of need.
     private var largestMapBytes = 0
+    private var places: PlaceWatch
 
     init(
         writer: BackendWriter, mapBytes: Int, directory: String, inbox: Inbox<Work>, replica: ReplicaInbox, logger: Logger,
-        metrics: MemberMetrics, pause: Interval, rowsPerSlice: Int
+        metrics: MemberMetrics, pause: Interval, rowsPerSlice: Int, onLoss: @escaping @Sendable (String) -> Void = { _ in }
     ) {
+        places = PlaceWatch(onLoss: onLoss)
         self.writer = writer
         self.mapBytes = mapBytes
         self.directory = directory
@@ -69,7 +73,9 @@ struct BackgroundThread: ~Copyable {
         var nextSlice = Instant(nanoseconds: 0)
         var hasJob = false
         while true {
-            inbox.wait(until: current == nil && queue.isEmpty ? nil : nextSlice)
+            // An installation gives the name to the new file within the slice after which the writer is that one's.
+            places.lookIfDue(now: Clock.now) { [writer] in writer.file.map { [$0] } ?? [] }
+            inbox.wait(until: min(current == nil && queue.isEmpty ? .distantFuture : nextSlice, places.nextLook))
             inbox.drain(into: &work)
             for item in work {
                 switch item {
@@ -171,6 +177,7 @@ struct BackgroundThread: ~Copyable {
                 }
                 begunAt = now
                 current?.running.noteBegin(in: metrics.disk)
+                if case .defragment? = current?.running { defragmentation = DefragmentationLog(beginningIn: directory, logger) }
             } catch {
                 fail(id, error)
             }
@@ -187,6 +194,7 @@ struct BackgroundThread: ~Copyable {
             running.noteSlice(end - now, in: metrics.disk)
             if case .last(let result) = step {
                 running.noteEnd(after: end - begunAt, in: metrics.disk)
+                defragmentation.take()?.finished()
                 return finish(id, result)
             }
             if case .early(let result) = step { finish(id, result) }
@@ -194,6 +202,7 @@ struct BackgroundThread: ~Copyable {
             current = (id, running)
         } catch {
             running.noteFailure(in: metrics.disk)
+            defragmentation.take()?.failed(error)
             fail(id, error)
         }
     }

@@ -45,6 +45,7 @@ struct LogDriver: ~Copyable {
     let logger: Logger
     let metrics: MemberMetrics
     var space: SpaceGuard
+    private var places: PlaceWatch
     /// While there are writes, the log's own thread looks so often whether one of another thread is held up.
     let lookInterval: Interval
     private var slowSyncs = LogLimiter()
@@ -74,8 +75,9 @@ struct LogDriver: ~Copyable {
     init(
         wal: consuming WALWriter, walDirectory: String, snapshots: SnapFiles, segmentsKept: Int, snapshotsKept: Int, inbox: Inbox<Work>,
         replica: ReplicaInbox, peers: Mailbox<PeerWork>, logger: Logger, metrics: MemberMetrics, space: SpaceGuard,
-        lookInterval: Interval
+        lookInterval: Interval, onLoss: @escaping @Sendable (String) -> Void = { _ in }
     ) {
+        places = PlaceWatch(onLoss: onLoss)
         self.wal = wal
         self.walDirectory = walDirectory
         self.snapshots = snapshots
@@ -106,7 +108,8 @@ struct LogDriver: ~Copyable {
         let now = Clock.now
         if hasWritten { looksAt = now + lookInterval }
         hasWritten = false
-        return min(looksAt > now ? looksAt : .distantFuture, space.isLow ? now + SpaceGuard.interval : .distantFuture)
+        places.lookIfDue(now: now) { wal.files }
+        return min(looksAt > now ? looksAt : .distantFuture, space.isLow ? now + SpaceGuard.interval : .distantFuture, places.nextLook)
     }
 
     /// A turn of another thread, if it is short. The caller then sees to `receivers`. False: the log's own thread is needed.

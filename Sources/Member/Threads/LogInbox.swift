@@ -33,7 +33,7 @@ final class LogInbox: SpareTimeWork {
     /// The log's thread, until the member ends. `loops`: those whose threads may write.
     func run(loops: [EventLoop.StandIn], _ makeDriver: () -> sending LogDriver) {
         driver.withLock { $0 = makeDriver() }
-        var deadline: Instant? = Instant.distantFuture
+        var deadline: Instant? = Clock.now
         while let end = deadline {
             inbox.wait(until: end == .distantFuture ? nil : end)
             var receivers: [Waker] = []

@@ -40,6 +40,8 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     /// Called when a peer refuses this member for its data directory.
     private let onFatal: @Sendable (String) -> Void
     private let directories: KnownDirectories
+    private let directory: DataDirectory
+    private var origins: Origins
     /// As of the last turn of the loop's own thread.
     private var isReceivingDatabase = false
     let databaseCheck: DatabaseCheck
@@ -67,6 +69,8 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         self.onFatal = onFatal
         self.databaseCheck = databaseCheck
         directories = KnownDirectories(directory.member, logger: logger)
+        self.directory = directory
+        origins = Origins(own: identity.origin)
         work = Mailbox(waker: loop.waker)
         answers = Mailbox(waker: loop.waker)
         transport = PeerTransport(
@@ -136,7 +140,22 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     func received(_ messages: [Message]) {
         shared.traffic.received(messages)
         arrived.append(contentsOf: messages)
+        if origins.awaitsLeader { adoptOrigin() }
     }
+
+    private func adoptOrigin() {
+        guard let origin = origins.adopt(from: shared.leaderID) else { return }
+        transport.adopt(origin)
+        replica.post(.input(.origins(origins)))
+        // The next start adopts it again.
+        do throws(FileError) { try directory.write(origin: origin.text) } catch {
+            logger.warn("the origin of the cluster's data cannot be saved", ["error": .error(error)])
+        }
+    }
+
+    func told(_ origin: Origin?, by id: MemberID) { if origins.note(origin, of: id) { replica.post(.input(.origins(origins))) } }
+
+    var isLeader: Bool { shared.isLeader }
 
     func posted(_ messages: [Message]) {
         shared.traffic.received(messages)

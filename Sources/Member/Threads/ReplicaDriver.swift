@@ -160,6 +160,8 @@ struct ReplicaDriver: ~Copyable {
     private mutating func fail(_ reason: String) {
         hasEnded = true
         onFatal(reason)
+        // A stop that has begun waits for these threads.
+        stopOthers()
     }
 
     private mutating func noteSlowness(now: Instant) {
@@ -170,6 +172,10 @@ struct ReplicaDriver: ~Copyable {
         if !effects.warnings.isEmpty {
             for warning in effects.warnings { logger.warn(warning) }
             effects.warnings.removeAll()
+        }
+        if !effects.errors.isEmpty {
+            for error in effects.errors { logger.error(error) }
+            effects.errors.removeAll()
         }
         if let late = effects.lateHeartbeat.take() { slowLog.note(lateHeartbeat: late, interval: replica.heartbeatInterval, now: now) }
     }
@@ -182,7 +188,7 @@ struct ReplicaDriver: ~Copyable {
         for news in StatusNews.between(old, status, me: memberID) { news.write(to: logger) }
         self.status.update(status)
         // A script that looks for the leader in the metrics must not find the one before.
-        if old.leader != status.leader { metrics.update(replica.counters, status) }
+        if old.leader != status.leader || old.isDiskStalled != status.isDiskStalled { metrics.update(replica.counters, status) }
         // Who has streams that need a leader has to look.
         if status.isLeaderless, !wasLeaderless { for loop in loops { loop.waker.wake() } }
         if status.isReady, !isReady {
@@ -195,6 +201,10 @@ struct ReplicaDriver: ~Copyable {
         hasEnded = true
         replica.close(into: &effects)
         carryOut(backlog)
+        stopOthers()
+    }
+
+    private func stopOthers() {
         log.post(.stop)
         background.post(.stop)
         peers.post(.stop)

@@ -27,6 +27,7 @@ final class SharedStatus: Sendable {
     var isLeaderless: Bool { leaderless.load(ordering: .relaxed) }
     var isLearner: Bool { learner.load(ordering: .relaxed) }
     var isLeader: Bool { leads.load(ordering: .relaxed) }
+    var leaderID: MemberID { MemberID(leader.load(ordering: .relaxed)) }
     var hasLeader: Bool { leader.load(ordering: .relaxed) != 0 }
 
     func update(_ status: ReplicaStatus) {

@@ -23,6 +23,7 @@ final class SnapshotTransfer {
     /// More is to come of the file.
     private(set) var isAwaitingBytes = false
     let began = Clock.now
+    var log: SnapshotLog?
     /// How far it was when `idleTime` was last asked and it had moved, and when that was.
     private var seen: (offset: Int64, queuedBytes: Int, at: Instant)
     /// From this offset on the client has taken another hundredth of the file.

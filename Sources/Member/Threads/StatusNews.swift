@@ -32,6 +32,7 @@ struct StatusNews {
         var news: [StatusNews] = []
         if old.leader != new.leader || old.isLeader != new.isLeader { news.append(leader(old, new, me)) }
         if !old.isLeaderless, new.isLeaderless { news.append(noLeader(new, me)) }
+        if old.isDiskStalled != new.isDiskStalled { news.append(disk(new, me)) }
         // What a start finds is told by the start itself.
         if !old.members.isEmpty, old.members != new.members { appendMembers(old, new, me, to: &news) }
         if old.alarms != new.alarms { appendAlarms(old, new, me, to: &news) }
@@ -67,8 +68,14 @@ struct StatusNews {
 
     private static func noLeader(_ new: ReplicaStatus, _ me: MemberID) -> StatusNews {
         StatusNews(
-            .error, "the cluster has no leader: reads and writes wait until a majority of its voters can reach each other",
+            .error, "the cluster has no leader: reads and writes are refused until a majority of its voters can reach each other",
             ["local-member-id": .hex(me.rawValue), "term": .uint(new.term.rawValue), "members": .strings(new.members.map(text))])
+    }
+
+    private static func disk(_ new: ReplicaStatus, _ me: MemberID) -> StatusNews {
+        let fields: KeyValuePairs<String, LogValue> = ["local-member-id": .hex(me.rawValue)]
+        guard new.isDiskStalled else { return StatusNews(.info, "the disk of the write-ahead log answers again", fields) }
+        return StatusNews(.warn, "the disk of the write-ahead log stalls: this member is not ready until it answers", fields)
     }
 
     // MARK: Members
@@ -115,7 +122,7 @@ struct StatusNews {
             "writes are refused: delete keys and compact the history; then the alarm ends by itself, or by etcdctl alarm disarm. If it comes back, defragment"
         case Alarms.corrupt:
             "the members' data differ: compare etcdctl endpoint hashkv --cluster, replace the member that is wrong "
-                + "(etcdctl member remove, member add, an empty --data-dir), then etcdctl alarm disarm"
+                + "(etcdctl member remove, member add, an empty --data-dir), then etcdctl alarm disarm. " + Advice.keepData
         default: "etcdctl alarm list"
         }
     }

@@ -48,22 +48,10 @@ extension DataReplacement {
     }
 
     private static func copyTree(_ source: String, to target: String, without: Set<String> = []) throws(FileError) {
-        guard try Files.kind(source) == .directory else { return try copyFile(source, to: target) }
+        guard try Files.kind(source) == .directory else { return try Files.copy(source, to: target) }
         try Files.makeDirectory(target)
         for name in try Files.list(source) where !without.contains(name) { try copyTree("\(source)/\(name)", to: "\(target)/\(name)") }
         try Files.syncDirectory(target)
     }
 
-    private static func copyFile(_ source: String, to target: String) throws(FileError) {
-        let from = try FileDescriptor(source)
-        let to = try FileDescriptor(target, [.write, .create, .exclusive])
-        var buffer = ByteBuffer()
-        var offset = 0
-        while try from.read(1 << 20, at: offset, into: &buffer) > 0 {
-            try to.write(buffer.span, at: offset)
-            offset += buffer.count
-            buffer.removeAll()
-        }
-        try to.sync()
-    }
 }

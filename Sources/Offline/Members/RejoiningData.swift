@@ -34,9 +34,12 @@ package struct RejoiningData {
         try reported { try Files.makeDirectories(member + "/snap") }
     }
 
-    package mutating func load(_ snapshot: String, skipsHashCheck: Bool) throws(ToolError) -> Content {
-        let input = try SnapshotInput(snapshot)
+    package mutating func load(_ file: String, skipsHashCheck: Bool) throws(ToolError) -> Content {
+        let input = try SnapshotInput(file)
         if !skipsHashCheck { try input.checkDigest { _ in true } }
+        let source = try PortableSnapshot(file, scratch: member)
+        defer { withExtendedLifetime(source) {} }
+        let snapshot = source.path
         let mapBytes = input.bytes * 3 + (1 << 30)
         do {
             var work = try BoltImport(snapshot, to: database, mapBytes: mapBytes, decodesRows: true)

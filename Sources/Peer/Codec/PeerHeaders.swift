@@ -12,13 +12,27 @@ enum PeerHeaders {
             ("X-Server-From", identity.memberID.hex), ("X-Server-Version", identity.serverVersion),
             ("X-Min-Cluster-Version", minClusterVersion), ("X-Etcd-Cluster-ID", identity.clusterID.hex),
             ("X-PeerURLs", identity.peerURLs.joined(separator: ",")),
-        ] + incarnation(identity)
+        ] + directory(identity)
     }
 
     // Our own extension: members send each other the numbers of their data directories. A member that lost its disk and returns under
     // its old id has forgotten its votes and its log, and is recognised by its new number. Go members ignore these fields.
     static let incarnationName = "X-Etcd-Swift-Incarnation"
     static let refusedName = "X-Etcd-Swift-Refused"
+    /// `Origin.text`.
+    static let originName = "X-Etcd-Swift-Origin"
+    /// Who answers. An outdated DNS record may lead to another member than the one that was asked.
+    static let memberName = "X-Etcd-Swift-Member"
+    /// In an answer with status 204: the message was dropped for this reason.
+    static let droppedName = "X-Etcd-Swift-Dropped"
+
+    /// What this member says about its data directory, in requests and in answers.
+    static func directory(_ identity: PeerIdentity) -> [(name: String, value: String)] {
+        guard identity.incarnation != 0 else { return [] }
+        return incarnation(identity) + [(memberName, identity.memberID.hex)] + (identity.origin.map { [(originName, $0.text)] } ?? [])
+    }
+
+    static func origin(_ header: (String) -> String?) -> Origin? { header(originName.lowercased()).flatMap(Origin.init(text:)) }
 
     static func incarnation(_ identity: PeerIdentity) -> [(name: String, value: String)] {
         guard identity.incarnation != 0 else { return [] }

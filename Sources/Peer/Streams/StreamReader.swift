@@ -96,7 +96,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
             return giveUp(connection, "dial", "the remote peer's version \(version) is too old")
         }
         guard transport.isAnswerOf(link.id, header: { response.header($0) }, refusal: "") else {
-            return giveUp(connection, "dial", "the remote peer lost its data directory")
+            return giveUp(connection, "dial", "the remote peer's data directory is refused")
         }
         delay = transport.limits.redialDelay
         lastWarning = ""

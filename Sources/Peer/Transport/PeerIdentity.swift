@@ -1,3 +1,4 @@
+import Cluster
 import EtcdBase
 
 /// This member's identity, which the headers of every request to a peer carry.
@@ -10,6 +11,8 @@ package struct PeerIdentity: Sendable {
     package var peerURLs: [String]
     /// The number of this member's data directory, by which other members notice that it lost its disk; 0 is not sent.
     package var incarnation: UInt64
+    /// With which data this member's cluster began; nil as long as it does not know.
+    package var origin: Origin?
 
     package init(memberID: MemberID, clusterID: ClusterID, serverVersion: String, peerURLs: [String], incarnation: UInt64 = 0) {
         self.memberID = memberID

@@ -21,6 +21,10 @@ final class PeerLink {
     /// Set when messages reach it.
     private(set) var activeSince: Instant?
     private var dropsLoggedAt: Instant?
+    /// As far as its last dial has shown.
+    var isGoMember = false
+    /// When a database of it was refused, unless that is dealt with.
+    var refusedAt: Instant?
 
     private(set) var messages: StreamWriter!
     private(set) var appends: StreamWriter!
@@ -130,6 +134,15 @@ final class PeerLink {
 
     /// An address without its port.
     private static func host(_ address: String) -> Substring { address[..<(address.lastIndex(of: ":") ?? address.endIndex)] }
+
+    /// A Go member whose database was refused counts this one as disconnected, and refuses changes of the membership, until it dials again. So it is made
+    /// to, when it has surely read the refusal. The stream of appends costs nothing: only a leader uses it.
+    func reconnectIfRefused(now: Instant) {
+        guard let time = refusedAt, now - time >= .milliseconds(500) else { return }
+        refusedAt = nil
+        guard isGoMember, !transport.delegate.isLeader else { return }
+        appends.detach(reason: "the remote peer is to dial again after its database was refused")
+    }
 
     /// The peer has dialled this member, so that dialling it probably works.
     func isHeardOf() { for reader in readers { reader.dialSoon() } }

@@ -43,7 +43,7 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
     var clusterHeader: (String, String) { ("X-Etcd-Cluster-ID", identity.clusterID.hex) }
 
     func respond(_ stream: StreamHandle, _ status: Int, _ body: Bytes, _ headers: [(String, String)] = []) {
-        server?.respond(stream, status: status, headers: headers + PeerHeaders.incarnation(identity), body: body)
+        server?.respond(stream, status: status, headers: headers + PeerHeaders.directory(identity), body: body)
     }
 
     /// As Go's `http.Error`.
@@ -80,36 +80,6 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
             ])
     }
 
-    private func isSameDirectory(_ stream: StreamHandle, _ request: HTTPRequest, _ headers: [(String, String)]) -> Bool {
-        guard let from = request.header("x-server-from").flatMap({ PeerHeaders.member($0) }), !removed.contains(from),
-            let number = PeerHeaders.incarnation(request.header(PeerHeaders.incarnationName.lowercased())),
-            let reason = delegate.judge(from, incarnation: number, isConfirmed: false)
-        else { return true }
-        if mayLog("\(reason) \(from.hex)") {
-            logger.warn("refused a member that lost its data directory", ["remote-peer-id": "\(from.hex)", "error": "\(reason)"])
-        }
-        refuse(stream, 412, reason, headers + [clusterHeader, (PeerHeaders.refusedName, "incarnation")])
-        return false
-    }
-
-    /// Checks what an answer says about the peer's data directory and ours. False when the peer has lost its data or refuses us.
-    func isAnswerOf(_ id: MemberID, header: (String) -> String?, refusal: @autoclosure () -> String) -> Bool {
-        // While a cluster is rebuilt in place, the address may still belong to a member of the old one, which has another directory.
-        guard header("x-etcd-cluster-id") == identity.clusterID.hex, link(to: id)?.isConfirmed != false else { return true }
-        if header(PeerHeaders.refusedName.lowercased()) != nil {
-            delegate.refusedByPeer(refusal())
-            return false
-        }
-        guard let number = PeerHeaders.incarnation(header(PeerHeaders.incarnationName.lowercased())),
-            let reason = delegate.judge(id, incarnation: number, isConfirmed: true)
-        else { return true }
-        if mayLog("\(reason) \(id.hex)") {
-            logger.warn(
-                "the answer of a member that lost its data directory is ignored", ["remote-peer-id": "\(id.hex)", "error": "\(reason)"])
-        }
-        return false
-    }
-
     // MARK: Streams
 
     private func openStream(_ stream: StreamHandle, _ request: HTTPRequest, _ path: String) {
@@ -143,9 +113,10 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
                 return refuse(stream, 503, "the member is connected from another address", headers)
             }
         }
-        server?.begin(stream, status: 200, headers: headers + PeerHeaders.incarnation(identity))
+        server?.begin(stream, status: 200, headers: headers + PeerHeaders.directory(identity))
         server?.reservePlace(of: stream)
         attach(stream, writer)
+        peer.isGoMember = request.header(PeerHeaders.incarnationName.lowercased()) == nil
         peer.isHeardOf()
     }
 
@@ -178,7 +149,8 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
                         "address": "\(server?.clientAddress(stream).string ?? "")",
                     ])
             }
-            return refuse(stream, 503, "raft message ignored: \(objection)", [clusterHeader])
+            // After any other status a Go member counts this one as disconnected, until one of their streams is opened again.
+            return respond(stream, 204, Bytes(), [clusterHeader, (PeerHeaders.droppedName, objection)])
         }
         posted(message)
         respond(stream, 204, Bytes(), [clusterHeader])
@@ -203,6 +175,7 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
             return refuse(stream, 500, "failed to process raft message (the sender is not known to be a member)", [clusterHeader])
         }
         guard makeRoomForDatabase() else {
+            peers[sender]?.refusedAt = loop.now
             return refuse(stream, 500, "failed to save KV snapshot (\(databasesChecked) others are being checked)", [clusterHeader])
         }
         receiverNumber += 1
@@ -266,6 +239,7 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
         logger.warn(
             "failed to receive database snapshot",
             ["remote-snapshot-sender-id": "\(receiver.sender.hex)", "bytes": .int(receiver.bytes), "error": "\(refusal.text)"])
+        peers[receiver.sender]?.refusedAt = loop.now
         refuse(stream, refusal.status, refusal.text, [clusterHeader])
     }
 

@@ -1,3 +1,4 @@
+import Cluster
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
@@ -16,7 +17,7 @@ import Replica
 ///     SnapshotSender -- POST /raft/snapshot -->      SnapshotReceiver
 package final class PeerTransport: TimerHandler {
     package let loop: EventLoop
-    package let identity: PeerIdentity
+    package private(set) var identity: PeerIdentity
     package let limits: PeerLimits
     unowned let delegate: any PeerTransportDelegate
     let logger: Logger
@@ -159,6 +160,9 @@ package final class PeerTransport: TimerHandler {
         logger.info("removed remote peer", ["local-member-id": "\(identity.memberID.hex)", "removed-remote-peer-id": "\(id.hex)"])
     }
 
+    /// This member has its data from a leader with that origin.
+    package func adopt(_ origin: Origin) { identity.origin = origin }
+
     /// Since when messages have reached a member without a break; nil when they do not.
     package func activeSince(_ id: MemberID) -> Instant? { peers[id]?.activeSince }
 
@@ -250,6 +254,7 @@ package final class PeerTransport: TimerHandler {
         if tag == PeerTransport.beatTag {
             for writer in writers.values { writer.beat() }
             endOutdatedTransfers()
+            for peer in peers.values { peer.reconnectIfRefused(now: now) }
             beatTimer = loop.schedule(now + beatInterval, self, tag: tag)
         } else {
             for peer in peers.values { peer.probe.run() }

@@ -1,3 +1,4 @@
+import Cluster
 import EtcdBase
 import Raft
 import Replica
@@ -37,6 +38,9 @@ package protocol PeerTransportDelegate: AnyObject {
     /// Why a member with this data directory is refused, if it is. `isConfirmed`: the member's own address has named the directory, and not a request
     /// that anybody can send.
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String?
+    /// The member's own address has said with which data it began; nil: it does not tell.
+    func told(_ origin: Origin?, by id: MemberID)
+    var isLeader: Bool { get }
     /// Another member refuses this one because of its data directory.
     func refusedByPeer(_ reason: String)
     /// The body of GET /members, as this member knows them.
@@ -57,6 +61,8 @@ extension PeerTransportDelegate {
     package func link(_ id: MemberID, isUp: Bool) {}
     package func appendsBegin(from id: MemberID) {}
     package func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? { nil }
+    package func told(_ origin: Origin?, by id: MemberID) {}
+    package var isLeader: Bool { false }
     package func refusedByPeer(_ reason: String) {}
 }
 

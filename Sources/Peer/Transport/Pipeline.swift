@@ -51,6 +51,7 @@ final class Pipeline {
             warnedOf = ""
             link.activate()
             link.metrics.sentBytes.add(UInt64(count))
+            if response.header(PeerHeaders.droppedName.lowercased()) != nil { link.lost() }
         case .success(let response):
             let reason = refusal(response)
             link.deactivate("write", on: "pipeline", reason)

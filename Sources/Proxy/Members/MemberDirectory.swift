@@ -6,7 +6,8 @@ import EtcdWire
 
 /// The members that the proxy knows, and how they are.
 ///
-/// Asks each member twice a second for its status, and has the channel leave out those that do not answer, have no leader or are learners.
+/// Asks each member twice a second for its status, and has the channel leave out those that do not answer, have no leader, are learners or
+/// have a stalled disk.
 /// They get calls again with their next good answer. Follows DNS records and the cluster's own list of members, if it is told to. Which
 /// member gets the next call is for `Channel`. Loop's thread.
 final class MemberDirectory: TimerHandler {
@@ -17,13 +18,14 @@ final class MemberDirectory: TimerHandler {
         case follows = "follows a leader"
         case learner = "is a learner"
         case leaderless = "has no leader"
+        case stalled = "has a disk that does not answer"
         /// It cannot be reached, or is silent.
         case away = "does not answer"
 
         var takesCalls: Bool {
             switch self {
             case .unknown, .leads, .follows: true
-            case .learner, .leaderless, .away: false
+            case .learner, .leaderless, .stalled, .away: false
             }
         }
     }
@@ -242,6 +244,7 @@ private final class StatusQuestion: GRPCClientCallHandler {
         }
         if answer.isLearner { return done(.learner) }
         if answer.leader == 0 { return done(.leaderless) }
+        if answer.errors.contains(Etcdserverpb.StatusResponse.diskStalled) { return done(.stalled) }
         done(answer.leader == answer.header?.memberID ? .leads : .follows)
     }
 }

@@ -44,14 +44,14 @@ extension RaftError: CustomStringConvertible {
         case .recoveredTermsDescend(let index):
             "the log's term goes down at entry \(index); restore this member from its peers or from a backup"
         case .recoveredCommitBeyondLog(let commit, let last):
-            "the log ends at entry \(last), but entry \(commit) was known to be committed: entries were lost; "
-                + "remove this member and add it again, or restore its data directory"
+            "the log ends at entry \(last), but entry \(commit) was known to be committed: entries were lost. "
+                + Advice.replaceMember
         case .recoveredAppliedBeyondLog(let applied, let last):
-            "the log ends at entry \(last), but the store holds the effect of entry \(applied): entries were lost; "
-                + "remove this member and add it again, or restore its data directory"
+            "the log ends at entry \(last), but the store holds the effect of entry \(applied): entries were lost. "
+                + Advice.replaceMember
         case .recoveredAppliedBeforeLog(let applied, let base):
-            "the store ends at entry \(applied), but the log begins after entry \(base): the snapshot between them is missing; "
-                + "remove this member and add it again, or restore its data directory"
+            "the store ends at entry \(applied), but the log begins after entry \(base): the snapshot between them is missing. "
+                + Advice.replaceMember
         case .recoveredConfigurationInvalid(let why):
             "the saved membership contradicts itself (\(why)); restore this member from its peers or from a backup"
         }
@@ -120,13 +120,13 @@ extension Refusal: CustomStringConvertible {
 
     private static let contradictingLogs =
         "The logs of the two members contradict each other: one of them lost its data and started again. Find out which one; remove it "
-        + "from the cluster and add it again with an empty data directory and --initial-cluster-state=existing"
+        + "from the cluster and add it again with an empty data directory and --initial-cluster-state=existing. " + Advice.keepData
 
     private var why: String {
         switch reason {
         case .commitBeyondLog(let commit, let last):
             "it says entry \(commit) is committed and was acknowledged by this member, whose log ends at \(last): entries were lost. "
-                + "Remove this member from the cluster and add it again with an empty data directory"
+                + Advice.replaceMember
         case .conflictWithCommitted(let index, let commit):
             "it would overwrite entry \(index), but everything up to \(commit) is committed here. " + Self.contradictingLogs
         case .secondLeader(let known): "member \(known.hex) already leads this term"

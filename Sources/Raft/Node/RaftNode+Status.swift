@@ -72,6 +72,8 @@ extension RaftNode {
     package var applied: LogIndex { log.applied }
     /// The last entry that is durable on this member.
     package var durable: LogIndex { log.durable }
+    /// Whether a write with a sync has not been reported as durable yet.
+    package var awaitsSync: Bool { log.lastSyncedWrite > log.durableWrite }
     /// The last write reported as durable.
     package var durableWrite: WriteNumber { log.durableWrite }
 }

@@ -182,7 +182,7 @@ extension Replica {
         effects.fatal =
             "\(configuration.memberID.hex) found data inconsistency with peers: at revision \(own.hashRevision) its hash \(own.hash) differs from "
             + "that of \(mismatches.map(\.hex).joined(separator: ", ")). If the others agree with each other, remove this member from the "
-            + "cluster and add it anew with an empty data directory"
+            + "cluster and add it anew with an empty data directory. " + Advice.keepData
     }
 
     /// `member`: zero if it is unknown which member is corrupt.

@@ -18,7 +18,7 @@ extension Replica {
         case .cancel: break
         default: throw .other("etcdserver: unknown method")
         }
-        gather(request, batch)
+        try gather(request, batch)
     }
 
     mutating func downgradeBehindBarrier(_ read: WaitingRequest, _ responses: ResponseBuilder) throws(CallError) {

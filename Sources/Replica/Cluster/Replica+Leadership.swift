@@ -67,10 +67,11 @@ extension Replica {
         counted.leaderChanges += 1
     }
 
-    /// Whether no leader has been known for three election timeouts. Streams that require one (`hasleader`) then end.
+    /// Whether no leader has been known for three election timeouts. Requests that need one are then refused, and streams that require one
+    /// (`hasleader`) end.
     var isLeaderless: Bool {
         guard let lostAt = leadership.lostAt else { return false }
-        return now - lostAt >= configuration.electionTimeout.scaled(by: 3)
+        return now - lostAt >= configuration.patience
     }
 
     // MARK: Handing over

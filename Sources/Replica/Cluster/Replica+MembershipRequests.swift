@@ -17,7 +17,7 @@ extension Replica {
             let id = Identity.member(peerURLs: urls, addedAtUnixSeconds: monitors.unixSeconds(now))
             return MembershipChange.add(ClusterMember(id: id, name: "", peerURLs: urls, isLearner: message.isLearner))
         }
-        propose(change, request, batch.loop)
+        try propose(change, request, batch.loop)
     }
 
     func mayAdd(isLearner: Bool) throws(MembershipError) {
@@ -34,7 +34,7 @@ extension Replica {
         let message = try decoded(Etcdserverpb.MemberRemoveRequest.self, batch.block.span.subscripted(request.range))
         let id = MemberID(message.id)
         try explained { () throws(MembershipError) in try mayRemove(id) }
-        propose(.remove(id), request, batch.loop)
+        try propose(.remove(id), request, batch.loop)
     }
 
     func mayRemove(_ id: MemberID) throws(MembershipError) {
@@ -50,7 +50,7 @@ extension Replica {
         let id = MemberID(message.id)
         // etcd accepts any text, and members that get an invalid address exit.
         try explained { () throws(MembershipError) in _ = try MembershipChange.checkedURLs(message.peerURLs) }
-        propose(
+        try propose(
             .update(id, peerURLs: message.peerURLs, isLearner: state.membership[id]?.isLearner ?? false), request, batch.loop)
     }
 
@@ -60,7 +60,8 @@ extension Replica {
 
     // MARK: Proposing
 
-    private mutating func propose(_ change: MembershipChange, _ request: Request, _ loop: UInt8) {
+    private mutating func propose(_ change: MembershipChange, _ request: Request, _ loop: UInt8) throws(CallError) {
+        try checkMayPropose()
         propose(change, for: client(of: request, loop))
     }
 
@@ -128,7 +129,7 @@ extension Replica {
 
     mutating func memberList(_ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder) throws(CallError) {
         let message = try decoded(Etcdserverpb.MemberListRequest.self, batch.block.span.subscripted(request.range))
-        if message.linearizable { gather(request, batch) } else { try answer(WaitingRequest(request, of: batch), responses) }
+        if message.linearizable { try gather(request, batch) } else { try answer(WaitingRequest(request, of: batch), responses) }
     }
 }
 

@@ -27,6 +27,9 @@ struct StatusSources: Equatable {
     var isLeader: Bool
     var term: Term
     var isLeaderless: Bool
+    var isDiskStalled: Bool
+    var hasCaughtUp: Bool
+    var membersOfOtherOrigin: Int
     var isInitialCheckDue: Bool
     var awaitsAuthentication: Bool
     var membershipVersion: UInt64
@@ -51,7 +54,8 @@ extension Replica {
 
     mutating func publishStatus(into effects: inout Effects) {
         let sources = StatusSources(
-            leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isLeaderless: isLeaderless,
+            leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isLeaderless: isLeaderless, isDiskStalled: disk.isStalled,
+            hasCaughtUp: early.hasCaughtUp, membersOfOtherOrigin: origins.strangers.count,
             isInitialCheckDue: monitors.corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
             membershipVersion: state.membershipVersion, alarms: state.alarms)
         guard sources != published.sources else { return }
@@ -61,6 +65,8 @@ extension Replica {
         current.isLeader = sources.isLeader
         current.term = sources.term
         current.isLeaderless = sources.isLeaderless
+        current.isDiskStalled = sources.isDiskStalled
+        (current.membersOfOtherOrigin, current.isOutvoted) = (sources.membersOfOtherOrigin, origins.isOutvoted)
         current.clusterVersion = state.membership.version
         current.maxClusterVersion = configuration.maxClusterVersion
         current.storageVersion = state.reportedStorageVersion
@@ -71,7 +77,7 @@ extension Replica {
         if state.membership.removed.count != current.removedMembers.count { current.removedMembers = state.membership.removed.sorted() }
         current.isLearner = state.isLearner
         current.isReady = !monitors.corruption.isInitialDue && raft.leader != .zero && state.membership[configuration.memberID]?.isStarted == true
-        if sources.awaitsAuthentication { current.isReady = false }
+        if sources.awaitsAuthentication || !sources.hasCaughtUp { current.isReady = false }
         guard current != published.status else { return }
         published.status = current
         effects.status = current

@@ -36,6 +36,6 @@ extension Replica {
             "this member has lost its database and waits for a copy from the leader: \(wait). To replace the member by hand, "
                 + "with --endpoints of another one: etcdctl member remove \(me.hex); etcdctl member add \(configuration.name) "
                 + "--peer-urls=\(urls.joined(separator: ",")); then start it with an empty --data-dir, --initial-cluster-state=existing "
-                + "and the --initial-cluster that the second command prints")
+                + "and the --initial-cluster that the second command prints. " + Advice.keepData)
     }
 }

@@ -11,6 +11,8 @@ struct CommitTracking {
     var inFlight = 0
     /// When the open batch is handed over at the latest.
     var next: Instant
+    /// The database's `EntryMark` is the latest possible one up to here.
+    var marked = LogIndex.zero
 }
 
 /// Hands writes to the database. When the database has them, raft snapshots shorten the log.
@@ -29,12 +31,27 @@ extension Replica {
         // The database is being replaced.
         guard !isInstalling else { return nil }
         commits.next = now + configuration.commitInterval
+        markEntry()
         guard let batch = state.store.backend.seal() else { return nil }
         assert(state.store.backend.openOperations == 0)
         commits.inFlight += 1
         let id = batch.id
         effects.background.append(.commit(batch, isFinal: isFinal))
         return id
+    }
+
+    /// Entries without data say nothing about their log, and there are few of them in a row.
+    private mutating func markEntry() {
+        var index = state.applied
+        while index > max(commits.marked, state.consistentIndex), index >= raft.firstIndex, index <= raft.lastIndex {
+            let entry = raft.entry(at: index)
+            if entry.kind == .normal, !entry.data.isEmpty {
+                state.store.backend.store(EntryMark(index, data: entry.data.span))
+                break
+            }
+            index = index.previous
+        }
+        commits.marked = state.applied
     }
 
     mutating func databaseCommitted(_ id: CommitBatch.ID, into effects: inout Effects) {

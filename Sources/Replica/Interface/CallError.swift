@@ -27,6 +27,12 @@ package enum CallError: Error, Equatable, Sendable {
     case earlyToken
     /// This member has lost its database, and waits for the leader's. Another member can answer.
     case databaseLost
+    /// This member is new, and does not have its cluster's data yet.
+    case notCaughtUp
+    /// The disk of this member's log does not answer. Nothing was proposed.
+    case diskStalled
+    /// This member began with other data than its cluster.
+    case otherOrigin
     /// This member has a root password, and the cluster has yet to enable authentication.
     case authenticationPending
     /// The call exists, and not with these options.
@@ -76,7 +82,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .malformed, .nameIsNoText: 13
         case .tooLargeToSend, .transactionTooCostly, .answerTooLarge: 8
         case .deadlineExceeded: 4
-        case .databaseLost, .authenticationPending: GRPCError.stopped.code
+        case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .authenticationPending: GRPCError.stopped.code
         case .unsupported: 12
         case .earlyToken: GRPCError.invalidAuthToken.code
         case .other: 2
@@ -94,6 +100,9 @@ package enum CallError: Error, Equatable, Sendable {
         case .answerTooLarge: "etcdserver: the changes were made, but the answer is too large"
         case .deadlineExceeded: "context deadline exceeded"
         case .databaseLost: "etcdserver: this member has lost its database and waits for a copy from the leader; ask another member"
+        case .notCaughtUp: "etcdserver: this member has not caught up with its cluster yet; ask another member"
+        case .diskStalled: Etcdserverpb.StatusResponse.diskStalled
+        case .otherOrigin: "etcdserver: this member began with other data than the other members; its log says what to do"
         case .authenticationPending: "etcdserver: this member has a root password and waits until authentication is enabled; try again"
         case .earlyToken: GRPCError.invalidAuthToken.text
         case .unsupported(let text), .other(let text): text

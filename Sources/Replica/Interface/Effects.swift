@@ -28,6 +28,8 @@ package struct Effects: ~Copyable {
     package var slow: [SlowRequest] = []
     /// For the log: what an operator should know and do.
     package var warnings: [String] = []
+    /// The same, for what does not end until an operator acts.
+    package var errors: [String] = []
     /// How much longer than it may take the leader's last heartbeat has taken. Nil: it was in time.
     package var lateHeartbeat: Interval?
     /// The members to connect to: set at the start, and whenever they have changed.
@@ -112,6 +114,12 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var term = Term.zero
     /// No leader has been known for three election timeouts. Streams that require one (`hasleader`) are to be ended.
     package var isLeaderless = false
+    /// The log's disk does not answer (`DiskWatch`).
+    package var isDiskStalled = false
+    /// How many members began with other data than this one, and are refused.
+    package var membersOfOtherOrigin = 0
+    /// They are so many that this member serves no clients.
+    package var isOutvoted = false
     /// This member is a learner. It serves serializable ranges, status and snapshots only.
     package var isLearner = false
     /// Members that were removed. Their requests are refused.
@@ -124,7 +132,7 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var downgradeTarget: Version?
     package var alarms: [Alarms.Alarm] = []
     package var members: [ClusterMember] = []
-    /// Whether reads and writes can be served: a leader is known and the member's attributes are applied.
+    /// Whether reads and writes can be served: a leader is known and the member has caught up once.
     package var isReady = false
 
     package init() {}

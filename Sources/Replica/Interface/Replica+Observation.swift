@@ -1,4 +1,5 @@
 import Auth
+import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
@@ -12,6 +13,11 @@ extension Replica {
     /// one in the database.
     package var users: (isEnabled: Bool, revision: UInt64, rows: (users: [Authpb.User], roles: [Authpb.Role]), index: LogIndex) {
         (state.auth.isEnabled, state.auth.revision, state.auth.rows, max(state.applied, state.consistentIndex))
+    }
+
+    /// Whether this member has applied its own addition.
+    package var hasBeenMember: Bool {
+        state.membership[configuration.memberID] != nil || state.membership.removed.contains(configuration.memberID)
     }
 
     /// Members that get entries and have no vote, according to Raft.

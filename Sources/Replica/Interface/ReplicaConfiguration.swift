@@ -21,6 +21,8 @@ package struct ReplicaConfiguration: Sendable {
     package var memberID = MemberID.zero
     package var name = "default"
     package var clientURLs: [String] = []
+    /// With which data this member's cluster began; nil if that is not known.
+    package var origin: Origin?
     /// The release whose behaviour and formats we implement.
     package var version = Version(3, 6, 0)
 
@@ -145,6 +147,9 @@ package struct ReplicaConfiguration: Sendable {
     package var electionTimeout: Interval { tick.scaled(by: Int64(electionTicks)) }
     /// After this time a client gets "request timed out": 5 s and two election timeouts, as with etcd.
     package var requestTimeout: Interval { .seconds(5) + electionTimeout.scaled(by: 2) }
+    /// After so long without a leader, or without an answer of its disk, a member no longer lets requests wait for them.
+    var patience: Interval { electionTimeout.scaled(by: 3) }
+
     /// In seconds: 1.5 election timeouts, rounded up.
     package var minimumLeaseTTL: Int64 { (electionTimeout.milliseconds * 3 + 1999) / 2000 }
 }

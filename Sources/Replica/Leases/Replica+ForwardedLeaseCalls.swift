@@ -17,6 +17,8 @@ struct ForwardedLeaseCall {
     var withKeys: Bool
     /// The store's revision when the call arrived. The answer to a renewal names it.
     var revision: Int64
+    /// What was committed then. It is applied before the call is answered here.
+    var committed: LogIndex
     var deadline: Instant
     var nextTry: Instant
     /// The leader was asked and has not answered yet.
@@ -113,33 +115,43 @@ extension Replica {
     ) throws(CallError) {
         var call = ForwardedLeaseCall(
             origin: WaitingRequest(request, of: batch), lease: lease, withKeys: withKeys, revision: state.store.currentRevision,
-            deadline: now, nextTry: now)
+            committed: raft.committed, deadline: now, nextTry: now)
         call.deadline = now + (call.isFromPeer ? Self.peerPatience : configuration.requestTimeout)
         if state.auth.isEnabled, !call.isFromPeer { try state.requireUser(try user(call.origin.caller, in: call.origin.block)) }
         if answerHere(call, into: effects) { return }
         if call.isRenewal { try checkKeys(of: call, .write) }
+        if isLeaderless { throw .noLeader }
         guard leaseCalls.waiting.count < configuration.forwardedLeaseCallsMax else { throw .grpc(.requestTooManyRequests) }
         forward(leaseCalls.add(call), call, into: &effects)
     }
 
-    /// Whether this member leads and has applied everything that was committed before, including grants and revocations.
-    private var knowsLeases: Bool {
-        reads.leadership == .undoubted && raft.isLeader && state.lessor.isPrimary && state.applied >= raft.committed
+    /// Whether this member leads and has applied the grants and revocations up to this entry.
+    private func knowsLeases(through index: LogIndex) -> Bool {
+        reads.leadership == .undoubted && raft.isLeader && state.lessor.isPrimary && state.applied >= index
             && raft.term(at: raft.committed) == raft.term
     }
 
-    /// A leader whose process or machine stood still for an election timeout may have been succeeded, and leases may have expired. It
+    /// The process or its machine may have stood still: otherwise there is a turn for each tick. No renewal was served meanwhile, so that the time
+    /// does not count against the leases. After an election timeout a leader may have been succeeded, and leases may have expired there. It
     /// answers calls about leases again when a majority has confirmed it.
     mutating func noticePause(_ now: Instant) {
-        guard now - self.now >= configuration.electionTimeout, raft.isLeader else { return }
-        reads.confirmLeadership(with: &raft)
+        let pause = now - self.now
+        guard pause > configuration.tick.scaled(by: 2) else { return }
+        disk.reset()
+        guard raft.isLeader else { return }
+        if pause >= configuration.electionTimeout { reads.confirmLeadership(with: &raft) }
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.leaseRunsDuringPause) { return }
+        #endif
+        state.lessor.postponeDeadlines(by: pause)
     }
 
     // MARK: Answering here
 
     /// False if the call must wait, or the leader must answer it.
     private mutating func answerHere(_ call: ForwardedLeaseCall, into effects: borrowing Effects) -> Bool {
-        guard knowsLeases else {
+        guard knowsLeases(through: call.committed) else {
+            if call.isRenewal, state.lessor.isPrimary, (try? checkKeys(of: call, .write)) != nil { state.lessor.keep(call.lease, now: now) }
             guard call.isFromPeer, !raft.isLeader else { return false }
             let status = call.isRenewal ? 400 : 500
             effects.responses[Int(call.loop)].failPeer(call.ticket, status: status, "not a primary lessor\n")
@@ -166,6 +178,7 @@ extension Replica {
             answerRenewal(call, ttl: ttl, effects)
         case .awaitsClearing(let mustPropose):
             if mustPropose { proposeCheckpoints([(call.lease, 0)]) }
+            state.lessor.keep(call.lease, now: now)
             return false
         case .unknown: answerRenewal(call, ttl: nil, effects)
         // The lease may continue under another leader if its revocation is lost.
@@ -289,7 +302,7 @@ extension Replica {
 
     /// Part of every turn. Answers, repeats or gives up the calls that wait.
     mutating func continueForwardedLeaseCalls(into effects: inout Effects) {
-        guard !leaseCalls.waiting.isEmpty, knowsLeases || leaseCalls.nextLook <= now else { return }
+        guard !leaseCalls.waiting.isEmpty, knowsLeases(through: raft.committed) || leaseCalls.nextLook <= now else { return }
         for (number, call) in leaseCalls.waiting.sorted(by: { $0.key < $1.key }) {
             if !call.isAsked, answerHere(call, into: effects) {
                 leaseCalls.remove(number)

@@ -15,11 +15,11 @@ extension Replica {
         let responses = effects.responses[Int(batch.loop)]
         responses.deliveredBytes = batch.deliveredBytes
         responses.queuedBytes = batch.queuedBytes
-        let demandsLogin = demandsLogin
+        let (demandsLogin, isRestricted) = (demandsLogin, isRestricted)
         for request in batch.requests {
             if responses.audit != nil { audit(request, batch, responses) }
             do throws(CallError) {
-                if isWithoutDatabase, !Self.answeredWithoutDatabase.contains(request.method) { throw .databaseLost }
+                if isRestricted, try !mayServe(request, batch) { continue }
                 if state.isLearner { try checkLearner(request, batch) }
                 if demandsLogin { try checkLogin(of: request, batch) }
                 if state.auth.isEnabled { try checkCaller(of: request, batch) }
@@ -55,16 +55,16 @@ extension Replica {
                 case .memberUpdate: try memberUpdate(request, batch)
                 case .memberPromote: try memberPromote(request, batch)
                 case .downgrade: try downgrade(request, batch)
-                case .authenticate: gather(request, batch)
+                case .authenticate: try gather(request, batch)
                 case .authEnable, .authDisable, .authStatus, .userAdd, .userGet, .userList, .userDelete, .userChangePassword, .userGrantRole,
                     .userRevokeRole, .roleAdd, .roleGet, .roleList, .roleDelete, .roleGrantPermission, .roleRevokePermission:
                     try admitUserCall(request, batch, into: &effects)
                 case .peerLeaseKeepAlive: peerKeepAlive(request, batch, into: &effects)
                 case .peerLeaseTimeToLive: peerTimeToLive(request, batch, into: &effects)
                 case .peerPromote: peerPromote(request, batch, responses)
-                case .peerDowngradeEnabled: gather(request, batch)
+                case .peerDowngradeEnabled: try gather(request, batch)
                 case .peerVersion: preconditionFailure("the peer transport answers this question itself")
-                case .probeLinearizable: gather(request, batch)
+                case .probeLinearizable: try gather(request, batch)
                 case .watchClients: tellWatchClients(request, responses)
                 case .v2, .v2Watch: try serveV2(request, batch, responses, into: &effects)
                 case .v2PasswordHash: hashPasswordV2(request, batch, into: &effects)
@@ -72,14 +72,15 @@ extension Replica {
                 case .probeSerializable: responses.finishMessage(request.ticket, from: responses.bytes.count)
                 }
             } catch {
-                if error == .earlyToken, !batch.hasWaited { postpone(request, batch) } else { responses.fail(request.ticket, request.method, error) }
+                if error == .earlyToken, !batch.hasWaited, !isLeaderless {
+                    postpone(request, batch)
+                } else {
+                    responses.fail(request.ticket, request.method, error == .earlyToken && !batch.hasWaited ? .noLeader : error)
+                }
             }
         }
         for signal in batch.signals { take(signal, of: batch, responses) }
     }
-
-    /// What says nothing about the data. Whoever keeps the process alive asks whether it reads, and must not end it while it waits.
-    private static let answeredWithoutDatabase: [RequestMethod] = [.status, .probeSerializable, .watchClients, .v2Statistics]
 
     /// A learner serves what needs no quorum and no vote (etcd's isRPCSupportedForLearner), and the questions of other members.
     private func checkLearner(_ request: Request, _ batch: RequestBatch) throws(CallError) {
@@ -156,7 +157,7 @@ extension Replica {
         // The estimate may look at many rows. A transaction that its user may not run is refused where it would have its effect.
         if try mayRunTxn(request, batch, message), !isAffordable(state.plan.isReadOnly, in: message) { throw .transactionTooCostly }
         if state.plan.isReadOnly {
-            guard state.plan.isSerializable else { return gather(request, batch) }
+            guard state.plan.isSerializable else { return try gather(request, batch) }
             try checkOutstanding(responses)
             let user = try user(of: request, batch)
             let client = ClientConnection(loop: batch.loop, number: batch.caller(of: request).connection)

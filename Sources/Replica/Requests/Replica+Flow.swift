@@ -8,12 +8,16 @@ extension Replica {
         switch signal.kind {
         case .partTaken: longAnswers.wantsMore(ClientStream(loop: loop, ticket: ticket))
         case .answerDropped:
+            early.drop(ticket, loop: loop)
             if longAnswers.end(ClientStream(loop: loop, ticket: ticket)) { responses.audit?.end(ticket, code: 1) }
         case .watchDrained(let bytes): watches.hub.drained(WatchStreamID(loop: loop, rawValue: ticket), bytes: bytes)
         case .watchClosed:
+            early.drop(ticket, loop: loop)
             reads.dropPostponedWatches(ticket, loop: loop)
             watches.hub.closeStream(WatchStreamID(loop: loop, rawValue: ticket))
-        case .v2WatchClosed: state.v2.stopWatching(V2WatchClient(loop: loop, ticket: ticket))
+        case .v2WatchClosed:
+            early.drop(ticket, loop: loop)
+            state.v2.stopWatching(V2WatchClient(loop: loop, ticket: ticket))
         case .loginUsed(let caller): if caller != 0 { _ = try? user(batch.callers[Int(caller) - 1], in: batch.block) }
         }
     }

@@ -34,7 +34,7 @@ extension Replica {
         do throws(WireError) { range = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(range) } catch { throw CallError(error) }
         if let refusal = RequestValidation.streamRefusal(range) { throw .unsupported(refusal) }
-        guard range.serializable else { return gather(request, batch) }
+        guard range.serializable else { return try gather(request, batch) }
         try beginRangeStream(range, WaitingRequest(request, of: batch), by: try user(of: request, batch), in: message)
     }
 

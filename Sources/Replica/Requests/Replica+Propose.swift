@@ -48,6 +48,7 @@ extension Replica {
         _ message: RawSpan, field: Int, _ request: Request, from caller: Caller, in block: ByteBlock, loop: UInt8
     ) throws(CallError) {
         guard !isApplyingLate else { throw .grpc(.requestTooManyRequests) }
+        try checkMayPropose()
         var client = client(of: request, loop)
         client.connection = caller.connection
         guard let user = try user(caller, in: block) else {

@@ -16,7 +16,7 @@ extension Replica {
         let range: Etcdserverpb.RangeRequest.View
         do throws(WireError) { range = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(range) } catch { throw CallError(error) }
-        guard range.serializable else { return gather(request, batch) }
+        guard range.serializable else { return try gather(request, batch) }
         try checkOutstanding(responses)
         let user = try user(of: request, batch)
         let client = ClientConnection(loop: batch.loop, number: batch.caller(of: request).connection)
@@ -57,7 +57,8 @@ extension Replica {
         beginLongAnswer(outline, to: ClientStream(loop: responses.loop, ticket: request.ticket), .txn, of: client)
     }
 
-    mutating func gather(_ request: Request, _ batch: RequestBatch) {
+    mutating func gather(_ request: Request, _ batch: RequestBatch) throws(CallError) {
+        try checkMayRead(request.method)
         reads.add(WaitingRequest(request, of: batch))
     }
 
@@ -136,6 +137,7 @@ extension Replica {
             case .downgrade: try downgradeBehindBarrier(read, responses)
             case .authenticate: try beginLogin(read, into: &effects)
             case .v2: answerV2(read, responses)
+            case .watch: try endWatchFromLostHistory(read)
             case .range, .txn: try query(read, askedAt: askedAt, responses, into: &effects)
             default: try answer(read, responses)
             }

@@ -46,6 +46,8 @@ extension Replica {
             }
             watches.hub.create(
                 stream, create, store: state.store, now: now, into: &watches.outputs)
+            // This member may only lag behind the one that its client has asked before.
+            if mayBeFromLostHistory(create.startRevision) { reads.add(WaitingRequest(request, of: batch)) }
         case .cancelRequest(let cancel):
             watches.hub.cancel(stream, watchID: cancel.watchID, store: state.store, into: &watches.outputs)
         case .progressRequest:
@@ -56,6 +58,15 @@ extension Replica {
         let difference = watches.hub.keptBytes(stream) - keptBefore
         if difference != 0 { responses.note(KeptBytes(ticket: request.ticket, difference: difference)) }
         return true
+    }
+
+    /// Behind a read barrier, so that no member has the revision from which the watch starts. Its client has seen a history that a restore has
+    /// replaced, and would wait in silence.
+    mutating func endWatchFromLostHistory(_ read: WaitingRequest) throws(CallError) {
+        let message = try decoded(Etcdserverpb.WatchRequest.self, read.block.span.subscripted(read.request.range))
+        guard case .createRequest(let create) = message.requestUnion else { return }
+        let stream = WatchStreamID(loop: read.loop, rawValue: read.request.ticket)
+        watches.hub.cancelFuture(stream, from: create.startRevision, store: state.store, into: &watches.outputs)
     }
 
     private mutating func watchClient(_ request: Request, _ batch: RequestBatch) -> WatchClient {

@@ -113,6 +113,7 @@ extension Replica {
         let writer = backend.makeWriter()
         let consistentIndex = backend.appliedIndex
         try check(found, consistentIndex, places)
+        try found.checkBelongs(backend, places)
         let damage = backend.damage
         let state: ReplicatedState
         do throws(RecoveryError) {
@@ -149,7 +150,7 @@ extension Replica {
         guard consistentIndex <= lastIndex else {
             throw RecoveryError(
                 "the log in \(places.log) ends at index \(lastIndex), but the database holds the effect of \(consistentIndex): "
-                    + "acknowledged entries are missing from the log. Restore the directory from a backup, or replace this member")
+                    + "acknowledged entries are missing from the log, or it is another member's. Check --wal-dir. " + Advice.replaceMember)
         }
     }
 }

@@ -245,7 +245,7 @@ struct ReplicatedState: ~Copyable {
         notices.insert(.announced)
     }
 
-    /// A version above this member's release has no effect. No leader sets one, since it asks all members for theirs; an entry that does so all
+    /// A version that this member's release cannot serve has no effect. No leader sets one, since it asks all members for theirs; an entry that does so all
     /// the same must not end the member, or it would end it again at every start.
     mutating func setClusterVersion(_ version: Version) {
         guard ClusterVersions.startRefusal(own: configuration.version, cluster: version) == nil else {

@@ -99,7 +99,7 @@ extension Replica {
         case .roleRevokePermission:
             try admitChange(Messages.AuthRoleRevokePermissionRequest.self, field: .authRoleRevokePermission, request, batch)
         // etcd puts these questions into the log. The answer behind a barrier is the same.
-        default: gather(request, batch)
+        default: try gather(request, batch)
         }
     }
 }

@@ -36,11 +36,12 @@ extension Replica {
         if let problem = Self.problem(message.path) { return refuseV2(request.ticket, problem, responses) }
         switch message.method {
         // etcd puts a GET with `quorum` into the log. The answer behind a read barrier is the same.
-        case .get, .head: return message.isQuorum ? gather(request, batch) : answerV2(WaitingRequest(request, of: batch), responses)
+        case .get, .head: return try message.isQuorum ? gather(request, batch) : answerV2(WaitingRequest(request, of: batch), responses)
         case .put, .post, .delete: break
         case .quorumGet, .sync, .unknown:
             return refuseV2(request.ticket, V2Error(.invalidField, "the method is none of GET, HEAD, PUT, POST and DELETE"), responses)
         }
+        try checkMayPropose()
         guard isClearedForV2(request, batch, into: &effects) else { return }
         if let obstacle = v2Obstacle { return refuseV2(request.ticket, obstacle, responses) }
         guard !isApplyingLate, !proposals.isFull else { throw .grpc(.requestTooManyRequests) }

@@ -38,6 +38,11 @@ package struct LeaseCheck: Sendable {
         earliestEnds[id] = max(end, invoked + clocks.shortest(.seconds(ttl)))
     }
 
+    /// That time does not count for the leases that were alive at its start.
+    package mutating func stoodStill(from start: Instant, for time: Interval) {
+        for (id, end) in earliestEnds where end > start { earliestEnds[id] = end + time }
+    }
+
     package mutating func revocationRequested(_ id: Int64) { requestedRevocations.insert(id) }
 
     /// The revocation was applied.

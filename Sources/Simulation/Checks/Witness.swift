@@ -64,6 +64,8 @@ package final class Witness: WorldObserver {
         if leading.remove(slot) != nil { leadershipChanged = now }
     }
 
+    package func stoodStill(from start: Instant, for time: Interval) { leases.stoodStill(from: start, for: time) }
+
     package func status(_ slot: Int, isLeader: Bool, term: Term, at now: Instant) {
         guard isLeader else { return stopped(slot, at: now) }
         if leading.insert(slot).inserted { leadershipChanged = now }

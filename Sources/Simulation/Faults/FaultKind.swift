@@ -3,9 +3,9 @@ package enum FaultKind: Int, CaseIterable, Sendable {
     case messageDropped, messageDuplicated, messageDelayed, partition, oneWayPartition, isolation, brokenClientLink
     case snapshotTransferFailed, callFailed
     case kill, powerLoss, crashAtSite, pause, clockJump, clockDrift
-    case slowDisk, fullDisk, lowDisk, failedSync, bitFlip
+    case slowDisk, stalledDisk, fullDisk, lowDisk, failedSync, bitFlip
     case memberAdded, memberPromoted, memberRemoved, memberReplaced, leaderMoved
-    case intrusion
+    case intrusion, mismatchedRestore
 
     package var name: String { "\(self)" }
 }

@@ -47,7 +47,7 @@ extension Node {
 
     /// To be called for each `background` event.
     func continueBackground() {
-        guard isRunning else { return }
+        guard isRunning, !isDiskStalled else { return }
         background.isScheduled = false
         do throws(Stop) {
             if background.ordered.isEmpty { try runSlice() } else { try runOrdered(background.ordered.removeFirst()) }

@@ -55,7 +55,7 @@ extension Node {
 
     /// To be called for each `log` event.
     func continueLog() {
-        guard isRunning, let log else { return }
+        guard isRunning, !isDiskStalled, let log else { return }
         logThread.isScheduled = false
         do throws(Stop) { try runLog(log) } catch { handle(error) }
     }
@@ -199,7 +199,7 @@ extension Node {
         let process = epoch
         world.at(delay) { [unowned self] in
             guard epoch == process else { return }
-            guard !isPaused else { return writeFile(of: snapshot, after: .milliseconds(10)) }
+            guard !isPaused, !isDiskStalled else { return writeFile(of: snapshot, after: .milliseconds(10)) }
             do throws(Stop) {
                 try save(snapshot)
                 logThread.queue.append(.snapshotFile(snapshot))

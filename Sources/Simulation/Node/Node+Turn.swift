@@ -45,10 +45,22 @@ extension Node {
         guard isPaused else { return }
         isPaused = false
         note("continues")
+        world.continued(self)
         wakeAt = nil
         // A turn that was due during the pause was skipped.
         isTurnDue = false
         scheduleTurn()
+        continueDiskWork()
+    }
+
+    func endStall() {
+        guard isDiskStalled else { return }
+        isDiskStalled = false
+        note("its disk answers again")
+        if isRunning { continueDiskWork() }
+    }
+
+    private func continueDiskWork() {
         logThread.isScheduled = false
         scheduleLog(after: .zero)
         background.isScheduled = false
@@ -207,6 +219,7 @@ extension Node {
         }
         let answer = Answer(slot: slot, ticket: response.ticket, kind: kind, code: Int(response.code), bytes: bytes)
         if loop == 0 {
+            world.checkAnswer(answer, of: self)
             world.deliver(answer, from: self)
         } else if let call = peerCalls.removeValue(forKey: response.ticket) {
             let result: PeerAnswer = response.kind == .failure ? .status(answer.code, answer.text) : .body(Bytes(bytes))

@@ -41,6 +41,12 @@ final class Node {
 
     /// The cluster has agreed to remove it.
     var isLeaving = false
+    /// The log and the database finish nothing, whichever process uses them.
+    var isDiskStalled = false
+    /// Its own is on its disk; those of the others are learnt by each process.
+    var origins = Origins()
+    /// An operator has restored it from another snapshot than the other founders.
+    var isMismatched = false
 
     // The process.
     var condition = Condition.down
@@ -49,6 +55,7 @@ final class Node {
     var replica: Replica?
     var effects = Effects(loops: 2)
     var isPaused = false
+    var pausedAt = Instant(nanoseconds: 0)
     var inbox: [Replica.Input] = []
     var arrived: [Message] = []
     var requests: [[PendingRequest]] = [[], []]

@@ -114,6 +114,7 @@ package struct Profile: Sendable {
 
     private mutating func addDisks(_ dice: inout Dice) {
         add(.slowDisk, every: 30...150, &dice)
+        add(.stalledDisk, every: 30...150, &dice)
         if dice.happens(1, in: 2) { add(.fullDisk, every: 60...300, &dice) }
         if dice.happens(1, in: 3) { add(.lowDisk, every: 60...300, &dice) }
         add(.failedSync, every: 60...300, &dice)

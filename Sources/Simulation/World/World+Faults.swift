@@ -46,6 +46,7 @@ extension World {
         case .partition, .oneWayPartition, .isolation: return cut(kind)
         case .clockJump, .clockDrift: return disturbClock(kind)
         case .slowDisk, .fullDisk, .lowDisk, .failedSync, .bitFlip: return disturbDisk(kind)
+        case .stalledDisk: return victim().map(stallDisk) ?? false
         case .brokenClientLink:
             guard let node = victim() else { return false }
             node.note("loses the connections to its clients")
@@ -53,7 +54,8 @@ extension World {
             return true
         case .memberAdded, .memberPromoted, .memberRemoved, .memberReplaced, .leaderMoved: return operate(kind)
         case .intrusion: return intrude()
-        case .messageDropped, .messageDuplicated, .messageDelayed, .snapshotTransferFailed, .callFailed, .crashAtSite: return false
+        case .messageDropped, .messageDuplicated, .messageDelayed, .snapshotTransferFailed, .callFailed, .crashAtSite, .mismatchedRestore:
+            return false
         }
     }
 
@@ -84,6 +86,7 @@ extension World {
         default:
             node.note("pauses")
             node.isPaused = true
+            node.pausedAt = now
             let epoch = node.epoch
             at(faultDice.interval(.milliseconds(50)...limits.replica.electionTimeout.scaled(by: 8))) {
                 if node.epoch == epoch { node.resume() }
@@ -200,6 +203,7 @@ extension World {
         refreshLinks()
         for node in nodes {
             node.disk.slowness = 1
+            node.endStall()
             node.disk.failsNextSync = false
             relieve(node)
             node.resume()

@@ -111,7 +111,7 @@ extension World {
     /// or if the member has just joined and knows nobody.
     private func refuses(_ node: Node, _ sender: Node) -> Bool {
         guard node.removedPeers.contains(sender.memberID) else {
-            return !node.knownPeers.contains(sender.memberID) && node.peers.members.isEmpty && !node.peers.isJoining
+            return !node.knownPeers.contains(sender.memberID) && node.peers.members.isEmpty && !node.peers.isJoining || !agreeOnOrigin(node, sender)
         }
         if sender.condition == .up { removed(sender) }
         return true
@@ -129,6 +129,7 @@ extension World {
         for node in nodes where node.condition == .up {
             for other in nodes where other.slot != node.slot && node.knownPeers.contains(other.memberID) {
                 let isUp = other.condition == .up && !links.isCut(node.slot, other.slot) && !links.isCut(other.slot, node.slot)
+                    && agreeOnOrigin(node, other)
                 let isNew = isUp && node.linked[other.slot] != other.epoch
                 guard isUp != (node.linked[other.slot] != 0) || isNew else { continue }
                 // A process that was started again has new connections.

@@ -210,6 +210,7 @@ package final class World {
             slots[id] = node.slot
             return ClusterMember(id: id, name: node.name, peerURLs: [node.peerURL])
         }
+        chooseOrigins()
         for node in nodes {
             node.founders = founders
             at(clientDice.interval(.zero ... .milliseconds(500))) { node.start() }

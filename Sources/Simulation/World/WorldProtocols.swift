@@ -17,6 +17,8 @@ package protocol WorldObserver: AnyObject {
     func applied(_ slot: Int, _ entry: Entry, at now: Instant)
     /// A member has these users after it has started or installed a database, and at the end.
     func holds(_ slot: Int, users: HeldUsers, at index: LogIndex, now: Instant)
+    /// No member has served renewals for at least this time.
+    func stoodStill(from start: Instant, for time: Interval)
     func status(_ slot: Int, isLeader: Bool, term: Term, at now: Instant)
 }
 

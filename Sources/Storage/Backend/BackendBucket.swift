@@ -47,6 +47,8 @@ package enum MetaKey: String, Sendable {
     case scheduledCompactRevision = "scheduledCompactRev"
     case finishedCompactRevision = "finishedCompactRev"
     case storageVersion
+    /// An `EntryMark`. etcd has no such row, so that snapshots and hashes leave it out.
+    case entryMark = "swift_entry_mark"
 
     package var bytes: [UInt8] { Array(rawValue.utf8) }
 }

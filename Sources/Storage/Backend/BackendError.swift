@@ -33,8 +33,8 @@ extension BackendError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .foreignBoltDatabase(let path):
-            "\(path) is the database of a Go etcd member and has not been imported into this member's store; import it, or start "
-                + "with an empty data directory"
+            "\(path) is the database of a Go etcd member and has not been imported into this member's store; start the member "
+                + "on this data directory, which imports it"
         case .notOurs(let path, let reason):
             "\(path) is not a store of this etcd (\(reason)); move it away, or name the right data directory"
         case .newerFormat(let path, let found, let known):

@@ -40,6 +40,13 @@ package struct BackendWriter: Sendable {
         }
     }
 
+    /// Where the store's file is. Nil if it has none.
+    package var file: (path: String, place: FilePlace)? {
+        guard case .lmdb(let store) = engine else { return nil }
+        let environment = store.environment
+        return (environment.path, environment.place)
+    }
+
     /// Removes the store's pages from this process's resident memory.
     package func trimResident() { engine.trimResident() }
 }

@@ -44,6 +44,11 @@ package enum Engine: Sendable {
     /// Opens the store at `path` to read it, while a member may be running on it.
     package static func open(reading path: String) throws(BackendError) -> Engine { .lmdb(LMDBStore(try LMDBEnvironment(reading: path))) }
 
+    /// Whether a file that begins with these bytes is a store of this program, and no bbolt file.
+    package static func isStore(beginningWith start: RawSpan) -> Bool {
+        start.byteCount >= LMDBFormat.pageBytes && LMDBMeta(start, page: 0).magic == LMDBMeta.magic
+    }
+
     /// Removes the store's pages from this process's resident memory, after a scan of everything. Any thread.
     package func trimResident() {
         switch self {

@@ -183,6 +183,8 @@ final class LMDBEnvironment: Sendable {
         LMDBFile.unlockAndClose(descriptor, by: closer)
     }
 
+    var place: FilePlace { FilePlace(of: descriptor, path: path) }
+
     func database(_ bucket: Bucket) -> MDB_dbi { databases[Int(bucket.rawValue)] }
 
     func failure(_ code: Int32, _ operation: String) -> BackendError {

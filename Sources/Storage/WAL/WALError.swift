@@ -18,6 +18,8 @@ package struct WALError: Error, Hashable, Sendable, CustomStringConvertible {
         /// An earlier segment ends in the middle of a record.
         case tornInside(Tear)
         case conflictingMetadata
+        /// The log's record of this snapshot names other members than its `.snap` file.
+        case snapshotOfOthers(SnapName)
         case entryGap(expectedAtMost: LogIndex, found: LogIndex)
         /// The commit index of the last state lies beyond the last entry.
         case committedEntriesMissing(commit: LogIndex, last: LogIndex)
@@ -63,7 +65,8 @@ package struct WALError: Error, Hashable, Sendable, CustomStringConvertible {
     package var isAboutSnapshot: Bool {
         switch problem {
         case .snapshotNotFound, .snapshotMismatch: return true
-        case .noSegments, .segmentMissing, .startMissing, .damaged, .tornInside, .conflictingMetadata, .entryGap, .committedEntriesMissing:
+        case .noSegments, .segmentMissing, .startMissing, .damaged, .tornInside, .conflictingMetadata, .snapshotOfOthers, .entryGap,
+            .committedEntriesMissing:
             return false
         }
     }
@@ -77,15 +80,12 @@ package struct WALError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension WALError.Problem: CustomStringConvertible {
-    private static let advice =
-        "The log is damaged and was left as it is. Remove this member from the cluster and add it again with an empty data directory, "
-        + "or restore the data directory from a backup."
+    private static let advice = "The log is damaged and was left as it is. \(Advice.replaceMember)."
 
     package var description: String {
         switch self {
         case .noSegments:
-            return "wal: file not found: the log directory holds no segment. Restore the data directory from a backup, "
-                + "or start with an empty one."
+            return "wal: file not found: the log directory holds no segment. Check --wal-dir, or put the segments back. \(Advice.replaceMember)."
         case .segmentMissing(let after, let next):
             return "wal: file not found: between \(after) and \(next) at least one segment is missing. Put the missing files back. "
                 + Self.advice
@@ -101,6 +101,9 @@ extension WALError.Problem: CustomStringConvertible {
         case .tornInside(let tear): return "\(tear), though another segment follows. " + Self.advice
         case .conflictingMetadata:
             return "wal: conflicting metadata found: segments of different members or clusters are mixed. " + Self.advice
+        case .snapshotOfOthers(let name):
+            return "the file \(name) names other members than the log does: they are of different clusters. Check --data-dir and --wal-dir, "
+                + "or put the files back that belong together; nothing was changed."
         case .entryGap(let expected, let found):
             return "wal: slice bounds out of range: entry \(found) follows, but the next can be at most \(expected); entries are missing "
                 + "(perhaps a newer .snap file that was damaged or removed held them). " + Self.advice

@@ -1,0 +1,59 @@
+import EtcdBase
+import Storage
+
+/// The data with which a cluster began: none, or that of a snapshot.
+///
+/// Raft takes members with the same log to have the same data. But a restore gives every member the same first entries, whatever its snapshot holds, and
+/// so does an empty start with the same flags. So members compare their origins before they take each other's messages (`Origins`).
+package struct Origin: Equatable, Sendable {
+    /// Of the last change of a key; 0 if there was none.
+    package let revision: Int64
+    /// Over keys, leases, alarms, users and roles; 0 if there were none.
+    private let hash: UInt32
+    /// When the cluster began with data that may be older than what clients have seen, in seconds since 1970; 0 if it began empty.
+    package let rewoundAt: Int64
+
+    /// Reads the whole database. What differs between the snapshots of one state is left out: the position in the log, members, versions.
+    package init(of backend: borrowing Backend, unixSeconds: Int64) {
+        var (hash, last, isEmpty): (UInt32, Int64, Bool) = (0, 0, true)
+        func add(_ bytes: RawSpan) {
+            hash = CRC32C.checksum(continuing: hash, bytes)
+            isEmpty = false
+        }
+        backend.scanRows { revision, _, row in
+            add(row)
+            last = revision.main
+            return true
+        }
+        for bucket in [Bucket.lease, .alarm, .authUsers, .authRoles, .v2] {
+            backend.scan(bucket) { key, value in
+                add(key)
+                add(value)
+                return true
+            }
+        }
+        // The other rows of this bucket are added by the first start.
+        if let enabled = backend.value(.auth, key: Array("authEnabled".utf8)), enabled == [1] { add(enabled.rawSpan) }
+        revision = last
+        self.hash = isEmpty ? 0 : max(hash, 1)
+        rewoundAt = isEmpty ? 0 : unixSeconds
+    }
+
+    package var isEmpty: Bool { hash == 0 }
+
+    package func differs(from other: Origin) -> Bool { revision != other.revision || hash != other.hash }
+
+    /// As it is stored and sent.
+    package var text: String { "\(revision) \(String(hash, radix: 16)) \(rewoundAt)" }
+
+    /// Nil if the text was not written by `text`.
+    package init?(text: String) {
+        let words = text.split(whereSeparator: \.isWhitespace)
+        guard words.count == 3, let revision = Int64(words[0]), let hash = UInt32(words[1], radix: 16), let time = Int64(words[2]) else { return nil }
+        (self.revision, self.hash, rewoundAt) = (revision, hash, time)
+    }
+}
+
+extension Origin: CustomStringConvertible {
+    package var description: String { isEmpty ? "no data" : "restored data of revision \(revision) (checksum \(String(hash, radix: 16)))" }
+}

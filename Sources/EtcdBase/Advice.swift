@@ -1,0 +1,10 @@
+/// Advice that several messages give. A message can be wrong about its cause, so that following it must never cost the last copy of the data.
+package enum Advice {
+    /// What goes with any advice to give up a member's data.
+    package static let keepData =
+        "Keep the old data directory until the new member has caught up: if no other member is healthy, it may hold the last copy of the data"
+
+    package static let replaceMember =
+        "If the other members are healthy without this one (etcdctl endpoint health), remove it from the cluster and add it again with an empty "
+        + "data directory; otherwise restore a backup into a new directory. " + keepData
+}

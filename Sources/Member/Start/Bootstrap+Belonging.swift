@@ -1,0 +1,90 @@
+import Cluster
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import Raft
+import Replica
+import Service
+import Storage
+
+/// Whether the files of a data directory belong together, and with which data its cluster began (ARCHITECTURE §6).
+extension Bootstrap {
+    /// Opens the database, and holds it against the log before either is changed. The origin is nil if it has to be learnt from a leader.
+    func checkedDatabase(
+        for found: FoundLog, hasAllChanges: Bool, _ directory: DataDirectory, _ walDirectory: String
+    ) throws -> (Engine, Origin?) {
+        let isImported = (Files.stamp(directory.database)?.bytes ?? 0) == 0
+        let engine = try upToDate(openEngine(directory), directory, found)
+        do {
+            let database = try Backend(engine)
+            try found.checkBelongs(database, .init(database: directory.snap, log: walDirectory))
+            let origin = try origin(of: database, found, directory, walDirectory)
+            // With a log from index 0, members that join would get the entries alone.
+            guard found.base.index > .zero || hasAllChanges || origin?.isEmpty != false else {
+                throw StartError(
+                    "this member was restored from a snapshot, and the .snap file of that restore is missing in \(directory.snap) or damaged. Put it "
+                        + "back. Without it, etcdutl snapshot restore --skip-hash-check makes a new cluster of \(directory.database). "
+                        + Advice.replaceMember)
+            }
+            return (engine, origin)
+        } catch {
+            // The next start is to look at the Go member's file again, which may be the right one by then.
+            if isImported { for suffix in ["", "-lock"] { try? Files.remove(directory.database + suffix) } }
+            throw error
+        }
+    }
+
+    // MARK: The origin
+
+    /// It is found at the first start, and not by the restore. So it makes no difference whose `etcdutl` has made the directory.
+    private func origin(of database: borrowing Backend, _ found: FoundLog, _ directory: DataDirectory, _ walDirectory: String) throws -> Origin? {
+        let stored = try storedOrigin(directory)
+        guard found.isAtFounding(database.appliedIndex) else { return stored }
+        guard let stored else { return try newOrigin(of: database, directory) }
+        // A compaction that the snapshot has asked for goes on without any entry, and a forced cluster may have begun later than its log.
+        guard database.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) == nil, found.base.index > .zero else { return stored }
+        let present = Origin(of: database, unixSeconds: 0)
+        if let fault = database.fault { throw fault }
+        guard present.differs(from: stored) else { return stored }
+        throw StartError(
+            "the log in \(walDirectory) continues \(stored), but the database in \(directory.snap) is one with \(present): they are of different "
+                + "restores. Put the files back that belong together, or restore into a new directory; nothing was changed")
+    }
+
+    func storedOrigin(_ directory: DataDirectory) throws(FileError) -> Origin? {
+        guard let text = try directory.readOrigin() else { return nil }
+        if let origin = Origin(text: text) { return origin }
+        logger.warn("the origin of the cluster's data is damaged, and is learnt anew", ["path": .string(directory.originFile)])
+        return nil
+    }
+
+    /// The cluster begins with this database.
+    func newOrigin(of database: borrowing Backend, _ directory: DataDirectory) throws -> Origin {
+        let origin = Origin(of: database, unixSeconds: Clock.wallNanoseconds / 1_000_000_000)
+        if let fault = database.fault { throw fault }
+        try directory.write(origin: origin.text)
+        if !origin.isEmpty { logger.info("this member begins a cluster with \(origin)") }
+        return origin
+    }
+
+    // MARK: A file under the name of etcd's database
+
+    /// Whoever copies a snapshot there wants its data, and would get those of the member's own database.
+    func refuseCopiedSnapshot(_ directory: DataDirectory) throws(StartError) {
+        guard let bytes = Files.stamp(directory.goDatabase)?.bytes, bytes % 512 == SHA256.byteCount, Files.stamp(directory.database) != nil else { return }
+        throw StartError(
+            "\(directory.goDatabase) is a snapshot, and this member has a database of its own beside it. To go back to that snapshot, use etcdutl "
+                + "snapshot restore with a new --data-dir. To go on with the member's data, move the snapshot away; nothing was changed")
+    }
+
+    /// Once the member has started on its own database, the Go member's is outdated.
+    func putGoDatabaseAside(_ directory: DataDirectory) throws(FileError) {
+        guard try Files.kind(directory.goDatabase) == .file else { return }
+        let aside = try Files.unusedName(directory.formerGoDatabase)
+        try Files.rename(directory.goDatabase, to: aside)
+        try Files.syncDirectory(directory.snap)
+        logger.warn(
+            "member/snap/db is not used, and was renamed so that nobody takes it for the present data. Back up with etcdctl snapshot save; "
+                + "etcdutl migrate is the way back to a Go etcd", ["renamed-to": .string(aside), "database": .string(directory.database)])
+    }
+}

@@ -1,0 +1,35 @@
+import CommandLine
+import EtcdBase
+import EtcdPlatform
+import Storage
+
+/// The log lines about one defragmentation, with etcd's first words. A client that has stopped waiting finds there whether it was done.
+struct DefragmentationLog {
+    private let path: String
+    private let logger: Logger
+    private let began = Clock.now
+    private let bytesBefore: Int64
+
+    init(beginningIn directory: String, _ logger: Logger) {
+        path = directory + "/lmdb"
+        self.logger = logger
+        bytesBefore = Files.stamp(path)?.bytes ?? 0
+        logger.info(
+            "defragmenting",
+            ["path": .string(path), "current-db-size-bytes": .int(bytesBefore), "current-db-size": .string(GoText.size(UInt64(bytesBefore)))])
+    }
+
+    func finished() {
+        let bytes = Files.stamp(path)?.bytes ?? 0
+        logger.info(
+            "finished defragmenting directory",
+            [
+                "path": .string(path), "current-db-size-bytes-diff": .int(bytes - bytesBefore), "current-db-size-bytes": .int(bytes),
+                "current-db-size": .string(GoText.size(UInt64(bytes))), "took": .interval(Clock.now - began),
+            ])
+    }
+
+    func failed(_ error: BackendError) {
+        logger.warn("failed to defragment", ["path": .string(path), "took": .interval(Clock.now - began), "error": .error(error)])
+    }
+}

@@ -1,0 +1,56 @@
+import CommandLine
+import EtcdBase
+import EtcdPlatform
+import Glibc
+import Storage
+
+/// A file that a user names where etcd takes a snapshot or a member's `db`, as a bbolt file.
+///
+/// The database of one of our members is converted into a temporary file, which is there as long as this object. The user's file is only read.
+package final class PortableSnapshot {
+    package let path: String
+    private let folder: String?
+
+    /// `scratch`: a directory with room for twice the file; nil: that for temporary files.
+    package init(_ file: String, scratch: String? = nil) throws(ToolError) {
+        _ = try SnapshotInput(file)
+        guard try reported({ try Self.isOurDatabase(file) }) else {
+            (path, folder) = (file, nil)
+            return
+        }
+        let temporary = ProcessEnvironment.all.first { $0.name == "TMPDIR" && !$0.value.isEmpty }?.value ?? "/tmp"
+        let folder = "\(scratch ?? temporary)/etcd-snapshot-\(String(Entropy.number(), radix: 16))"
+        (path, self.folder) = (folder + "/db", folder)
+        do { try Self.convert(file, in: folder, to: path) } catch let error as ToolError { throw error } catch let error as BackendError {
+            guard let damage = error.damage else { throw ToolError("\(file): \(error)") }
+            throw ToolError("\(file) is damaged: \(damage). In its data directory, etcdutl snapshot salvage saves what is intact")
+        } catch {
+            throw ToolError("\(file) is a member's database and has to be converted: \(error)\(scratch == nil ? "; TMPDIR names another place" : "")")
+        }
+    }
+
+    deinit { if let folder { try? Files.removeTree(folder) } }
+
+    private static func isOurDatabase(_ file: String) throws -> Bool {
+        var start = ByteBuffer()
+        try FileDescriptor(file).read(4096, at: 0, into: &start)
+        return Engine.isStore(beginningWith: start.span)
+    }
+
+    /// By way of a copy: opening a database makes a file beside it, and converts one of an earlier format.
+    private static func convert(_ file: String, in folder: String, to path: String) throws {
+        let source = try FileDescriptor(file)
+        guard flock(source.descriptor, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
+            throw ToolError("a member runs on \(file). Stop it, or use etcdctl snapshot save, which copies the data of a running member")
+        }
+        let copy = folder + "/lmdb"
+        try Files.makeDirectory(folder)
+        try Files.copy(file, to: copy)
+        do {
+            let backend = try Backend.open(path: copy, mapBytes: Engine.mapBytes(forFileOf: try source.size()))
+            var export = try BoltExport(to: path)
+            while try export.step(backend.makeWriter()) == .more {}
+        }
+        try Files.remove(copy)
+    }
+}

@@ -1,0 +1,56 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+import Replica
+import Storage
+
+/// Members that began with different data, and members that have none yet.
+extension World {
+    /// The founders begin empty. In some runs an operator has restored a snapshot for one of them alone, which is replaced later.
+    func chooseOrigins() {
+        let empty = Origin(of: Backend.inMemory(), unixSeconds: 0)
+        for node in nodes { node.origins = Origins(own: empty) }
+        guard [.disks, .membership, .hostile].contains(profile.kind), nodes.count >= 3, operatorDice.happens(1, in: 3) else { return }
+        let node = operatorDice.pick(nodes)
+        var restored = Backend.inMemory()
+        restored.append(Revision(main: 2, sub: 0), tombstone: false, Bytes("restored").span)
+        node.origins = Origins(own: Origin(of: restored, unixSeconds: 1))
+        node.isMismatched = true
+        // The operator changes nothing else meanwhile.
+        (operations.isBusy, operations.damaged) = (true, node.slot)
+        coverage.count(.mismatchedRestore)
+        note("\(node.name) is restored from a snapshot, and the others are empty")
+        replaceMismatched(node)
+    }
+
+    /// Empty members that meet a restored one end, so that the others have to serve before it starts.
+    private func replaceMismatched(_ node: Node) {
+        node.condition = .out("it is not started yet")
+        at(.seconds(1)) { [unowned self] in
+            guard nodes.allSatisfy({ $0.isMismatched || $0.status.isReady }) else { return replaceMismatched(node) }
+            node.condition = .down
+            node.start()
+            at(faultsActive ? operatorDice.interval(.seconds(1) ... .seconds(30)) : .zero) { [unowned self] in
+                switchOff(node, "it has other data")
+                operations.isBusy = false
+                replaceLater(node)
+            }
+        }
+    }
+
+    /// What the transports of two members do when they connect. False: they refuse each other.
+    func agreeOnOrigin(_ node: Node, _ sender: Node) -> Bool {
+        var isNews = node.origins.note(sender.origins.own, of: sender.memberID)
+        if node.origins.awaitsLeader, node.origins.adopt(from: node.status.leader) != nil { isNews = true }
+        if isNews { node.post(.origins(node.origins)) }
+        return Origins.conflict(sender.origins.own, with: node.origins.own) == nil
+    }
+
+    func checkAnswer(_ answer: Answer, of node: Node) {
+        guard answer.kind != .failure else { return }
+        if node.isMismatched { return violate(.state, "\(node.name) serves a client, although it began with other data than its cluster") }
+        // A member that joins is in the log by an entry that follows all that was acknowledged before it started.
+        guard node.founders == nil, inspect(node.slot, { $0.hasBeenMember }) == false else { return }
+        violate(.state, "\(node.name) serves a client before it has caught up")
+    }
+}

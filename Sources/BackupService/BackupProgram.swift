@@ -30,7 +30,7 @@ package enum BackupProgram {
                     etcd-backup list --to /backup
                     etcd-backup fetch --to /backup --at 2026-12-21T10:00 restore.db
                     """, flags: BackupSettings.flags, subcommands: [StoredBackups.list, StoredBackups.fetch, version]
-            ) { input in serve(input) }, style: .plain)
+            ) { input in serve(input) }.countingItsArguments, style: .plain)
     }
 
     private static let version = ServiceProgram.versionCommand(of: "etcd-backup")

@@ -15,37 +15,26 @@ enum Terminal {
         return Int(size.ws_col)
     }
 
-    /// Reads the next part of standard input; empty at its end.
-    static func readPiece() -> [UInt8] {
-        var room = [UInt8](repeating: 0, count: 64 << 10)
-        while true {
-            let count = unsafe room.withUnsafeMutableBytes { unsafe read(0, $0.baseAddress, $0.count) }
-            if count < 0, errno == EINTR { continue }
-            return Array(room.prefix(max(0, count)))
-        }
-    }
-
-    /// Reads a line of standard input, without its end. Byte by byte, because the next line may be meant for another reader.
-    static func readLine(unless isInterrupted: () -> Bool = { false }) -> [UInt8] {
+    /// Reads a line of standard input, without its end; nil if the input has ended before it. Byte by byte, because the next line may be meant
+    /// for another reader.
+    static func readLine(unless isInterrupted: () -> Bool = { false }) -> [UInt8]? {
         var line: [UInt8] = []
-        var byte: UInt8 = 0
         while !isInterrupted() {
-            let count = unsafe read(0, &byte, 1)
-            if count < 0, errno == EINTR { continue }
-            guard count == 1, byte != UInt8(ascii: "\n") else { break }
+            guard let piece = try? StandardStreams.readPiece(bytesMax: 1), !(piece.isEmpty && line.isEmpty) else { return nil }
+            guard let byte = piece.first, byte != UInt8(ascii: "\n") else { break }
             line.append(byte)
         }
         if line.last == UInt8(ascii: "\r") { line.removeLast() }
         return line
     }
 
-    /// Asks for a password. A terminal does not show what is typed.
-    static func askPassword(_ question: String) -> String {
+    /// Asks for a password. A terminal does not show what is typed. The question goes to `descriptor`.
+    static func askPassword(_ question: String, on descriptor: Int32 = 1) -> String {
         let typed = hidingInput { isInterrupted in
-            print(question)
-            return readLine(unless: isInterrupted)
+            StandardStreams.write(Array(question.utf8), to: descriptor)
+            return readLine(unless: isInterrupted) ?? []
         }
-        print("\n")
+        StandardStreams.write([UInt8(ascii: "\n")], to: descriptor)
         return String(decoding: typed, as: UTF8.self)
     }
 

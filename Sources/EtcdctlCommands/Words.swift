@@ -1,37 +1,47 @@
 import CommandLine
 
-/// Splits a line of an interactive command into words, which are separated by white space or in quotes.
+/// Splits a line of an interactive command into words, which are separated by white space or in quotes. Lines and words are `ByteText`.
 enum Words {
-    static func split(_ line: String) -> [String] {
+    static func isBlank(_ byte: UInt8) -> Bool { byte == UInt8(ascii: " ") || byte == 9 || byte == 10 || byte == 13 }
+
+    /// Refuses quotes whose meaning would have to be guessed. One inside a word is a character like any other.
+    static func split(_ line: String) throws(ExitError) -> [String] {
         var words: [String] = []
-        var rest = Substring(line)
+        var rest = ByteText.bytes(line)[...]
         while true {
-            rest = rest.drop { $0 == " " || $0 == "\t" || $0.isNewline }
+            rest = rest.drop(while: isBlank)
             guard let first = rest.first else { return words }
-            if first == "\"", let (word, after) = quoted(rest) {
-                words.append(word)
-                rest = after
-            } else if first == "'", let end = rest.dropFirst().firstIndex(of: "'") {
-                words.append(String(rest[rest.index(after: rest.startIndex)..<end]))
-                rest = rest[rest.index(after: end)...]
-            } else {
-                let word = rest.prefix { $0 != " " && $0 != "\t" && !$0.isNewline }
-                words.append(String(word))
+            guard first == UInt8(ascii: "\"") || first == UInt8(ascii: "'") else {
+                let word = rest.prefix { !isBlank($0) }
+                words.append(ByteText.text(Array(word)))
                 rest = rest.dropFirst(word.count)
+                continue
             }
+            guard let (word, after) = enclosed(rest) else {
+                throw .input(#"a quote is not closed, or has an unknown escape in it; inside "..." write \" and \\"#)
+            }
+            guard after.first.map(isBlank) ?? true else {
+                throw .input(#"text follows a closing quote without a space; put the whole word in quotes, and write \" inside "...""#)
+            }
+            words.append(ByteText.text(word))
+            rest = after
         }
     }
 
-    /// Decodes a quoted text at the start of `text`, with Go's escapes. Returns it and the rest of `text`.
-    static func quoted(_ text: Substring) -> (String, Substring)? {
-        guard let quote = text.first, quote == "\"" || quote == "`" else { return nil }
+    /// Decodes a string of Go at the start of `text`. Returns it and the rest of `text`.
+    static func quoted(_ text: ArraySlice<UInt8>) -> ([UInt8], ArraySlice<UInt8>)? {
+        text.first == UInt8(ascii: "\"") || text.first == UInt8(ascii: "`") ? enclosed(text) : nil
+    }
+
+    /// What stands between the first byte and the next one like it. Only double quotes have escapes.
+    private static func enclosed(_ text: ArraySlice<UInt8>) -> ([UInt8], ArraySlice<UInt8>)? {
+        var rest = text
+        let quote = rest.popFirst()
         var bytes: [UInt8] = []
-        var rest = text.dropFirst()
-        while let character = rest.first {
-            rest = rest.dropFirst()
-            if character == quote { return (String(decoding: bytes, as: UTF8.self), rest) }
-            guard character == "\\", quote == "\"" else {
-                bytes += String(character).utf8
+        while let byte = rest.popFirst() {
+            if byte == quote { return (bytes, rest) }
+            guard byte == UInt8(ascii: "\\"), quote == UInt8(ascii: "\"") else {
+                bytes.append(byte)
                 continue
             }
             guard let escaped = escape(&rest) else { return nil }
@@ -41,9 +51,10 @@ enum Words {
     }
 
     /// Decodes the escape after a backslash.
-    private static func escape(_ rest: inout Substring) -> [UInt8]? {
+    private static func escape(_ rest: inout ArraySlice<UInt8>) -> [UInt8]? {
+        let whole = rest
         guard let letter = rest.popFirst() else { return nil }
-        switch letter {
+        switch Unicode.Scalar(letter) {
         case "a": return [7]
         case "b": return [8]
         case "f": return [12]
@@ -51,20 +62,20 @@ enum Words {
         case "r": return [13]
         case "t": return [9]
         case "v": return [11]
-        case "\\", "\"", "'": return Array(String(letter).utf8)
+        case "\\", "\"", "'": return [letter]
         case "x": return number(&rest, digits: 2, radix: 16).map { [UInt8($0)] }
         case "u": return number(&rest, digits: 4, radix: 16).flatMap(utf8)
         case "U": return number(&rest, digits: 8, radix: 16).flatMap(utf8)
         case "0"..."7":
-            rest = letter.description + rest
+            rest = whole
             return number(&rest, digits: 3, radix: 8).flatMap { $0 < 256 ? [UInt8($0)] : nil }
         default: return nil
         }
     }
 
-    private static func number(_ rest: inout Substring, digits: Int, radix: Int) -> UInt32? {
+    private static func number(_ rest: inout ArraySlice<UInt8>, digits: Int, radix: Int) -> UInt32? {
         let text = rest.prefix(digits)
-        guard text.count == digits, let value = UInt32(text, radix: radix) else { return nil }
+        guard text.count == digits, let value = UInt32(String(decoding: text, as: UTF8.self), radix: radix) else { return nil }
         rest = rest.dropFirst(digits)
         return value
     }

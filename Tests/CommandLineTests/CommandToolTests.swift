@@ -97,6 +97,27 @@ private final class Printed: Sendable {
                 """)
     }
 
+    @Test(arguments: [["snapshot", "safe", "f"], ["snapshot", ""], ["snapshot", "--", "restore"]])
+    func `a group refuses a word that is none of its commands`(_ arguments: [String]) {
+        let result = run(arguments)
+        #expect(result.status == 1 && result.output.isEmpty)
+        #expect(result.errors.contains(" for \"tool snapshot\"\n"))
+        #expect(run(["snapshot"]).status == 0)
+    }
+
+    @Test func `a command whose usage names no argument refuses one that says something`() {
+        let result = run(["completion", "bash", "--debug", "false"])
+        #expect(result.status == 128 && result.output.isEmpty)
+        #expect(result.errors.hasPrefix("Error: \"false\" is one argument too many for tool completion bash: "))
+        #expect(run(["completion", "bash", "true"]).status == 128)
+        #expect(run(["completion", "bash", "--debug", "true", ""]).status == 0)
+    }
+
+    @Test(arguments: [[0x61, 0xFF, 0xC3], [0xF4, 0x8F, 0xBF, 0xBF], [0xEF, 0xBF, 0xBD], [0xC3, 0xA9, 0x80], []] as [[UInt8]])
+    func `any bytes come back from their text`(_ bytes: [UInt8]) {
+        #expect(ByteText.bytes(ByteText.text(bytes)) == bytes)
+    }
+
     /// In the form of etcdutl 3.5.16, below what the command is for.
     @Test func `plain help`() {
         #expect(
@@ -163,6 +184,7 @@ private final class Printed: Sendable {
         #expect(
             "A simple tool.\n\n" + run(["help", "--endpoints", "x:1", "bogus"]).errors.dropFirst("Unknown help topic [`bogus`]\n".count)
                 == run(["--help"]).output)
+        #expect(run(["help", "bogus"]).status == 1)
         #expect(run(["help", "--bogus"]).errors.hasPrefix("Error: unknown flag: --bogus\n"))
     }
 

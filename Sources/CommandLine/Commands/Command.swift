@@ -23,6 +23,10 @@ package struct Command: Sendable {
     package var isHidden: Bool
     /// Nil for a command that only shows its help.
     package var action: Action?
+    /// More arguments are refused before the action runs. Nil: the action counts them, which is the default if the usage line names any.
+    package var argumentsMax: Int?
+    /// Its arguments need not be UTF-8, because the action reads them with `ByteText.bytes`.
+    package var takesBytes = false
 
     package init(
         _ name: String, arguments: String = "", _ summary: String, text: String = "", examples: String = "",
@@ -38,6 +42,24 @@ package struct Command: Sendable {
         self.subcommands = subcommands
         self.isHidden = isHidden
         self.action = action
+        argumentsMax = ["", "[options]"].contains(arguments) ? 0 : nil
+    }
+
+    /// The same command with this `argumentsMax`.
+    package func taking(atMost count: Int?) -> Command {
+        var command = self
+        command.argumentsMax = count
+        return command
+    }
+
+    /// The same command, for one that refuses surplus arguments itself, in the words of etcd's tool.
+    package var countingItsArguments: Command { taking(atMost: nil) }
+
+    /// The same command with `takesBytes`.
+    package var takingBytes: Command {
+        var command = self
+        command.takesBytes = true
+        return command
     }
 
     var hasSubcommands: Bool { subcommands.contains { !$0.isHidden } }

@@ -3,7 +3,7 @@ struct CommandParser {
     let tool: Command
 
     enum Failure: Error, Equatable {
-        /// The tool has no such command; the suggestions are similar names.
+        /// The tool, or the group of commands, has no such command; the suggestions are similar names.
         case unknownCommand(String, suggestions: [String])
         /// Something is wrong with a flag of the command at `path`.
         case flag(String)
@@ -15,6 +15,8 @@ struct CommandParser {
         var flags: CommandFlags
         var arguments: [String] = []
         var argumentsBeforeDashes: Int?
+        /// Positions in `arguments` of a `true` behind a flag that needs no value, as in `--cluster true`.
+        var repeatedTruths: Set<Int> = []
         var wantsHelp = false
         /// `--version` of a tool that has this flag and no such command.
         var wantsVersion = false
@@ -22,6 +24,12 @@ struct CommandParser {
 
         var command: Command { chain[chain.count - 1] }
         var path: [String] { chain.map(\.name) }
+
+        /// The first argument that the command would pass over. An empty one and a repeated truth say nothing that could be lost.
+        var surplus: String? {
+            guard let count = command.argumentsMax else { return nil }
+            return arguments.enumerated().dropFirst(count).first { !$0.element.isEmpty && !repeatedTruths.contains($0.offset) }?.element
+        }
     }
 
     static let helpSummary = "Show the help of a command"
@@ -43,12 +51,16 @@ struct CommandParser {
         }
         let flags = CommandParser.flags(of: chain)
         var parsed = Parsed(chain: chain, flags: CommandFlags(flags.own + flags.inherited))
-        if chain.count == 1, tool.action == nil, let word = firstWord(rest, known: parsed.flags) {
-            parsed.failure = .unknownCommand(word, suggestions: suggestions(word))
+        let isGroup = parsed.command.action == nil
+        if isGroup, let word = firstWord(rest, known: parsed.flags) {
+            parsed.failure = .unknownCommand(word, suggestions: suggestions(word, in: parsed.command))
             return parsed
         }
         do throws(Failure) { try readFlags(rest, into: &parsed) } catch { parsed.failure = error }
-        if parsed.failure == nil, !parsed.wantsHelp { checkRequired(flags.own, &parsed) }
+        guard parsed.failure == nil, !parsed.wantsHelp else { return parsed }
+        checkRequired(flags.own, &parsed)
+        // An empty word, or one behind `--`.
+        if isGroup, let word = parsed.arguments.first { parsed.failure = .unknownCommand(word, suggestions: []) }
         return parsed
     }
 
@@ -128,7 +140,10 @@ struct CommandParser {
         guard !parts[0].isEmpty, !parts[0].hasPrefix("-") else { throw .flag("bad flag syntax: \(word)") }
         guard let flag = parsed.flags.known[parts[0]] else { throw .flag("unknown flag: --\(parts[0])") }
         if parts.count == 2 { return try set(flag, parts[1], into: &parsed) }
-        if flag.kind == .bool { return try set(flag, "true", into: &parsed) }
+        if flag.kind == .bool {
+            if position < words.count, words[position] == "true" { parsed.repeatedTruths.insert(parsed.arguments.count) }
+            return try set(flag, "true", into: &parsed)
+        }
         guard position < words.count else { throw .flag("flag needs an argument: \(word)") }
         position += 1
         try set(flag, words[position - 1], into: &parsed)
@@ -164,9 +179,9 @@ struct CommandParser {
         }
     }
 
-    private func suggestions(_ word: String) -> [String] {
+    private func suggestions(_ word: String, in group: Command) -> [String] {
         let typed = word.lowercased()
-        return tool.subcommands.filter { !$0.isHidden }.map(\.name).filter { name in
+        return group.subcommands.filter { !$0.isHidden }.map(\.name).filter { name in
             EditDistance.between(typed, name.lowercased()) <= 2 || name.lowercased().hasPrefix(typed)
         }
     }

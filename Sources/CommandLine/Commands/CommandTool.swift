@@ -1,6 +1,7 @@
 /// A command-line tool: selects a command by the process's arguments, and runs its action.
 ///
-/// The exit status is that of the action, or 1 for an invalid command line.
+/// The exit status is that of the action, 1 for an invalid command line, or 128 for arguments that the action would pass over or change. It is
+/// never 0 if standard output has not taken all that was printed.
 package struct CommandTool: Sendable {
     let root: Command
     let style: HelpStyle
@@ -25,6 +26,14 @@ package struct CommandTool: Sendable {
 
     /// `arguments` without the program's name.
     package func run(_ arguments: [String]) -> Int32 {
+        StandardStreams.occupyClosed()
+        let status = select(ByteText.exact(arguments))
+        guard let failure = StandardStreams.outputFailure else { return status }
+        printError("Error: \(failure) The output is not complete; what the command has changed stays changed.\n")
+        return status == 0 ? ExitError.Status.error : status
+    }
+
+    private func select(_ arguments: [String]) -> Int32 {
         if arguments.first == "help", !separatesFlags { return help(Array(arguments.dropFirst())) }
         let parsed = separatesFlags ? SeparateFlagsParser(tool: root).parse(arguments) : CommandParser(tool: root).parse(arguments)
         if let failure = parsed.failure { return fail(failure, parsed.chain) }
@@ -36,9 +45,23 @@ package struct CommandTool: Sendable {
             print(style.help(parsed.chain))
             return 0
         }
+        if let refusal = refusal(of: parsed, arguments) {
+            printError("Error: \(refusal)\n")
+            return ExitError.Status.badArguments
+        }
         return action(
             CommandInput(
                 path: parsed.path, arguments: parsed.arguments, flags: parsed.flags, argumentsBeforeDashes: parsed.argumentsBeforeDashes))
+    }
+
+    /// Why the action would not do what the words say.
+    private func refusal(of parsed: CommandParser.Parsed, _ words: [String]) -> String? {
+        if let word = parsed.surplus { return parsed.command.surplusText(word, path: parsed.path) }
+        let texts = parsed.command.takesBytes ? Array(parsed.flags.given.values) : words
+        // The word is not shown, because it may be a password.
+        guard let bad = texts.first(where: { !ByteText.isPlain($0) }) else { return nil }
+        let place = words.firstIndex { $0.hasSuffix(bad) }.map { "word \($0 + 1)" } ?? "a word"
+        return "\(place) of the command line is not UTF-8, and would not be used as it is; give it in that encoding"
     }
 
     /// Accepts the flags of all commands too, so that `help` can be inserted into any command line.
@@ -50,7 +73,7 @@ package struct CommandTool: Sendable {
             guard let next = chain[chain.count - 1].subcommand(word) else {
                 printError("Unknown help topic [\(parsed.arguments.map { "`\($0)`" }.joined(separator: " "))]\n")
                 showUsage([root])
-                return 0
+                return 1
             }
             chain.append(next)
         }
@@ -71,9 +94,10 @@ package struct CommandTool: Sendable {
             print("Incorrect Usage: \(reason)\n\n" + style.usage(chain))
             printError(reason + "\n")
         case .unknownCommand(let word, let suggestions):
-            var text = "Error: unknown command \(GoText.quote(word)) for \(GoText.quote(root.name))\n"
+            let group = chain.map(\.name).joined(separator: " ")
+            var text = "Error: unknown command \(GoText.quote(word)) for \(GoText.quote(group))\n"
             if !suggestions.isEmpty { text += "\nDid you mean this?\n" + suggestions.map { "\t\($0)\n" }.joined() + "\n" }
-            printError(text + "Run '\(root.name) --help' for usage.\n" + text)
+            printError(text + "Run '\(group) --help' for usage.\n" + text)
         case .flag(let reason):
             // Printed before the usage, and again after it, where it is more visible.
             printError("Error: \(reason)\n")

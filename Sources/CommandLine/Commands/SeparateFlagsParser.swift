@@ -29,7 +29,8 @@ struct SeparateFlagsParser {
                 known += own
                 rest.removeFirst()
                 // What follows a subcommand belongs to that.
-                rest = try read(next.subcommands.isEmpty ? SeparateFlagsParser.flagsFirst(rest, own) : rest, own, &given, &parsed)
+                if next.subcommands.isEmpty { rest = try SeparateFlagsParser.flagsFirst(rest, own) }
+                rest = try read(rest, own, &given, &parsed)
             }
             parsed.arguments = rest
         } catch { parsed.failure = error }
@@ -46,28 +47,24 @@ struct SeparateFlagsParser {
         return command
     }
 
-    /// Moves the command's flags before its arguments, each with the word behind it, which may be its value. Nothing is moved from behind
-    /// a `--`.
-    private static func flagsFirst(_ words: [String], _ flags: [CommandFlag]) -> [String] {
+    /// Moves the command's flags before its arguments, each with its value. Nothing is moved from behind a `--`.
+    private static func flagsFirst(_ words: [String], _ flags: [CommandFlag]) throws(CommandParser.Failure) -> [String] {
         var moved: [String] = []
-        var rest: [String] = []
-        var mayBeValue = false
-        for (position, word) in words.enumerated() {
-            if word == "--" {
-                rest += words[position...]
-                break
+        var arguments: [String] = []
+        var rest = words[...]
+        while let word = rest.first, word != "--" {
+            rest.removeFirst()
+            guard word.hasPrefix("-"), let flag = flag(named(word).name, flags) else {
+                arguments.append(word)
+                continue
             }
-            if mayBeValue, !word.hasPrefix("-") {
-                mayBeValue = false
-                moved.append(word)
-            } else if word.hasPrefix("-"), flag(named(word).name, flags) != nil {
-                mayBeValue = !word.contains("=")
-                moved.append(word)
-            } else {
-                rest.append(word)
-            }
+            moved.append(word)
+            guard flag.kind != .bool, !word.contains("=") else { continue }
+            // Without a value it takes the first argument: a number refuses that, and a text would not.
+            if rest.isEmpty, flag.fault(of: arguments.first ?? "") == nil { throw .flag("flag needs an argument: -\(flag.name)") }
+            if let value = rest.popFirst() { moved.append(value) }
         }
-        return moved + rest
+        return moved + arguments + rest
     }
 
     /// Reads flags up to the first other word. Returns the words from there on.

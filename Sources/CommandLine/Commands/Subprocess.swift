@@ -67,7 +67,8 @@ package enum Subprocess {
     package static func exitStatus(_ status: Int32) -> Int32 { status & 0x7F == 0 ? status >> 8 & 0xFF : 255 }
 
     private static func withStrings<R>(_ texts: [String], _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>) -> R) -> R {
-        var pointers: [UnsafeMutablePointer<CChar>?] = unsafe texts.map { unsafe strdup($0) } + [nil]
+        var pointers: [UnsafeMutablePointer<CChar>?] =
+            unsafe texts.map { unsafe strdup(ByteText.bytes($0).map { CChar(truncatingIfNeeded: $0) } + [0]) } + [nil]
         defer { for index in 0..<(texts.count) { unsafe free(pointers[index]) } }
         return unsafe pointers.withUnsafeMutableBufferPointer { unsafe body($0.baseAddress!) }
     }

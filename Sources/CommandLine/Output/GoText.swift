@@ -93,7 +93,7 @@ package enum GoText {
     }
 
     /// Bytes of the well-formed character at `position`; 0 when there is none.
-    private static func sequenceLength(_ bytes: [UInt8], _ position: Int) -> Int {
+    static func sequenceLength(_ bytes: [UInt8], _ position: Int) -> Int {
         let first = bytes[position]
         let length = first < 0x80 ? 1 : first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : first >= 0xC2 ? 2 : 0
         guard length > 0, position + length <= bytes.count else { return 0 }

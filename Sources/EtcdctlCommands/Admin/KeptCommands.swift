@@ -11,7 +11,6 @@ enum KeptCommands {
 
     static var list: Command {
         Command("kept", "List the data that restores have replaced") { invocation throws(ExitError) in
-            guard invocation.arguments.isEmpty else { throw .arguments("kept takes no argument") }
             let kept = try AdminContext(invocation).directories().kept
             Terminal.print(kept.map { "\($0.name): \($0.members.joined(separator: ", "))\n" }.joined())
         }

@@ -32,7 +32,7 @@ enum AuthCommand {
                 }
             }
             Terminal.print("Authentication Enabled\n")
-        }
+        }.countingItsArguments
     }
 
     private static func makeRoot(_ client: EtcdClient) throws(ClientError) {
@@ -50,7 +50,7 @@ enum AuthCommand {
             let client = try context.client()
             try attempt { () throws(ClientError) in _ = try client.authDisable() }
             Terminal.print("Authentication Disabled\n")
-        }
+        }.countingItsArguments
     }
 
     private static var status: Command {
@@ -64,6 +64,6 @@ enum AuthCommand {
             let response = try attempt { () throws(ClientError) in try client.authStatus() }
             try context.output.print(
                 response, simple: { Array("Authentication Status: \(response.enabled)\nAuthRevision: \(response.authRevision)\n".utf8) })
-        }
+        }.countingItsArguments
     }
 }

@@ -53,7 +53,7 @@ enum RoleCommand {
             try context.output.print(
                 response, simple: { Array(response.roles.map { $0 + "\n" }.joined().utf8) },
                 fields: { Output.fields(response.header) + "\"Roles\" :\(response.roles.map { " " + GoText.quote($0) }.joined())\n" })
-        }
+        }.countingItsArguments
     }
 
     // MARK: What a role permits

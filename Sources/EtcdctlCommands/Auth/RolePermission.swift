@@ -28,7 +28,7 @@ enum RolePermission {
             let response = try attempt { () throws(ClientError) in try client.roleGrantPermission(arguments[0], range, kind) }
             try context.output.print(
                 response, simple: { Array("Role \(arguments[0]) updated\n".utf8) }, fields: { Output.fields(response.header) })
-        }
+        }.taking(atMost: 4)
     }
 
     static var revoke: Command {
@@ -47,7 +47,7 @@ enum RolePermission {
             let response = try attempt { () throws(ClientError) in try client.roleRevokePermission(arguments[0], range) }
             try context.output.print(
                 response, simple: { revoked(arguments[0], arguments[1], range.end) }, fields: { Output.fields(response.header) })
-        }
+        }.taking(atMost: 3)
     }
 
     private static func flags(_ what: String) -> [CommandFlag] {

@@ -50,6 +50,9 @@ enum UserAdd {
     /// The new user's name and password; no password for a user that signs in by certificate.
     private static func account(_ context: CommandContext) throws(ExitError) -> (name: String, password: String?) {
         let argument = context.arguments[0]
+        if context.bool("no-password"), !context.text("new-user-password").isEmpty {
+            throw .arguments("`--no-password` and `--new-user-password` cannot be set at the same time, choose one")
+        }
         if context.bool("no-password") { return (argument, nil) }
         if !context.text("new-user-password").isEmpty { return (argument, context.text("new-user-password")) }
         let parts = argument.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
@@ -60,8 +63,11 @@ enum UserAdd {
 
     private static func password(of name: String, _ context: CommandContext) throws(ExitError) -> String {
         guard context.bool("interactive") else {
+            guard let given = Terminal.readLine() else {
+                throw .arguments("standard input has no password for \(GoText.quote(name)); with --interactive=false it is read from there")
+            }
             // White space around it, such as the end of the line, is not part of the password.
-            let line = Terminal.readLine().drop(while: isBlank)
+            let line = given.drop(while: isBlank)
             return String(decoding: line.reversed().drop(while: isBlank).reversed(), as: UTF8.self)
         }
         let password = Terminal.askPassword("Password of \(name): ")

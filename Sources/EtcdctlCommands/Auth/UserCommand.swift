@@ -51,7 +51,7 @@ enum UserCommand {
             let client = try context.client()
             let response = try attempt { () throws(ClientError) in try client.userList() }
             try context.output.print(response, simple: { Array(response.users.map { $0 + "\n" }.joined().utf8) })
-        }
+        }.countingItsArguments
     }
 
     private static var grantRole: Command {

@@ -13,7 +13,7 @@ enum AlarmCommand {
                     guard context.arguments.isEmpty else { throw .arguments("alarm list command accepts no arguments") }
                     let client = try context.client()
                     try print(try attempt { () throws(ClientError) in try client.alarmList() }, context.output)
-                },
+                }.countingItsArguments,
                 Command(
                     "disarm", "Clear all alarms",
                     text: """
@@ -24,7 +24,7 @@ enum AlarmCommand {
                     let context = CommandContext(invocation)
                     guard context.arguments.isEmpty else { throw .arguments("alarm disarm command accepts no arguments") }
                     try disarm(context)
-                },
+                }.countingItsArguments,
             ])
     }
 

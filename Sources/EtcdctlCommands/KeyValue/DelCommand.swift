@@ -21,7 +21,7 @@ enum DelCommand {
             let client = try context.client()
             let response = try attempt { () throws(ClientError) in try client.delete(request.range, previous: request.previous) }
             try print(response.message, context.output)
-        }
+        }.takingBytes
     }
 
     static let flags: [CommandFlag] = [

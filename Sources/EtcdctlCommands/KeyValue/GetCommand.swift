@@ -35,7 +35,7 @@ enum GetCommand {
                 throw .arguments("print-value-only is only for `--write-out=simple`")
             }
             try print(message, context.output, keysOnly: request.options.keysOnly, valueOnly: valueOnly)
-        }
+        }.taking(atMost: 2).takingBytes
     }
 
     /// Reads by RangeStream. Plain output is printed as it comes; other formats need the whole answer, which is returned.
@@ -52,7 +52,7 @@ enum GetCommand {
                     whole.kvs += message.kvs
                 }
                 (whole.header, whole.more, whole.count) = (message.header, message.more, message.count)
-                return true
+                return StandardStreams.outputFailure == nil
             }
         }
         return whole

@@ -10,7 +10,7 @@ extension KeyRange {
 
     /// The keys that `<key> [range_end]`, `--prefix` and `--from-key` select. There must be a first argument.
     init(_ invocation: Invocation) throws(ExitError) {
-        let keys = invocation.arguments.map { Array($0.utf8) }
+        let keys = invocation.arguments.map(ByteText.bytes)
         let prefix = invocation.bool("prefix")
         let fromKey = invocation.bool("from-key")
         if keys.count > 1, prefix || fromKey {

@@ -8,7 +8,7 @@ enum PutCommand {
         Command(
             "put [options] <key> [value]", "Store a value under a key",
             text: """
-                Without a value on the command line, standard input is the value, up to its end.
+                Without a value on the command line, standard input is the value, up to its end. An empty value is written as "".
                 A word that begins with "-" is taken for a flag, unless "--" stands before it.
                 """,
             examples: """
@@ -20,11 +20,11 @@ enum PutCommand {
             flags: flags
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
-            let request = try parse(invocation) { StandardStreams.readInput() }
+            let request = try parse(invocation) { () throws(ExitError) in try StandardStreams.readInput() }
             let client = try context.client()
             let response = try attempt { () throws(ClientError) in try client.put(request.key, request.value, request.options) }
             try print(response.message, context.output)
-        }
+        }.taking(atMost: 2).takingBytes
     }
 
     static let flags: [CommandFlag] = [
@@ -41,7 +41,7 @@ enum PutCommand {
     }
 
     /// `input` reads the value if it is not among the arguments; nil in a transaction, where that is not possible.
-    static func parse(_ invocation: Invocation, input: (() -> [UInt8])?) throws(ExitError) -> Request {
+    static func parse(_ invocation: Invocation, input: (() throws(ExitError) -> [UInt8])?) throws(ExitError) -> Request {
         let arguments = invocation.arguments
         guard let key = arguments.first else { throw .arguments("put command needs 1 argument and input from stdin or 2 arguments") }
         var options = PutOptions()
@@ -54,17 +54,18 @@ enum PutCommand {
         var value: [UInt8] = []
         if !options.ignoreValue {
             if arguments.count > 1 {
-                value = Array(arguments[1].utf8)
-            } else if let input {
-                value = input()
+                value = ByteText.bytes(arguments[1])
+            } else if let given = try input?(), !given.isEmpty {
+                value = given
             } else {
+                // Also what is left of `put key $UNSET`, and of a pipe whose writer has failed.
                 throw .arguments("put command needs 1 argument and input from stdin or 2 arguments")
             }
         }
         do throws(GoTextError) { options.lease = try GoText.int(invocation.text("lease"), radix: 16) } catch {
             throw .arguments("bad lease ID (\(error)), expecting ID in Hex")
         }
-        return Request(key: Array(key.utf8), value: value, options: options)
+        return Request(key: ByteText.bytes(key), value: value, options: options)
     }
 
     static func simple(_ response: Etcdserverpb.PutResponse, _ output: Output) -> [UInt8] {

@@ -12,7 +12,8 @@ enum TxnCommand {
                 hold, and what to do otherwise. Any block may be empty. All is done, or nothing.
 
                 A comparison is TARGET("key") RELATION "value". Targets: value, version, create, mod, lease. Relations: = != < >
-                What to do is written as for etcdctl: get, put and del, with their flags.
+                What to do is written as for etcdctl: get, put and del, with their flags. A key or value with spaces needs quotes:
+                '...' takes all as it is, and "..." has escapes such as \\" and \\n.
                 """,
             examples: #"""
                 printf 'value("color") = "blue"\n\nput color green\n\nget color\n\n' | etcdctl txn
@@ -30,22 +31,26 @@ enum TxnCommand {
             let success = try block(&input).map(TxnText.operation)
             prompt("failure requests (get, put, del):")
             let failure = try block(&input).map(TxnText.operation)
+            if let text = try input.leftover() {
+                throw .input(
+                    "\(GoText.quote(text)) follows the third empty line of standard input, which ends the transaction. Nothing was done; "
+                        + "write one empty line behind each block, and none inside")
+            }
             let client = try context.client()
             let response = try attempt { () throws(ClientError) in
                 try client.transaction(if: comparisons, then: success, else: failure).message
             }
             try print(response, context.output)
-        }
+        }.countingItsArguments
     }
 
     /// Reads lines up to an empty one.
     private static func block(_ input: inout LineReader) throws(ExitError) -> [String] {
         var lines: [String] = []
         while true {
-            guard let line = input.next() else { throw .input("EOF") }
-            let text = String(line.dropLast())
-            if text.allSatisfy({ $0 == " " || $0 == "\t" || $0 == "\r" || $0 == "\r\n" }) { return lines }
-            lines.append(text)
+            guard let line = try input.next() else { throw .input("EOF") }
+            if line.utf8.allSatisfy(Words.isBlank) { return lines }
+            lines.append(line.utf8.last == UInt8(ascii: "\r") ? String(line.dropLast()) : line)
         }
     }
 

@@ -5,33 +5,31 @@ import EtcdClientCore
 enum TxnText {
     /// target("key") op "value"; targets are val(ue), ver(sion), c(reate), m(od) and lease.
     static func comparison(_ line: String) throws(ExitError) -> Comparison {
-        guard let paren = line.firstIndex(of: "(") else { throw .input("malformed comparison: \(line)") }
-        let target = String(line[..<paren])
-        var rest = line[line.index(after: paren)...]
-        var (key, relation, value) = ("", "", "")
-        var parts = 0
-        if let (text, after) = Words.quoted(rest.drop(while: isBlank)) {
+        let bytes = ByteText.bytes(line)
+        guard let paren = bytes.firstIndex(of: UInt8(ascii: "(")) else { throw .input("malformed comparison: \(line)") }
+        let target = String(decoding: bytes[..<paren], as: UTF8.self)
+        var rest = bytes[(paren + 1)...]
+        var (key, relation) = ([UInt8](), "")
+        var value: [UInt8]?
+        if let (text, after) = Words.quoted(rest.drop(while: Words.isBlank)) {
             (key, rest) = (text, after)
-            parts = 1
-            if rest.first == ")" {
-                rest = rest.dropFirst().drop(while: isBlank)
-                relation = String(rest.prefix { !isBlank($0) })
-                rest = rest.dropFirst(relation.count).drop(while: isBlank)
-                if !relation.isEmpty { parts = 2 }
-                if parts == 2, let (text, _) = Words.quoted(rest) {
-                    value = text
-                    parts = 3
+            if rest.first == UInt8(ascii: ")") {
+                rest = rest.dropFirst().drop(while: Words.isBlank)
+                let word = rest.prefix { !Words.isBlank($0) }
+                relation = String(decoding: word, as: UTF8.self)
+                if let (text, after) = Words.quoted(rest.dropFirst(word.count).drop(while: Words.isBlank)) {
+                    (value, rest) = (text, after.drop(while: Words.isBlank))
                 }
             }
         }
-        guard parts == 3 else {
-            throw .input("malformed comparison: \(line); got \(target)(\(GoText.quote(key))) \(relation) \(GoText.quote(value))")
+        guard let value else { throw .input("malformed comparison: \(line); got \(target)(\(GoText.quote(key))) \(relation) \"\"") }
+        guard rest.isEmpty || rest.first == UInt8(ascii: "#") else {
+            throw .input(
+                "malformed comparison: \(line); \(GoText.quote(Array(rest))) follows the value. Each comparison has a line of its own, "
+                    + #"and a quote inside a value is written as \""#)
         }
-        let range = KeyRange.key(Array(key.utf8))
-        return Comparison(range, try self.relation(relation, line), try operand(target, value, line))
+        return Comparison(.key(key), try self.relation(relation, line), try operand(target, value, line))
     }
-
-    private static func isBlank(_ character: Character) -> Bool { character == " " || character == "\t" || character == "\r" }
 
     private static func relation(_ text: String, _ line: String) throws(ExitError) -> Comparison.Relation {
         switch text {
@@ -43,9 +41,9 @@ enum TxnText {
         }
     }
 
-    private static func operand(_ target: String, _ value: String, _ line: String) throws(ExitError) -> Comparison.Operand {
+    private static func operand(_ target: String, _ value: [UInt8], _ line: String) throws(ExitError) -> Comparison.Operand {
         func number(radix: Int) throws(ExitError) -> Int64 {
-            do throws(GoTextError) { return try GoText.int(value, radix: radix) } catch {
+            do throws(GoTextError) { return try GoText.int(String(decoding: value, as: UTF8.self), radix: radix) } catch {
                 throw .input("invalid txn compare request: \(line)")
             }
         }
@@ -53,7 +51,7 @@ enum TxnText {
         case "ver", "version": return .version(try number(radix: 10))
         case "c", "create": return .createRevision(try number(radix: 10))
         case "m", "mod": return .modRevision(try number(radix: 10))
-        case "val", "value": return .value(Array(value.utf8))
+        case "val", "value": return .value(value)
         case "lease": return .lease(try number(radix: 16))
         default: throw .input("malformed comparison: \(line) (unknown target \(target))")
         }
@@ -61,11 +59,14 @@ enum TxnText {
 
     /// A get, put or del, written as on the command line.
     static func operation(_ line: String) throws(ExitError) -> Operation {
-        let words = Words.split(line)
+        let words: [String]
+        do throws(ExitError) { words = try Words.split(line) } catch { throw .input("invalid txn request: \(line) (\(error.message))") }
         guard words.count >= 2 else { throw .input("invalid txn compare request: \(line)") }
         let commands = ["get": GetCommand.command, "put": PutCommand.command, "del": DelCommand.command]
-        guard let command = commands[words[0]], let input = try? command.parse(Array(words.dropFirst())) else {
-            throw .input("invalid txn request: \(line)")
+        guard let command = commands[words[0]] else { throw .input("invalid txn request: \(line)") }
+        let input: CommandInput
+        do throws(CommandMistake) { input = try command.parse(Array(words.dropFirst())) } catch {
+            throw .input("invalid txn request: \(line) (\(error.text))")
         }
         let invocation = Invocation(input)
         switch words[0] {

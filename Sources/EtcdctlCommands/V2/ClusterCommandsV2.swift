@@ -27,6 +27,7 @@ enum ClusterCommandsV2 {
                     return
                 }
                 Terminal.print("\nnext check after 10 second...\n\n")
+                try StandardStreams.checkOutput()
                 let next = Clock.now + .seconds(10)
                 while Clock.now < next { client.loop.turn(until: next) }
             }
@@ -94,7 +95,7 @@ enum ClusterCommandsV2 {
                         : "\(member.id): name=\(member.name) peerURLs=\(urls) clientURLs=\(member.clientURLs.joined(separator: ",")) "
                             + "isLeader=\(member.id == leader.id)\n")
             }
-        }
+        }.countingItsArguments
     }
 
     private static var add: Command {

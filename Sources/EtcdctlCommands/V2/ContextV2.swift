@@ -24,9 +24,24 @@ final class ContextV2 {
     /// The second argument, or all of standard input.
     func value() throws(ExitError) -> String {
         if arguments.count > 1 { return arguments[1] }
-        let input = StandardStreams.readInput()
+        let input = try StandardStreams.readInput()
         guard !input.isEmpty else { throw .arguments(Self.blank + "value required") }
-        return String(decoding: input, as: UTF8.self)
+        guard let text = String(validating: input, as: UTF8.self) else {
+            throw .arguments(Self.blank + "the value on standard input is not UTF-8, which the v2 API cannot give back; encode it, as with base64")
+        }
+        return text
+    }
+
+    /// A time or an index. A request would leave out a negative one, as it does 0.
+    func natural(_ flag: String) throws(ExitError) -> Int64 {
+        guard int(flag) >= 0 else { throw .arguments(Self.blank + "--\(flag) is \(int(flag)): it cannot be negative; 0 stands for none") }
+        return int(flag)
+    }
+
+    /// The value that a key must have. A request would leave out an empty one, and change the key whatever it holds.
+    func condition(_ flag: String) throws(ExitError) -> String {
+        guard text(flag).isEmpty, invocation.isGiven(flag) else { return text(flag) }
+        throw .arguments(Self.blank + "--\(flag) is empty, and the v2 API cannot compare with that; compare the index, or leave the flag out")
     }
 
     /// Behind `Error:` etcd's tool prints two blanks.
@@ -124,6 +139,9 @@ final class ContextV2 {
 
     /// A request about keys, whose failure ends the tool.
     func keys(_ request: KeysCall) throws(ExitError) -> KeysAnswer {
+        guard ["simple", "extended", "json"].contains(text("output")) else {
+            throw ClusterCommandsV2.refusal("Unsupported output format: \(text("output")); --output is simple, extended or json")
+        }
         let client = try client()
         if request.waits { client.deadline = .distantFuture } else { limit(client) }
         do throws(KeysError) { return try client.keys(request) } catch { throw exit(error, ExitError.Status.badFeature) }
@@ -150,7 +168,7 @@ final class ContextV2 {
             text += "TTL: \(node.ttl)\nIndex: \(answer.index)\n"
             Terminal.print(text + (answer.action == "delete" ? "" : "\n\(node.value)\n"))
         case "json": Terminal.print(answer.json + [UInt8(ascii: "\n")])
-        case let other: Terminal.error("Unsupported output format: \(other)\n")
+        case let other: preconditionFailure("`keys` refuses the format \(other)")
         }
     }
 

@@ -3,7 +3,9 @@ import EtcdClientCore
 
 /// Reading and writing keys and directories.
 enum KeyCommandsV2 {
-    static var all: [Command] { [get, ls, set, mk, mkdir, setdir, update, updatedir, rm, rmdir] }
+    static var all: [Command] {
+        [get, ls, mkdir, setdir, updatedir, rm, rmdir].map { $0.taking(atMost: 1) } + [set, mk, update].map { $0.taking(atMost: 2) }
+    }
 
     private static let ttl = CommandFlag.int("ttl", "seconds after which it is removed; 0: never")
     private static let fromInput = "Without a value, all of standard input is the value."
@@ -62,8 +64,8 @@ enum KeyCommandsV2 {
             let context = ContextV2(invocation)
             _ = try context.client()
             var options = KeysCall.SetOptions()
-            options.previousValue = context.text("swap-with-value")
-            options.previousIndex = UInt64(clamping: context.int("swap-with-index"))
+            options.previousValue = try context.condition("swap-with-value")
+            options.previousIndex = UInt64(try context.natural("swap-with-index"))
             context.print(try write(context, options))
         }
     }
@@ -81,7 +83,7 @@ enum KeyCommandsV2 {
                 return context.print(try write(context, options))
             }
             let key = try context.key()
-            context.print(try context.keys(.createInOrder(ContextV2.path(key), try context.value(), ttl: context.int("ttl"))))
+            context.print(try context.keys(.createInOrder(ContextV2.path(key), try context.value(), ttl: try context.natural("ttl"))))
         }
     }
 
@@ -97,7 +99,7 @@ enum KeyCommandsV2 {
 
     private static func write(_ context: ContextV2, _ options: KeysCall.SetOptions) throws(ExitError) -> KeysAnswer {
         var options = options
-        options.ttl = context.int("ttl")
+        options.ttl = try context.natural("ttl")
         let key = try context.key()
         return try context.keys(.set(ContextV2.path(key), try context.value(), options))
     }
@@ -111,7 +113,7 @@ enum KeyCommandsV2 {
             let context = ContextV2(invocation)
             _ = try context.client()
             var options = KeysCall.SetOptions()
-            (options.isDirectory, options.mustExist, options.ttl) = (true, mustExist, context.int("ttl"))
+            (options.isDirectory, options.mustExist, options.ttl) = (true, mustExist, try context.natural("ttl"))
             context.printUnlessSimple(try context.keys(.set(ContextV2.path(try context.key()), "", options)))
         }
     }
@@ -130,8 +132,8 @@ enum KeyCommandsV2 {
                 context,
                 try context.keys(
                     .delete(
-                        ContextV2.path(try context.key()), previousValue: context.text("with-value"),
-                        previousIndex: UInt64(clamping: context.int("with-index")), directory: context.bool("dir"),
+                        ContextV2.path(try context.key()), previousValue: try context.condition("with-value"),
+                        previousIndex: UInt64(try context.natural("with-index")), directory: context.bool("dir"),
                         recursive: context.bool("recursive"))))
         }
     }

@@ -84,7 +84,7 @@ enum RoleCommandsV2 {
                 try UserCommandsV2.names(of: "roles", "role", in: try context.ask(client, KeysCall("GET", "/v2/auth/roles"), [200]))
             }
             Terminal.print(roles.map { $0 + "\n" }.joined())
-        }
+        }.countingItsArguments
     }
 
     private static var remove: Command {

@@ -25,7 +25,7 @@ enum UserCommandsV2 {
                 try context.ask(client, KeysCall(method, "/v2/auth/enable"), [200, 201])
             }
             Terminal.print(done + "\n")
-        }
+        }.countingItsArguments
     }
 
     // MARK: Users
@@ -85,7 +85,7 @@ enum UserCommandsV2 {
                 try names(of: "users", "user", in: try context.ask(client, KeysCall("GET", "/v2/auth/users"), [200]))
             }
             Terminal.print(users.map { $0 + "\n" }.joined())
-        }
+        }.countingItsArguments
     }
 
     /// The names in a list of objects, or of texts.
@@ -142,6 +142,8 @@ enum UserCommandsV2 {
     private static var passwd: Command {
         named("passwd <user>", "Change a user's password, which is asked for") { context, client, name throws(ExitError) in
             let password = Terminal.askPassword("New password: ")
+            // The request would leave it out, and change nothing.
+            guard !password.isEmpty else { throw ClusterCommandsV2.refusal("The new password is empty; type one, or give it on standard input") }
             _ = try ClusterCommandsV2.plain { () throws(KeysError) in
                 try context.ask(client, request("PUT", name) { $0.field("password", string: password) }, [200])
             }

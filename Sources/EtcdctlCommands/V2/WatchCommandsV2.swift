@@ -6,7 +6,7 @@ import Glibc
 
 /// Waiting for changes of keys.
 enum WatchCommandsV2 {
-    static var all: [Command] { [watch, execWatch] }
+    static var all: [Command] { [watch.taking(atMost: 1), execWatch] }
 
     private static let after = CommandFlag.int("after-index", "begin behind this index, with changes of the past if need be")
 
@@ -17,6 +17,8 @@ enum WatchCommandsV2 {
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             _ = try context.client()
+            // Without it, status 0 says that the change has come.
+            if context.bool("forever") { succeedWhenInterrupted() }
             try changes(context, of: try context.key()) { answer in
                 guard !answer.node.isDirectory else { return true }
                 if context.bool("recursive") { Terminal.print("[\(answer.action)] \(answer.node.key)\n") }
@@ -40,6 +42,7 @@ enum WatchCommandsV2 {
             var words = context.arguments
             if words.count > 1, words[1] == "--" { words.remove(at: 1) }
             guard words.count > 1 else { throw .arguments(ContextV2.blank + "key and command to exec required") }
+            succeedWhenInterrupted()
             // Nobody waits for the programs.
             signal(SIGCHLD, SIG_IGN)
             try changes(context, of: words.removeFirst()) { answer in
@@ -62,16 +65,18 @@ enum WatchCommandsV2 {
         }
     }
 
+    /// An interrupt is the usual end of a watch that has no other, not a failure.
+    private static func succeedWhenInterrupted() { signal(SIGINT) { _ in _exit(0) } }
+
     /// Calls `body` with each change until it returns false.
     private static func changes(_ context: ContextV2, of key: String, _ body: (KeysAnswer) -> Bool) throws(ExitError) {
-        // An interrupt is the usual end of a watch, not a failure.
-        signal(SIGINT) { _ in _exit(0) }
-        let given = UInt64(clamping: context.int("after-index"))
+        let given = UInt64(try context.natural("after-index"))
         var index = given == 0 ? nil : given
         while true {
             let answer = try context.keys(.wait(ContextV2.path(key), after: index, recursive: context.bool("recursive")))
             index = answer.node.modifiedIndex
             guard body(answer) else { return }
+            try StandardStreams.checkOutput()
         }
     }
 }

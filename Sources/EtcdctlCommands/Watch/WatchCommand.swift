@@ -22,6 +22,9 @@ enum WatchCommand {
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation, variables: [WatchTarget.keyVariable, WatchTarget.endVariable])
             if invocation.bool("interactive") {
+                if let word = invocation.arguments.first, invocation.argumentsBeforeDash != 0 {
+                    throw .arguments("watch -i takes its keys from standard input; write the line `watch \(word)` there, or leave out -i")
+                }
                 // The client is made before the first line is read, so that mistakes in the environment are reported at once.
                 let client = try context.client()
                 try WatchDialogue(client, context.output).run()
@@ -35,7 +38,7 @@ enum WatchCommand {
             while error == nil { client.loop.turn() }
             _ = watcher
             if let error { throw error }
-        }
+        }.takingBytes
     }
 
     static let flags: [CommandFlag] = [
@@ -85,10 +88,13 @@ struct WatchTarget {
         if invocation.argumentsBeforeDash != nil, program.isEmpty {
             throw .arguments("bad number of arguments (found separator --, but no commands)")
         }
+        if words.count > 2 {
+            throw .arguments("\(GoText.quote(words[2])) is one argument too many: a watch has a key and a range_end; a command stands behind --")
+        }
         let prefix = invocation.bool("prefix")
         if words.count > 1, prefix { throw .arguments("`range_end` and `--prefix` are mutually exclusive") }
-        let bytes = Array(first.utf8)
-        range = words.count > 1 ? .range(bytes, Array(words[1].utf8)) : prefix ? .prefix(bytes) : .key(bytes)
+        let bytes = ByteText.bytes(first)
+        range = words.count > 1 ? .range(bytes, ByteText.bytes(words[1])) : prefix ? .prefix(bytes) : .key(bytes)
         var options = WatchOptions()
         options.revision = invocation.int("rev")
         options.previousKeyValue = invocation.bool("prev-kv")

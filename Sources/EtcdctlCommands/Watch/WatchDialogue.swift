@@ -31,21 +31,26 @@ final class WatchDialogue: EventHandler {
     }
 
     func ready(_ readiness: Readiness) {
-        let piece = Terminal.readPiece()
+        let piece: [UInt8]
+        do throws(ExitError) { piece = try StandardStreams.readPiece() } catch {
+            self.error = error
+            return
+        }
         guard !piece.isEmpty else {
             error = error ?? .input("error reading watch request line: EOF")
             return
         }
         held += piece
         while error == nil, let end = held.firstIndex(of: UInt8(ascii: "\n")) {
-            let line = String(decoding: held[..<end], as: UTF8.self)
+            let line = ByteText.text(Array(held[..<end]))
             held.removeSubrange(...end)
             do throws(ExitError) { try obey(line) } catch { self.error = error }
         }
     }
 
     private func obey(_ line: String) throws(ExitError) {
-        let words = Words.split(line)
+        let words: [String]
+        do throws(ExitError) { words = try Words.split(line) } catch { return Terminal.error("Invalid command \(line) (\(error.message))\n") }
         guard let first = words.first else { return Terminal.error("Invalid command: \(line) (watch and progress supported)\n") }
         switch first {
         case "progress":
@@ -59,7 +64,7 @@ final class WatchDialogue: EventHandler {
 
     private func watch(_ line: String, _ words: [String]) throws(ExitError) {
         // Only the flags of `watch`, not those of the whole tool.
-        let command = Command("watch", "", flags: WatchCommand.flags) { _ throws(ExitError) in }
+        let command = Command("watch <key>", "", flags: WatchCommand.flags) { _ throws(ExitError) in }
         let invocation: Invocation
         do throws(CommandMistake) { invocation = Invocation(try command.parse(words)) } catch { throw .arguments(error.text) }
         let target: WatchTarget

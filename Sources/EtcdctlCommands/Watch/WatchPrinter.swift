@@ -9,6 +9,8 @@ final class WatchPrinter: WatchReceiver {
     private let output: Output
     private let program: [String]
     private let end: (ExitError) -> Void
+    /// More responses may arrive in the turn in which the program has failed.
+    private var hasFailed = false
 
     /// `end` is called when no more responses will come.
     init(_ output: Output, _ program: [String], end: @escaping (ExitError) -> Void) {
@@ -18,6 +20,7 @@ final class WatchPrinter: WatchReceiver {
     }
 
     func received(_ response: Etcdserverpb.WatchResponse) {
+        guard !hasFailed else { return }
         do throws(ExitError) {
             if response.canceled {
                 Terminal.error("watch was canceled (\(WatchCanceled(response).reason))\n")
@@ -27,6 +30,7 @@ final class WatchPrinter: WatchReceiver {
             try print(response)
             try runProgram(response)
         } catch {
+            hasFailed = true
             return end(error)
         }
         if response.canceled { end(ExitError(ExitError.Status.interrupted, "watch is canceled by the server")) }

@@ -19,6 +19,9 @@ public final class EtcdClient {
     public let configuration: ClientConfiguration
     /// How long each call may take from now on, connecting included, in seconds; nil: for ever. At 0 and below every call fails.
     public var timeout: Double? = 5
+    /// How long a call without `timeout` may be without a member, in seconds; nil: for ever. One that a member has taken lasts as long as that
+    /// answers pings.
+    package var reachTimeout: Double?
     /// Header fields that go with every call from now on, besides the login. Names are case-insensitive and consist of letters, digits,
     /// `-`, `_` and `.`; values are printable ASCII. Anything else fails the call before it is sent (`internal`, code 13).
     public var metadata: [String: String] = [:] {
@@ -77,7 +80,10 @@ public final class EtcdClient {
         _ method: GRPCMethod, _ request: Request, returning: Response.Type = Response.self, on channel: Channel? = nil
     ) throws(ClientError) -> Response {
         var outcome: Result<Bytes, GRPCStatus>?
-        (channel ?? self.channel).unary(method, request.encoded(), deadline: deadline) { outcome = $0 }
+        let call = (channel ?? self.channel).unary(method, request.encoded(), deadline: deadline) { outcome = $0 }
+        if timeout == nil, let reachTimeout {
+            try wait(for: call, reachingWithin: Interval(seconds: reachTimeout)) { outcome != nil }
+        }
         while outcome == nil { loop.turn() }
         switch outcome {
         case .success(let bytes)?:
@@ -86,6 +92,19 @@ public final class EtcdClient {
             }
         case .failure(let status)?: throw ClientError(status)
         case nil: preconditionFailure()
+        }
+    }
+
+    private func wait(for call: UnaryCall, reachingWithin patience: Interval, until isOver: () -> Bool) throws(ClientError) {
+        var limit = Clock.now + patience
+        while !isOver() {
+            let wasAtMember = call.isAtMember
+            guard wasAtMember || Clock.now < limit else {
+                call.cancel()
+                throw ClientError(GRPCStatus(code: GRPCCode.deadlineExceeded, message: "context deadline exceeded", mayHaveRun: false))
+            }
+            loop.turn(until: wasAtMember ? nil : limit)
+            if wasAtMember { limit = Clock.now + patience }
         }
     }
 

@@ -17,6 +17,9 @@ final class CommandContext {
     /// Writes the client's log lines to standard error.
     let logger: Logger
 
+    /// Standard output takes a file's bytes, and nothing else.
+    var printsData = false
+
     /// Names of the flags that the command inherits from the command above it, besides the global ones.
     private let inherited: [String]
 
@@ -73,6 +76,8 @@ final class CommandContext {
     }
 
     var commandTimeout: Double { invocation.seconds("command-timeout") }
+    /// `--command-timeout` or its variable is set. Requires `client` to have been called.
+    var hasOwnTimeout: Bool { invocation.isGiven("command-timeout") }
     /// Those found through DNS take the place of `--endpoints`. Requires `client` to have been called.
     var endpoints: [Endpoint] { found ?? invocation.list("endpoints").map { Endpoint($0) } }
 
@@ -123,14 +128,14 @@ final class CommandContext {
             configuration.token = text("auth-jwt-token")
             return
         }
-        (configuration.user, configuration.password) = Self.login(text("user"), text("password"), question: "Password: ")
+        (configuration.user, configuration.password) = Self.login(text("user"), text("password"), question: "Password: ", on: printsData ? 2 : 1)
     }
 
     /// Name and password from two flags, of which the first may hold both.
-    static func login(_ user: String, _ password: String, question: String) -> (String, String) {
+    static func login(_ user: String, _ password: String, question: String, on descriptor: Int32 = 1) -> (String, String) {
         guard !user.isEmpty, password.isEmpty else { return (user, password) }
         let parts = user.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-        return (parts[0], parts.count == 2 ? parts[1] : Terminal.askPassword(question))
+        return (parts[0], parts.count == 2 ? parts[1] : Terminal.askPassword(question, on: descriptor))
     }
 
     // MARK: Environment and format
@@ -176,6 +181,14 @@ final class CommandContext {
     private func chooseOutput() throws(ExitError) {
         guard let format = OutputFormat(rawValue: text("write-out")) else { throw .feature("unsupported output format") }
         output = Output(format: format, isHex: bool("hex"))
+    }
+}
+
+extension EtcdClient {
+    /// For work that may take any time: from now on the timeout counts only while no member is reached.
+    func waitWhileMemberLives() {
+        reachTimeout = timeout ?? reachTimeout
+        timeout = nil
     }
 }
 

@@ -4,22 +4,26 @@ import EtcdPlatform
 import EtcdWire
 
 extension EtcdClient {
-    /// Sends one request and hands over each message of its answer, until the stream ends or `take` returns false. The first message has to come
-    /// before `deadline`. After that it waits as long as it takes.
+    /// Sends one request and hands over each message of its answer, until the stream ends or `take` returns false. A member has to be reached
+    /// within `timeout`, the first message has to come before `deadline`, and each within `silenceMax`. The whole may take any time.
     func download<Response: WireMessage>(
-        _ method: GRPCMethod, _ request: some WireMessage, startingBy deadline: Instant, _ take: @escaping (Response) -> Bool
+        _ method: GRPCMethod, _ request: some WireMessage, startingBy deadline: Instant, silenceMax: Interval? = nil,
+        _ take: @escaping (Response) -> Bool
     ) throws(ClientError) {
         var tokensReplaced = 0
         while true {
             let tokenNumber = channel.login.tokenNumber
+            let reachBy = min(deadline, self.deadline)
             if channel.login.mustSignInFirst {
-                try signIn(by: deadline)
+                try signIn(by: reachBy)
                 continue
             }
             let download = Download(channel, method, request.encoded()) { bytes in (try? Response(decoding: bytes)).map(take) }
-            let timer = deadline == .distantFuture ? TimerID.none : loop.schedule(deadline, download)
-            defer { loop.cancel(timer) }
-            while download.outcome == nil { loop.turn() }
+            while download.outcome == nil {
+                var limit = download.hasBegun ? .distantFuture : download.isAtMember ? deadline : reachBy
+                if let silenceMax { limit = min(limit, download.heardAt + silenceMax) }
+                if Clock.now < limit { loop.turn(until: limit == .distantFuture ? nil : limit) } else { download.giveUp() }
+            }
             guard let status = download.outcome, !status.isOK else { return }
             guard !download.hasBegun, channel.login.canMend(status.message, after: tokensReplaced) else {
                 throw ClientError(status, isLocal: download.isUnwanted)
@@ -31,17 +35,21 @@ extension EtcdClient {
 }
 
 /// The messages that answer one request.
-private final class Download: GRPCClientCallHandler, TimerHandler {
+private final class Download: GRPCClientCallHandler {
     private(set) var outcome: GRPCStatus?
     private(set) var hasBegun = false
+    /// Since when the next message is awaited. The time that the receiver takes does not count.
+    private(set) var heardAt = Clock.now
     /// The receiver has ended the transfer.
     private(set) var isUnwanted = false
     /// Nil for a message that cannot be decoded, false when no more is wanted.
     private let take: (Bytes) -> Bool?
+    private let channel: Channel
     private var call: GRPCClientCall?
 
     init(_ channel: Channel, _ method: GRPCMethod, _ request: Bytes, _ take: @escaping (Bytes) -> Bool?) {
         self.take = take
+        self.channel = channel
         let call = GRPCClientCall(method.path, metadata: channel.ownMetadata, self)
         call.send(request)
         call.closeSend()
@@ -54,13 +62,17 @@ private final class Download: GRPCClientCallHandler, TimerHandler {
             return call.end(GRPCStatus(code: GRPCCode.internal, message: "a message of the answer cannot be decoded"))
         }
         hasBegun = true
+        heardAt = Clock.now
         guard !goesOn else { return }
         isUnwanted = true
         call.end(GRPCStatus(code: GRPCCode.cancelled, message: "the receiver wants no more"))
     }
 
-    func timerFired(_ tag: UInt64, now: Instant) {
-        if !hasBegun { call?.end(GRPCStatus(code: GRPCCode.deadlineExceeded, message: "context deadline exceeded")) }
+    var isAtMember: Bool { call?.connection != nil }
+
+    func giveUp() {
+        let text = isAtMember ? "context deadline exceeded" : channel.unavailableText
+        call?.end(GRPCStatus(code: GRPCCode.deadlineExceeded, message: text, mayHaveRun: isAtMember))
     }
 
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {

@@ -99,10 +99,13 @@ extension EtcdClient {
     }
 
     /// Reads a snapshot of the database of one member, piece by piece: `piece` gets the bytes and how many follow, and returns whether
-    /// to go on. The last 32 bytes are the SHA-256 of all before. `timeout` does not count: it waits as long as it takes. Throws when
-    /// the stream breaks, since the pieces of two snapshots don't fit, and `isCancelled` when `piece` has ended it.
-    public func snapshot(_ piece: @escaping (_ bytes: [UInt8], _ remaining: UInt64) -> Bool) throws(ClientError) {
-        try download(.snapshot, Etcdserverpb.SnapshotRequest(), startingBy: .distantFuture) { (response: Etcdserverpb.SnapshotResponse) in
+    /// to go on. The last 32 bytes are the SHA-256 of all before. `timeout` counts until a member is reached. After that it waits as long as the
+    /// member answers pings, and sends a piece every `silenceMax` seconds. Throws when the stream breaks, since the pieces of two snapshots
+    /// don't fit, and `isCancelled` when `piece` has ended it.
+    public func snapshot(silenceMax: Double = 600, _ piece: @escaping (_ bytes: [UInt8], _ remaining: UInt64) -> Bool) throws(ClientError) {
+        let silence = Interval(seconds: silenceMax)
+        try download(.snapshot, Etcdserverpb.SnapshotRequest(), startingBy: .distantFuture, silenceMax: silence) {
+            (response: Etcdserverpb.SnapshotResponse) in
             piece(response.blob, response.remainingBytes)
         }
     }

@@ -47,6 +47,9 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         channel.start(call)
     }
 
+    /// A member has the request, as far as this side knows.
+    var isAtMember: Bool { call?.connection != nil }
+
     /// Ends it without calling `done`.
     package func cancel() {
         done = nil

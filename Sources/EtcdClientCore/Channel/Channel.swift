@@ -226,6 +226,9 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         return nil
     }
 
+    /// A member takes calls now.
+    package var hasMember: Bool { links.contains { $0.usable != nil } }
+
     /// An attempt to connect to a member is under way.
     var isConnecting: Bool { links.contains(where: \.isConnecting) }
 

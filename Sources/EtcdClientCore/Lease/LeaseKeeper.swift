@@ -30,8 +30,8 @@ package final class LeaseKeeper: GRPCClientCallHandler, TimerHandler {
     /// Since the lease was last renewed.
     private var tokensReplaced = 0
 
-    /// Begins at once. `report` is called for every renewal and once for the end.
-    package init(_ channel: Channel, lease: Int64, _ report: @escaping (Outcome) -> Void) {
+    /// Begins at once. `report` is called for every renewal and once for the end. `lasting`: what the lease is known to have left.
+    package init(_ channel: Channel, lease: Int64, lasting: Interval = .zero, _ report: @escaping (Outcome) -> Void) {
         self.channel = channel
         self.lease = lease
         self.report = report
@@ -39,7 +39,7 @@ package final class LeaseKeeper: GRPCClientCallHandler, TimerHandler {
         nextAt = now
         // How long the lease lives is unknown before the first answer: until then, as in etcd's client, a second longer than connecting
         // may take.
-        expiry = now + channel.limits.dialTimeout + .seconds(1)
+        expiry = now + max(lasting, channel.limits.dialTimeout + .seconds(1))
         work()
     }
 

@@ -58,7 +58,7 @@ enum CheckSteps {
     /// Deletes the keys, then compacts and defragments if requested.
     static func cleanUp(_ prefix: String, _ context: CommandContext, _ client: EtcdClient) throws(ExitError) {
         // Each of these steps may take any time.
-        client.timeout = nil
+        client.waitWhileMemberLives()
         let deleted = try attempt { () throws(ClientError) in try client.delete(.prefix(Array(prefix.utf8))) }
         if context.bool("auto-compact") {
             let revision = deleted.header.revision

@@ -21,7 +21,7 @@ enum CompactionCommand {
             }
             let client = try context.client()
             // Physical compaction may take any time.
-            if context.bool("physical") { client.timeout = nil }
+            if context.bool("physical") { client.waitWhileMemberLives() }
             try attempt { () throws(ClientError) in try client.compact(revision, physical: context.bool("physical")) }
             Terminal.print("compacted revision \(revision)\n")
         }

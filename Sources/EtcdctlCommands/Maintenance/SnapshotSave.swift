@@ -3,145 +3,111 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import Glibc
-import Storage
 
-/// Downloads a snapshot to a temporary name, and renames it when it is complete, checked and durable.
+/// Downloads a snapshot. Decides how long to wait for the member, and leaves the bytes to `SnapshotSink`.
 enum SnapshotSave {
     static var command: Command {
         Command(
             "save <filename>", "Save the data of one member to a file",
             text: """
-                Needs exactly one endpoint. The file gets its name when it is complete and checked.
+                Needs exactly one endpoint. The file gets its name when it is complete and checked. A link is followed; a FIFO, a device
+                and - for standard output are written to.
+                The download may take any time. It fails when the member is not reached within --command-timeout, stops answering pings, or sends
+                nothing for 10 minutes; a --command-timeout that is given takes the place of those 10 minutes.
                 `etcdutl snapshot restore` makes a new cluster from it.
                 """, examples: "etcdctl --endpoints=10.0.0.1:2379 snapshot save backup.db"
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             guard context.arguments.count == 1 else { throw .arguments("snapshot save expects one argument") }
+            let name = context.arguments[0]
+            let place: OutputPlace
+            do throws(OutputFailure) { place = try OutputPlace(name) } catch { throw ExitError(ExitError.Status.interrupted, error.description) }
+            context.printsData = place.isStandardOutput
             let client = try context.client()
             guard context.endpoints.count == 1 else {
                 let names = context.endpoints.map(\.text).joined(separator: " ")
                 throw ExitError(
                     ExitError.Status.interrupted, "snapshot must be requested to one selected node, not multiple [\(names)]")
             }
-            let path = context.arguments[0]
-            do throws(SaveError) { try save(path, client, context) } catch {
+            do throws(SnapshotSink.Failure) { try save(to: place, client, context) } catch {
                 throw ExitError(ExitError.Status.interrupted, error.text)
             }
-            Terminal.print("Snapshot saved at \(path)\n")
+            context.logger.info("saved", ["path": .string(name)])
+            if !context.printsData { Terminal.print("Snapshot saved at \(name)\n") }
         }
     }
 
-    private struct SaveError: Error {
-        let text: String
+    /// A member that answers pings may need long for its first byte, but one whose disk hangs never sends it.
+    private static let silenceMax = Interval.seconds(600)
 
-        init(text: String) { self.text = text }
-
-        init(writing failure: FileError) {
-            let reason = failure.reason.prefix(1).lowercased() + failure.reason.dropFirst()
-            text = "could not write snapshot (write \(failure.path): \(reason))"
+    private static func save(to place: OutputPlace, _ client: EtcdClient, _ context: CommandContext) throws(SnapshotSink.Failure) {
+        switch place {
+        // Signals are handled, so that an interrupted command removes the incomplete file. Threads of its writer must not get them.
+        case .file: Signals.block()
+        // Signals have to end a write that waits for its reader. A reader that has gone is reported.
+        case .pipe: signal(SIGPIPE, SIG_IGN)
         }
-    }
-
-    /// The incomplete file.
-    private final class Part {
-        let file: DirectWriter
-        var failure: FileError?
-        /// The checksum of everything except the last 32 bytes, which are the expected checksum.
-        var sum: SHA256? = SHA256()
-        var tail: [UInt8] = []
-
-        init(_ path: String) throws(FileError) { file = try DirectWriter(path) }
-
-        var size: Int { file.byteCount }
-
-        func append(_ bytes: [UInt8]) {
-            guard failure == nil, !bytes.isEmpty else { return }
-            do throws(FileError) { try unsafe file.append(bytes.span.bytes) } catch { failure = error }
-            let ready = max(0, tail.count + bytes.count - SHA256.byteCount)
-            let earlier = min(ready, tail.count)
-            unsafe sum?.update(tail.span.extracting(0..<earlier).bytes)
-            unsafe sum?.update(bytes.span.extracting(0..<(ready - earlier)).bytes)
-            tail.removeFirst(earlier)
-            tail += bytes[(ready - earlier)...]
+        let sink = try SnapshotSink(place)
+        var signals: Signals?
+        defer {
+            signals?.cancel()
+            sink.part?.discard()
         }
-    }
-
-    private static func save(_ path: String, _ client: EtcdClient, _ context: CommandContext) throws(SaveError) {
-        let partPath = path + ".part"
-        // Signals are handled, so that an interrupted command removes the incomplete file. Threads that `Part` starts must not get them.
-        Signals.block()
-        let part: Part
-        do throws(FileError) { part = try Part(partPath) } catch {
-            throw SaveError(
-                text: "could not open \(partPath) (open \(partPath): \(error.reason.lowercased()))" + (error.isDenied ? "." + error.advice : ""))
-        }
-        let signals = try? Signals(client.loop) { number in
-            try? Files.remove(partPath)
-            Glibc.exit(128 + number)
-        }
-        defer { signals?.cancel() }
         let logger = context.logger
-        let endpoint = context.endpoints[0].text
-        logger.info("created temporary db file", ["path": .string(partPath)])
-        let begun = Clock.now
-        do throws(SaveError) {
-            try download(part, client, logger, endpoint)
-            let took = ago(Clock.now - begun)
-            logger.info(
-                "fetched snapshot",
-                ["endpoint": .string(endpoint), "size": .string(GoText.size(UInt64(part.size))), "took": .string(took)])
-            try publish(part, partPath, path)
-        } catch {
-            try? Files.remove(partPath)
-            throw error
+        if let part = sink.part {
+            signals = try? Signals(client.loop) { number in
+                part.discard()
+                Glibc.exit(128 + number)
+            }
+            logger.info("created temporary db file", ["path": .string(part.path)])
         }
-        logger.info("saved", ["path": .string(path)])
+        let begun = Clock.now
+        try download(into: sink, client, context)
+        logger.info(
+            "fetched snapshot",
+            [
+                "endpoint": .string(context.endpoints[0].text), "size": .string(GoText.size(UInt64(sink.size))),
+                "took": .string(ago(Clock.now - begun)),
+            ])
+        try sink.finish()
     }
 
-    private static func download(_ part: Part, _ client: EtcdClient, _ logger: Logger, _ endpoint: String) throws(SaveError) {
+    private static func download(into sink: SnapshotSink, _ client: EtcdClient, _ context: CommandContext) throws(SnapshotSink.Failure) {
+        let (logger, endpoint) = (context.logger, context.endpoints[0].text)
+        let timeout = context.invocation.duration("command-timeout")
+        let silence = context.hasOwnTimeout ? timeout : silenceMax
         var bar = ProgressBar("downloading")
         var hasBegun = false
         var total = 0
         MemoryReturn.keepForReuse()
         do throws(ClientError) {
-            try client.snapshot { bytes, remaining in
+            try client.snapshot(silenceMax: silence.seconds) { bytes, remaining in
                 if !hasBegun {
                     hasBegun = true
                     logger.info("opened snapshot stream; downloading", ["logger": "client"])
                     logger.info("fetching snapshot", ["endpoint": .string(endpoint)])
                     total = bytes.count + Int(clamping: remaining)
                 }
-                part.append(bytes)
-                bar.update(part.size, of: total) { GoText.size(UInt64($0)) }
-                return part.failure == nil
+                sink.append(bytes)
+                bar.update(sink.size, of: total) { GoText.size(UInt64($0)) }
+                return sink.failure == nil
             }
         } catch {
             bar.interrupt()
-            throw part.failure.map { SaveError(writing: $0) } ?? SaveError(text: error.description)
+            if let failure = sink.failure { throw failure }
+            if error.isUnavailable {
+                throw SnapshotSink.Failure("\(error); \(endpoint) broke off after \(sink.size) bytes: try again, or ask another member")
+            }
+            guard error.isTimeout else { throw SnapshotSink.Failure(error.description) }
+            throw SnapshotSink.Failure(
+                error.mayHaveRun
+                    ? "\(error): \(endpoint) has sent nothing for \(silence.text), after \(sink.size) bytes; "
+                        + "look at its log, ask another member, or give a longer --command-timeout"
+                    : "\(error): \(endpoint) was not reached within \(timeout.text) (\(error.message)); "
+                        + "check --endpoints and that the member runs, or ask another one")
         }
-        do throws(FileError) { try part.file.finish() } catch {
-            bar.interrupt()
-            throw SaveError(writing: error)
-        }
-        bar.finish(part.size, of: total) { GoText.size(UInt64($0)) }
+        bar.finish(sink.size, of: total) { GoText.size(UInt64($0)) }
         logger.info("completed snapshot read; closing", ["logger": "client"])
-    }
-
-    private static func publish(_ part: Part, _ partPath: String, _ path: String) throws(SaveError) {
-        // A database consists of whole sectors, so the checksum after it shows that nothing is missing.
-        guard part.size % 512 == SHA256.byteCount else {
-            throw SaveError(text: "sha256 checksum not found [bytes: \(part.size)]; the download is not complete, try again")
-        }
-        guard let sum = part.sum.take()?.finalize(), sum == part.tail else {
-            throw SaveError(text: "sha256 checksum of the download is wrong [bytes: \(part.size)]; it was damaged on its way, try again")
-        }
-        do throws(FileError) {
-            try part.file.sync()
-            try Files.rename(partPath, to: path)
-            try Files.syncDirectory(Files.directory(of: path))
-        } catch {
-            throw SaveError(text: "could not rename \(partPath) to \(path) (\(error.reason))")
-        }
     }
 
     /// An elapsed time in the words of go-humanize.

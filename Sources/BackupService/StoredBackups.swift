@@ -1,7 +1,6 @@
 import CommandLine
 import EtcdBase
 import EtcdPlatform
-import Glibc
 import Offline
 import Service
 
@@ -25,7 +24,8 @@ enum StoredBackups {
     static let fetch = Command(
         "fetch", arguments: "<filename>", "Copy a backup to a file, or with - to standard output, for `etcdutl snapshot restore`",
         text: """
-            The copy gets its name, and replaces an earlier file, only when it is complete and was checked.
+            The copy gets its name, and replaces an earlier file, only when it is complete and was checked. A link is followed; a FIFO or a
+            device is written to.
 
             Without --at it takes the newest backup. A restore makes a new cluster. A date from before it leads to a backup of the earlier one.
             """,
@@ -41,41 +41,38 @@ enum StoredBackups {
             clusterFlag,
         ]
     ) { input in
-        reporting(input) { flags, settings, storage throws(BackupFailure) in
-            guard input.arguments.count == 1 else { throw BackupFailure(.storage, "name one file for the copy") }
+        guard input.arguments.count == 1 else { return ServiceProgram.refuse(UsageError("name one file for the copy")) }
+        // Signals have to end the wait for the reader of a FIFO.
+        Signals.unblock()
+        let place: OutputPlace
+        do throws(OutputFailure) { place = try OutputPlace(input.arguments[0]) } catch { return ServiceProgram.refuse(UsageError("\(error)")) }
+        return reporting(input) { flags, settings, storage throws(BackupFailure) in
+            let path = input.arguments[0]
             let choice = BackupChoice(moment: flags.text("at"), cluster: flags.text("cluster"), place: storage.place)
             let moment = try choice.parsedMoment()
             let backup = try choice.choose(from: storage.list())
-            let path = input.arguments[0]
             let note = moment.map { "--at \(GoText.quote(choice.moment)) is \($0); the newest backup by then is of \(backup.time)\n" } ?? ""
-            guard path != "-" else {
-                StandardStreams.error(note)
-                return try print(backup, storage, through: settings.workDirectory)
+            switch place {
+            case .file(let file): try save(backup, storage, as: file)
+            case .pipe(let pipe): try send(backup, storage, to: pipe, through: settings.workDirectory)
             }
-            try save(backup, storage, as: path)
+            guard !place.isStandardOutput else { return StandardStreams.error(note) }
             StandardStreams.output("\(backup.name) copied to \(path): revision \(backup.revision), \(GoText.size(UInt64(clamping: backup.bytes)))\n")
             StandardStreams.output(note)
         }
     }
 
     private static func save(_ backup: Backup, _ storage: any BackupStorage, as path: String) throws(BackupFailure) {
-        let part = path + ".part"
-        let copy = try BackupFailure.reporting { () throws(FileError) in try BackupCopy(part) }
-        do throws(BackupFailure) {
-            try fill(copy, with: backup, from: storage)
-            try BackupFailure.reporting { () throws(FileError) in
-                try Files.rename(part, to: path)
-                try Files.syncDirectory(Files.directory(of: path))
-            }
-        } catch {
-            try? Files.remove(part)
-            throw error
-        }
+        let part: PartFile
+        do throws(OutputFailure) { part = try PartFile(for: path) } catch { throw BackupFailure(.storage, error.description) }
+        let copy = try BackupFailure.reporting { () throws(FileError) in try BackupCopy(part.path) }
+        try fill(copy, with: backup, from: storage)
+        try BackupFailure.reporting { () throws(FileError) in try part.publish() }
     }
 
-    /// Nothing is printed before all of it was checked. So there is a copy for a while. It loses its name at once, and goes with this process however
+    /// Nothing is sent before all of it was checked. So there is a copy for a while. It loses its name at once, and goes with this process however
     /// that ends.
-    private static func print(_ backup: Backup, _ storage: any BackupStorage, through directory: String) throws(BackupFailure) {
+    private static func send(_ backup: Backup, _ storage: any BackupStorage, to pipe: OutputPipe, through directory: String) throws(BackupFailure) {
         let copy = try BackupFailure.reporting { () throws(FileError) -> BackupCopy in
             let path = "\(directory)/.etcd-backup-\(Entropy.number())"
             let copy = try BackupCopy(path)
@@ -84,10 +81,8 @@ enum StoredBackups {
         }
         try fill(copy, with: backup, from: storage)
         try BackupFailure.reporting { () throws(FileError) in
-            // Not opened by its name: the user of a container may write to it, and not open it.
-            try copy.file.readPieces { piece throws(FileError) in
-                guard StandardStreams.write(piece.array, to: 1) else { throw FileError("write to", "standard output", code: errno) }
-            }
+            try copy.file.readPieces { piece throws(FileError) in try pipe.append(piece) }
+            try pipe.finish()
         }
     }
 

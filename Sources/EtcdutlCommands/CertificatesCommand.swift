@@ -48,12 +48,20 @@ enum CertificatesCommand {
         }
         var own = identity("ca")
         if !flags.text("ca-key").isEmpty { own.keyFile = flags.text("ca-key") }
-        let (authority, isNew) = try CertificateAuthority.use(own)
+        let (authority, isNew) = try CertificateAuthority.use(followed(own))
         StandardStreams.outputLine("\(own.certificateFile): \(isNew ? "made; its key is \(own.keyFile)" : "kept")")
         let members = input.arguments.map { ($0, [$0] + flags.list("hosts").filter { !$0.isEmpty }) }
         for (name, hosts) in members + clients.map({ ($0, []) }) {
-            let reason = try authority.issue(identity(name), name: name, hosts: hosts, days: days)
+            let reason = try authority.issue(followed(identity(name)), name: name, hosts: hosts, days: days)
             StandardStreams.outputLine("\(directory)/\(name).pem: \(reason.map { "made, as \($0.rawValue)" } ?? "kept")")
         }
+    }
+
+    /// The files that the names lead to, so that no link, FIFO or device is replaced.
+    private static func followed(_ identity: TLSSettings.Identity) throws(TLSError) -> TLSSettings.Identity {
+        do throws(OutputFailure) {
+            return TLSSettings.Identity(
+                certificateFile: try OutputPlace.ordinaryFile(identity.certificateFile), keyFile: try OutputPlace.ordinaryFile(identity.keyFile))
+        } catch { throw TLSError("\(error)") }
     }
 }

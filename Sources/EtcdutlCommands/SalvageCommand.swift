@@ -12,6 +12,7 @@ enum SalvageCommand {
             The database stays as it is. The file is a snapshot, which `etcdutl snapshot restore` takes. It lacks what is damaged, and the command
             says which changes those are, as far as that is known. A key whose last change is missing has an older value, or is there again after its
             deletion: compare the data before you rely on it.
+            An existing file is never replaced. A FIFO, a device and - for standard output are written to, from a copy in TMPDIR.
             """,
         examples: """
             etcdutl snapshot salvage salvaged.db --data-dir /var/lib/etcd
@@ -22,32 +23,50 @@ enum SalvageCommand {
         EtcdutlProgram.reporting { () throws(ToolError) in
             _ = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("snapshot salvage requires exactly one argument", status: 128) }
+            let name = input.arguments[0]
+            let place: OutputPlace
+            do throws(OutputFailure) { place = try OutputPlace(name) } catch { throw ToolError("\(error)") }
             let member = try StoppedMember(input.flags.text("data-dir"), input.flags)
-            let report = try salvage(member, to: input.arguments[0])
-            StandardStreams.output("Saved \(report.changes) changes up to revision \(report.lastRevision) in \(input.arguments[0])\n")
+            let report: SalvageReport
+            do {
+                switch place {
+                case .file(let path): report = try salvage(member, to: path)
+                case .pipe(let pipe): report = try salvage(member, into: pipe)
+                }
+            } catch let error as ToolError { throw error } catch { throw ToolError("\(error)") }
+            let print = place.isStandardOutput ? StandardStreams.error : StandardStreams.output
+            print("Saved \(report.changes) changes up to revision \(report.lastRevision) in \(name)\n")
             for line in warnings(report) { StandardStreams.error("Warning: \(line)\n") }
         }
     }
 
-    private static func salvage(_ member: borrowing StoppedMember, to path: String) throws(ToolError) -> SalvageReport {
-        do {
-            if try Files.kind(path) != nil { throw ToolError("\(path) exists; name another file") }
-            let building = path + ".part"
-            let report = try SalvageReport.salvage(member.database, to: building)
-            do {
-                guard report.changes > 0 else {
-                    throw ToolError(
-                        "nothing was saved: no change in \(member.database) has a checksum that fits; builds before the first release wrote none")
-                }
-                try appendDigest(to: building)
-            } catch {
-                try? Files.remove(building)
-                throw error
-            }
-            try Files.rename(building, to: path)
-            try Files.syncDirectory(Files.directory(of: path))
-            return report
-        } catch let error as ToolError { throw error } catch { throw ToolError("\(error)") }
+    private static func salvage(_ member: borrowing StoppedMember, to path: String) throws -> SalvageReport {
+        if try Files.kind(path) != nil { throw ToolError("\(path) exists; name another file") }
+        let part = try PartFile(for: path)
+        let report = try SalvageReport.salvage(member.database, to: part.path)
+        guard report.changes > 0 else {
+            throw ToolError("nothing was saved: no change in \(member.database) has a checksum that fits; builds before the first release wrote none")
+        }
+        try appendDigest(to: part.path)
+        try part.publish()
+        return report
+    }
+
+    /// A database is not written in the order of its bytes, so that there is a file for a while.
+    private static func salvage(_ member: borrowing StoppedMember, into pipe: OutputPipe) throws -> SalvageReport {
+        let directory = ProcessEnvironment.all.last { $0.name == "TMPDIR" && !$0.value.isEmpty }?.value ?? "/tmp"
+        let path = "\(directory)/.etcdutl-salvage-\(Entropy.number())"
+        let report = try salvage(member, to: path)
+        let file = try FileDescriptor(path)
+        try Files.remove(path)
+        var buffer = ByteBuffer(capacity: 1 << 20)
+        for offset in stride(from: 0, to: try file.size(), by: 1 << 20) {
+            buffer.removeAll(keepingCapacity: true)
+            try file.read(1 << 20, at: offset, into: &buffer)
+            try pipe.append(buffer.span)
+        }
+        try pipe.finish()
+        return report
     }
 
     /// As `snapshot save` does, so that a restore can tell whether the file is whole.

@@ -9,14 +9,18 @@ enum EndpointHealth {
     static var command: Command {
         Command(
             "health", "Check that each endpoint can serve",
-            text: "Each has to answer a read that needs a quorum, and must know of no alarm. Otherwise the exit status is 1.",
+            text: """
+                Each has to answer a read that needs a quorum, and must know of no alarm. With --cluster every member must have started.
+                Otherwise the exit status is 1.
+                """,
             examples: "etcdctl endpoint health --cluster"
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation, inherited: ["cluster"])
             let client = try context.client(logName: "client")
-            let rows = check(try context.endpointsOrCluster(), client)
+            let (endpoints, unstarted) = try context.endpointsAndUnstarted()
+            let rows = check(endpoints, client)
             try print(rows, context.output)
-            if rows.contains(where: { !$0.isHealthy }) { throw ExitError(ExitError.Status.error, "unhealthy cluster") }
+            if unstarted > 0 || rows.contains(where: { !$0.isHealthy }) { throw ExitError(ExitError.Status.error, "unhealthy cluster") }
         }
     }
 

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
+import EtcdPlatform
 import EtcdWire
 import EtcdutlCommands
 import Offline
@@ -11,6 +12,7 @@ enum DefragCommand {
             "defrag", "Give unused room in the members' databases back to the disk",
             text: """
                 One endpoint after the other. A Go member serves nothing meanwhile; ours do.
+                It waits as long as the member is alive, and says so on standard error. A --command-timeout that is given ends the wait, not the work.
                 With --data-dir it works on the files of a stopped member, as `etcdutl defrag` does.
                 """,
             examples: "etcdctl defrag --cluster", flags: [.string("data-dir", "data directory of a member that does not run")],
@@ -18,36 +20,36 @@ enum DefragCommand {
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             guard context.text("data-dir").isEmpty else {
+                if context.bool("cluster") { throw .arguments("`--data-dir` and `--cluster` cannot be set at the same time, choose one") }
                 do throws(ToolError) { return try OfflineCommands.defragment(context.text("data-dir")) } catch {
                     throw ExitError(error.status, error.description)
                 }
             }
             let client = try context.client()
-            var failures = 0
-            for endpoint in try context.endpointsOrCluster() {
-                do throws(ClientError) {
-                    try client.defragment(endpoint)
-                    Terminal.print("Finished defragmenting etcd member[\(endpoint)]\n")
-                } catch {
-                    Terminal.error("Failed to defragment etcd member[\(endpoint)] (\(error))\n")
-                    failures += 1
-                }
-            }
+            let endpoints = try context.endpointsOrCluster()
+            if !context.hasOwnTimeout { client.waitWhileMemberLives() }
+            let failures = endpoints.count { !defragment($0, client) }
             if failures > 0 { throw .status(ExitError.Status.error) }
         }
     }
-}
 
-extension CommandContext {
-    /// The given endpoints, or with `--cluster` the client URLs of all members.
-    func endpointsOrCluster() throws(ExitError) -> [Endpoint] {
-        let client = try client()
-        guard bool("cluster") else { return endpoints }
-        let members = try attempt({ "failed to fetch endpoints from etcd cluster member list: \($0)" }) { () throws(ClientError) in
-            try client.memberList()
+    /// Prints the outcome; true if it is done.
+    private static func defragment(_ endpoint: Endpoint, _ client: EtcdClient) -> Bool {
+        let progress = DefragProgress(endpoint, client)
+        defer { progress.cancel() }
+        let limit = client.deadline
+        do throws(ClientError) { try client.defragment(endpoint) } catch {
+            // The member knows the deadline too, and may be the first to end the call.
+            if error.mayHaveRun, error.isTimeout || Clock.now >= limit {
+                Terminal.error(
+                    "Stopped waiting for etcd member[\(endpoint)] (\(error)): the defragmentation goes on in the member, whose log tells its end. "
+                        + "Without --command-timeout and ETCDCTL_COMMAND_TIMEOUT this command waits for it\n")
+            } else {
+                Terminal.error("Failed to defragment etcd member[\(endpoint)] (\(error))\n")
+            }
+            return false
         }
-        var found: [Endpoint] = []
-        for url in members.members.flatMap(\.clientURLs) where !found.contains(Endpoint(url)) { found.append(Endpoint(url)) }
-        return found
+        Terminal.print("Finished defragmenting etcd member[\(endpoint)]\n")
+        return true
     }
 }

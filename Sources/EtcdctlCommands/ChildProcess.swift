@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 import EtcdPlatform
 import Glibc
 
@@ -34,4 +35,19 @@ final class ChildProcess {
     }
 
     func signal(_ number: Int32) { if status == nil { kill(process, number) } }
+
+    /// Asks the program and all that it has started to end, and kills those that have not after `grace`. A shell alone would leave its commands
+    /// running.
+    func stop(within grace: Interval, _ loop: EventLoop) {
+        var tree = ProcessTree(process)
+        signal(SIGTERM)
+        tree.signalDescendants(SIGTERM)
+        let limit = Clock.now + grace
+        while status == nil || tree.hasDescendants, Clock.now < limit {
+            loop.turn(until: min(limit, Clock.now + .milliseconds(50)))
+            tree.refresh()
+        }
+        signal(SIGKILL)
+        tree.signalDescendants(SIGKILL)
+    }
 }

@@ -11,7 +11,8 @@ enum ElectCommand {
             "elect [options] <election-name> [proposal]", "Lead among several clients, or watch who leads",
             text: """
                 With a proposal it waits until nobody who came earlier is left, prints the leader's key and the proposal, and leads until
-                it is interrupted. With -l it prints each leader's key and proposal from now on.
+                it is interrupted. If its lease or key is lost, it ends with status 1.
+                With -l it prints each leader's key and proposal from now on.
                 """,
             examples: """
                 etcdctl elect scheduler "$(hostname)"
@@ -40,10 +41,9 @@ enum ElectCommand {
             $0.value = Array(proposal.utf8)
         }
         let won: V3electionpb.CampaignResponse = try session.contend(.campaign, request)
+        session.hold(won.leader?.key ?? [])
         try session.show(won.leader?.key ?? [], output)
-        session.wait()
-        guard session.isInterrupted else { throw ExitError(ExitError.Status.error, "elect: session expired") }
-        session.end()
+        try session.holdUntilInterrupted(prefix: "elect: ")
     }
 
     private static func observe(_ name: String, _ client: EtcdClient, _ output: Output) throws(ExitError) {

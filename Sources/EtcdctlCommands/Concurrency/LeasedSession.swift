@@ -15,15 +15,17 @@ final class LeasedSession {
     private(set) var isInterrupted = false
     /// Is called for each SIGINT and SIGTERM.
     var onSignal: ((Int32) -> Void)?
+    private var held: HeldKey?
     private var keeper: LeaseKeeper?
     private var signals: Signals?
 
     /// Grants the lease. SIGINT and SIGTERM do not end the process from now on.
     init(_ client: EtcdClient, seconds: Int64) throws(ExitError) {
         self.client = client
+        let begun = Clock.now
         lease = try attempt { () throws(ClientError) in try client.grantLease(seconds: seconds) }
         try catchSignals()
-        keeper = client.keepAlive(lease) { [weak self] outcome in
+        keeper = LeaseKeeper(client.channel, lease: lease, lasting: .seconds(seconds) - (Clock.now - begun)) { [weak self] outcome in
             switch outcome {
             case .alive: break
             case .expired, .failed: self?.isExpired = true
@@ -44,8 +46,36 @@ final class LeasedSession {
     }
 
     /// Keeps the lease alive until the condition holds, a signal comes or the lease ends.
-    func wait(until isDone: () -> Bool = { false }) {
+    private func wait(until isDone: () -> Bool) {
         while !isDone(), !isInterrupted, !isExpired { client.loop.turn() }
+    }
+
+    /// The key was won. From now on its deletion is a loss.
+    func hold(_ key: [UInt8]) { held = HeldKey(key, client) }
+
+    /// Why another client may have what was won; nil while nothing says so.
+    var loss: String? {
+        if isExpired { return "its lease has ended, or no member has renewed it in time" }
+        return held?.isGone == true ? deletion : nil
+    }
+
+    private var deletion: String { "its key \(GoText.quote(held?.key ?? [])) was deleted, by a client or with its lease" }
+
+    /// The same after asking the cluster, since news of the key may still be on its way. Without an answer the lease vouches for the time until now.
+    func confirmedLoss() -> String? {
+        client.loop.turn(until: Clock.now)
+        if let loss { return loss }
+        guard let held, let response = try? client.get(.key(held.key)) else { return nil }
+        return response.keyValues.isEmpty || held.isGone ? deletion : nil
+    }
+
+    /// Holds what was won until a signal comes, and gives it up. `prefix` begins the message about a loss.
+    func holdUntilInterrupted(prefix: String = "") throws(ExitError) {
+        wait { loss != nil }
+        let lost = confirmedLoss()
+        let isReleased = end()
+        if let lost { throw ExitError(ExitError.Status.error, "\(prefix)session expired: \(lost); another client may have taken over") }
+        guard isReleased else { throw .status(ExitError.Status.error) }
     }
 
     /// Waits in the queue of a lock or an election. Returns the service's answer.
@@ -71,12 +101,17 @@ final class LeasedSession {
     }
 
     /// Ends the lease, and with it the key: the next in the queue goes on. What fails ends by itself when the lease's time is up.
-    func end() {
+    /// False if the key may still be there.
+    @discardableResult
+    func end() -> Bool {
         keeper?.cancel()
         keeper = nil
-        guard !isExpired else { return }
-        do throws(ClientError) { try client.revokeLease(lease) } catch  where !error.isLeaseNotFound {
-            Terminal.error("the key stays until its lease ends: \(error)\n")
-        } catch {}
+        held?.cancel()
+        guard !isExpired else { return true }
+        do throws(ClientError) { try client.revokeLease(lease) } catch {
+            if !error.isLeaseNotFound { Terminal.error("the key stays until its lease ends: \(error)\n") }
+            return error.isLeaseNotFound
+        }
+        return true
     }
 }

@@ -14,6 +14,7 @@ enum LockCommand {
                 Waits until the lock is free. Without a command it prints the key that stands for the lock, and holds it until it is
                 interrupted. A command runs under the lock, with the key in ETCD_LOCK_KEY and its revision in ETCD_LOCK_REV; its exit
                 status becomes that of etcdctl, and SIGTERM is passed on to it.
+                If the lock is lost, the exit status is 1. The command and what it has started get SIGTERM then, and SIGKILL 5 seconds later.
                 """,
             examples: """
                 etcdctl lock nightly-report -- ./report --all
@@ -30,21 +31,23 @@ enum LockCommand {
             let seconds = context.int("ttl") > 0 ? context.int("ttl") : 60
             let session = try LeasedSession(client, seconds: seconds)
             let request = V3lockpb.LockRequest.with {
-                $0.name = Array(name.utf8)
+                $0.name = ByteText.bytes(name)
                 $0.lease = session.lease
             }
             let lock: V3lockpb.LockResponse = try session.contend(.lock, request)
+            session.hold(lock.key)
             let program = Array(context.arguments.dropFirst())
             guard program.isEmpty else { return try run(program, lock, session) }
             try session.show(lock.key, context.output)
-            session.wait()
-            guard session.isInterrupted else { throw ExitError(ExitError.Status.error, "session expired") }
-            session.end()
-        }
+            try session.holdUntilInterrupted()
+        }.takingBytes
     }
 
+    /// How long a command that has lost the lock may take to end by itself.
+    private static let grace = Interval.seconds(5)
+
     private static func run(_ program: [String], _ lock: V3lockpb.LockResponse, _ session: LeasedSession) throws(ExitError) {
-        let variables = ["ETCD_LOCK_KEY=\(String(decoding: lock.key, as: UTF8.self))", "ETCD_LOCK_REV=\(lock.header?.revision ?? 0)"]
+        let variables = ["ETCD_LOCK_KEY=\(ByteText.text(lock.key))", "ETCD_LOCK_REV=\(lock.header?.revision ?? 0)"]
         let child: ChildProcess
         do throws(ChildProcess.Failure) { child = try ChildProcess(program, environment: variables, session.client.loop) } catch {
             session.end()
@@ -52,14 +55,18 @@ enum LockCommand {
         }
         // An interrupt from the terminal reaches the program by itself.
         session.onSignal = { if $0 == SIGTERM { child.signal($0) } }
-        var isWarned = false
-        while child.status == nil {
-            session.client.loop.turn()
-            guard session.isExpired, !isWarned else { continue }
-            isWarned = true
-            Terminal.error("the lease has ended: another client may have the lock now, while \(program[0]) still runs\n")
+        while child.status == nil, session.loss == nil { session.client.loop.turn() }
+        if child.status == nil, let loss = session.loss {
+            Terminal.error("the lock is lost: \(loss). Stopping \(program[0])\n")
+            child.stop(within: grace, session.client.loop)
         }
+        let loss = session.confirmedLoss()
         session.end()
+        if let loss {
+            throw ExitError(
+                ExitError.Status.error,
+                "the lock was lost while \(program[0]) ran: \(loss). Another client may have had it at the same time; check what both have done")
+        }
         if let status = child.status, let problem = Subprocess.problem(status) { throw ExitError(Subprocess.exitStatus(status), problem) }
     }
 }

@@ -46,7 +46,7 @@ package enum EtcdctlProgram {
         .strings("endpoints", default: "127.0.0.1:2379", "members to ask, separated by commas"),
         .bool("debug", "show all settings and what happens to connections"),
         .string("write-out", "w", default: "simple", "format of the output: simple, table, fields, json or protobuf"),
-        .bool("hex", "show keys and values as hexadecimal bytes"),
+        .bool("hex", "show keys and values as hexadecimal bytes; with -w json, ids as hexadecimal texts"),
         .duration("dial-timeout", default: "2s", "longest wait for a connection"),
         .duration("command-timeout", default: "5s", "longest wait for an answer"),
         .duration("keepalive-time", default: "2s", "silence after which a connection is tested"),

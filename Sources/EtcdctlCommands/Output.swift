@@ -11,12 +11,12 @@ enum OutputFormat: String {
 /// tool, after the operation was done (pitfall 15).
 struct Output {
     let format: OutputFormat
-    /// Prints keys and values as \x66\x6f\x6f in the simple format, and ids in hexadecimal in some of the others.
+    /// Prints keys and values as \x66\x6f\x6f in the simple format, and ids as hexadecimal texts in JSON.
     let isHex: Bool
 
     func print<M: WireMessage>(
         _ message: M, simple: () -> [UInt8], fields: (() -> String)? = nil, table: (() -> TextTable)? = nil, json: (() -> [UInt8])? = nil,
-        protobuf: (() -> [UInt8])? = nil
+        protobuf: (() -> [UInt8])? = nil, ids: HexIdentifiers = .members
     ) throws(ExitError) {
         switch format {
         case .simple: Terminal.print(simple())
@@ -26,9 +26,10 @@ struct Output {
         case .table:
             guard let table else { throw unsupported }
             Terminal.print(table().text)
-        case .json: Terminal.print((json?() ?? Output.json(message)) + [UInt8(ascii: "\n")])
+        case .json: printJSON(json?() ?? Output.json(message), ids)
         case .protobuf: Terminal.print(protobuf?() ?? message.encoded().array)
         }
+        try StandardStreams.checkOutput()
     }
 
     /// Prints a result that is not a single message.
@@ -37,10 +38,12 @@ struct Output {
         case .simple: Terminal.print(simple())
         case .fields: Terminal.print(fields())
         case .table: Terminal.print(table().text)
-        case .json: Terminal.print(json() + [UInt8(ascii: "\n")])
+        case .json: printJSON(json(), .members)
         case .protobuf: throw unsupported
         }
     }
+
+    private func printJSON(_ json: [UInt8], _ ids: HexIdentifiers) { Terminal.print((isHex ? ids.rewrite(json) : json) + [UInt8(ascii: "\n")]) }
 
     var unsupported: ExitError { .feature("\(format.rawValue) not supported as output format") }
 

@@ -33,7 +33,7 @@ enum LeaseGrant {
                     }
                 },
                 // In the response type of Go's client, only the embedded header is a protobuf message.
-                protobuf: { (response.header ?? .init()).encoded().array })
+                protobuf: { (response.header ?? .init()).encoded().array }, ids: .leases)
         }
     }
 }

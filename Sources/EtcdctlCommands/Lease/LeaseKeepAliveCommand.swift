@@ -8,14 +8,14 @@ enum LeaseKeepAliveCommand {
     static var command: Command {
         Command(
             "keep-alive [options] <leaseID>", "Renew a lease again and again, until interrupted",
-            text: "Ends by itself when the lease has ended.", examples: "etcdctl lease keep-alive 694d818416078d06",
+            text: "Ends by itself, with exit status 1, when the lease has ended or no member has renewed it in time.",
+            examples: "etcdctl lease keep-alive 694d818416078d06",
             flags: [.bool("once", "renew it one time only")]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             guard context.arguments.count == 1 else { throw .arguments("lease keep-alive command needs lease ID as argument") }
             let id = try LeaseCommand.id(context.arguments[0])
             let client = try context.client()
-            client.timeout = nil
             if context.bool("once") {
                 let response: Etcdserverpb.LeaseKeepAliveResponse
                 do throws(ClientError) { response = try client.leaseKeepAliveOnce(id) } catch {
@@ -38,13 +38,18 @@ enum LeaseKeepAliveCommand {
                     isOver = true
                 }
             case .expired: isOver = true
-            case .failed: isOver = true
+            case .failed(let error):
+                end = ExitError(error.exit.status, "lease \(LeaseCommand.hex(id)) is not renewed: \(error)")
+                isOver = true
             }
         }
         while !isOver { client.loop.turn() }
         keeper.cancel()
         if let end { throw end }
         if output.format == .simple { Terminal.print("lease \(LeaseCommand.hex(id)) expired or revoked.\n") }
+        throw ExitError(
+            ExitError.Status.error,
+            "lease \(LeaseCommand.hex(id)) has ended, or no member has renewed it in time; `etcdctl lease timetolive` tells which")
     }
 
     private static func print(_ response: Etcdserverpb.LeaseKeepAliveResponse, _ output: Output) throws(ExitError) {
@@ -59,6 +64,6 @@ enum LeaseKeepAliveCommand {
                     json.field("TTL", always: response.ttl)
                     json.close()
                 }
-            }, protobuf: { (response.header ?? .init()).encoded().array })
+            }, protobuf: { (response.header ?? .init()).encoded().array }, ids: .leases)
     }
 }

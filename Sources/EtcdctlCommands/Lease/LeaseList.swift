@@ -30,7 +30,7 @@ enum LeaseList {
                         json.closeList()
                         json.close()
                     }
-                }, protobuf: { (response.header ?? .init()).encoded().array })
+                }, protobuf: { (response.header ?? .init()).encoded().array }, ids: .leases)
         }
     }
 }

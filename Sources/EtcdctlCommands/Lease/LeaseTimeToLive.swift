@@ -22,7 +22,7 @@ enum LeaseTimeToLive {
                         + "\"ID\" : \(response.id)\n\"TTL\" : \(response.ttl)\n\"GrantedTTL\" : \(response.grantedTTL)\n"
                         + response.keys.map { "\"Key\" : \(GoText.quote($0))\n" }.joined()
                 },
-                json: { json(response) }, protobuf: { (response.header ?? .init()).encoded().array })
+                json: { json(response) }, protobuf: { (response.header ?? .init()).encoded().array }, ids: .leases)
         }
     }
 

@@ -9,7 +9,7 @@ import pytest
 from etcdtest import ctl, paths
 from etcdtest.rpc import Client
 from etcdtest.server import Server
-from etcdtest.waiting import until
+from etcdtest.waiting import PATIENCE, until
 
 
 class End(Server):
@@ -99,3 +99,28 @@ def test_a_mistake_ends_it_at_once(ends):
     assert "destination: " in message("--endpoints", source.address, "--command-timeout=1s", "127.0.0.1:9")
     source.client.call("Put", key=b"m")
     assert re.search(r'"m" has no name left', message("--endpoints", source.address, "--prefix=m", "--no-dest-prefix", destination.address))
+
+
+def test_one_that_began_at_a_revision_ends_when_it_may_have_missed_a_deletion(ends, tmp_path):
+    source, destination = ends
+    for end in ends:
+        end.put(old="copied by an earlier run")
+    source.put(a="1")
+    first = source.client.call("Range", key=b"m/a").header.revision
+    words = ["make-mirror", "--endpoints", source.address, "--prefix=m/", f"--rev={first}", destination.address]
+    with subprocess.Popen([paths.ETCDCTL, *words], env=ctl.environment(), stderr=subprocess.PIPE, text=True) as process:
+        try:
+            until(lambda: "a" in destination.pairs, "the first change")
+            # The mirror misses these changes: another process serves the directory at another address, and compacts them away.
+            source.kill()
+            with Server(source.binary, directory=source.directory) as elsewhere:
+                client = Client(elsewhere.start().address)
+                client.call("DeleteRange", key=b"m/old")
+                client.call("Put", key=b"m/b", value=b"1")
+                client.call("Compact", revision=client.call("Put", key=b"m/b", value=b"2").header.revision, physical=True)
+                client.close()
+            source.start()
+            errors = process.communicate(timeout=PATIENCE)[1]
+        finally:
+            process.kill()
+    assert process.returncode == 1 and 'such as "m/old"' in errors, errors

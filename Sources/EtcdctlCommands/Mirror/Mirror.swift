@@ -9,7 +9,7 @@ import EtcdWire
 ///
 /// The destination has the source's state at `revision`, from where the copy goes on after an interruption. When the source has compacted
 /// the changes after it, all keys are copied again, and those that this mirror wrote and the source no longer has are deleted. Other
-/// keys of the destination are never touched.
+/// keys of the destination are never touched. So a mirror that began at a revision ends if it cannot tell them from those whose deletion it missed.
 final class Mirror {
     private let source: MirrorEnd
     private let destination: MirrorEnd
@@ -44,6 +44,7 @@ final class Mirror {
             guard first <= 1 || !written.isEmpty else { throw source.exit(error) }
             MirrorEnd.say("the source has compacted the changes after revision \(revision): all keys are copied again")
             try copyAll()
+            if first > 1 { try refuseUnknownKeys(first) }
         }
     }
 
@@ -89,6 +90,26 @@ final class Mirror {
 
     /// Deletes keys of the destination by the hashes of their names.
     private func delete(_ gone: Set<Int>) throws(ExitError) {
+        try readDestination { keys throws(ExitError) in
+            var batch = MirrorBatch(operationsMax: operationsMax)
+            for key in keys where gone.contains(key.hashValue) { try add([MirrorBatch.Change(key: key, value: nil)], to: &batch) }
+            try write(&batch)
+        }
+    }
+
+    /// After all keys were copied again: one that was there before `first` may have been deleted in the revisions that are compacted.
+    private func refuseUnknownKeys(_ first: Int64) throws(ExitError) {
+        try readDestination { keys throws(ExitError) in
+            guard let key = keys.first(where: { !written.contains($0.hashValue) }) else { return }
+            throw ExitError(
+                ExitError.Status.error,
+                "the destination has keys that the source has not, such as \(GoText.quote(key)). With --rev=\(first) it is unknown whether their "
+                    + "deletion was among the compacted changes. Delete those that are copies, and start the mirror without --rev")
+        }
+    }
+
+    /// Hands over the destination's keys that have the prefix, page by page.
+    private func readDestination(_ take: ([[UInt8]]) throws(ExitError) -> Void) throws(ExitError) {
         let range = KeyRange.prefix(names.destination)
         var options = GetOptions()
         options.limit = Self.pageKeys
@@ -99,11 +120,7 @@ final class Mirror {
             do throws(ClientError) {
                 page = try destination.page(.range(first, range.end), options)
             } catch { throw destination.exit(error) }
-            var batch = MirrorBatch(operationsMax: operationsMax)
-            for pair in page.message.kvs where gone.contains(pair.key.hashValue) {
-                try add([MirrorBatch.Change(key: pair.key, value: nil)], to: &batch)
-            }
-            try write(&batch)
+            try take(page.message.kvs.map(\.key))
             guard page.more, let last = page.message.kvs.last else { return }
             first = last.key + [0]
         }

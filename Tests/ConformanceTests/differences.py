@@ -61,6 +61,20 @@ DIFFERENCES = {
     "a bad value in the environment": Expected(
         "etcdctl ignores a variable that it can't parse and uses the default; ours reports an error", None,
         'Error: invalid value "maybe" for ETCDCTL_HEX: invalid argument "maybe" for "--hex" flag'),
+    # The status of the official etcdctl; ours with a part of its message.
+    "an argument too many": Expected("etcdctl passes over it: `put k two words` stores one word", 0, (128, "is one argument too many")),
+    "an unknown word behind a group of commands": Expected("etcdctl prints the group's help", 0, (1, 'unknown command "bogus" for "etcdctl ')),
+    "an unknown help topic": Expected("etcdctl prints its usage", 0, (1, "Unknown help topic")),
+    "text that a transaction would drop": Expected("etcdctl carries out the rest (etcd #6315, #10169)", 0, (3, "Error: ")),
+    "keeping a lease alive that has ended": Expected("etcdctl says so on standard output alone", 0, (1, "has ended")),
+    "ids in JSON with --hex": Expected("etcdctl has texts in `member` commands alone, and jq rounds its numbers (etcd #9975)", int, str),
+    "a defragmentation that takes more than a second": Expected(
+        "ours shows progress on standard error", None, r"Defragmenting etcd member\[.*\]: \d+s so far.*\n"),
+    "a snapshot saved as a directory": Expected(
+        "ours refuses before the download", b"could not rename folder.part to folder (", b"folder is a directory"),
+    "a password from an empty input": Expected("etcdctl makes a user with an empty password", (0, "User i created\n"), (128, "")),
+    "a permission with a third key": Expected("etcdctl passes over it", (0, "Role r updated\n"), (128, "")),
+    "an unknown format of the v2 commands": Expected("etcdctl does the work and prints no result; ours refuses before", 0, 1),
     "enabling authentication when the role root exists": Expected(
         "`etcdctl auth enable` makes the role root and grants it to the user root, and gives up when the role exists already; ours "
         "grants it then too", (1, ""), (0, "Authentication Enabled\n")),

@@ -76,7 +76,7 @@ STORIES = {
         S("user add", ""), S("user add a", stdin="x\ny\n"), S("user add a", stdin="\n"), S("user add a", stdin=""), S("user add a", stdin="x\nx\n"),
         S("user add b --interactive=false", stdin="  x  \n"), S("user add c --new-user-password=pw"), S("user add d:e --new-user-password=pw"),
         S("user add f --no-password"), S("user add g:h --no-password"), S("user add", "ü n"), S("role add r1"), S("role add r2"),
-        S("user add i --interactive=false", stdin=""), S("user add j:"),
+        S("user add j:"),
         *[S(f"user grant-role {u} r1 -w {w}") for u, w in zip("abcfu", FORMATS)], S("user grant-role a r2"), S("user grant-role a r1"),
         S("user grant-role a nosuch"), S("user grant-role nosuch r1"), S("user grant-role a"), S("user grant-role a r1 r2"),
         *every_format("user get a"), *every_format("user get a --detail"), S("user get nosuch"), S("user get"), S("user get a b"), *every_format("user list"),
@@ -84,13 +84,13 @@ STORIES = {
         S("user passwd a", stdin="new\nnew\n"), S("user passwd a", stdin="new\nother\n"), S("user passwd a --interactive=false", stdin="new\n"),
         S("user passwd nosuch --interactive=false", stdin="new\n"), S("user passwd"), S("user passwd a b"),
         *every_format("user passwd a --interactive=false", stdin="x\n"), *[S(f"user delete u{n} -w {w}") for n, w in enumerate(FORMATS)],
-        S("user delete u0"), S("user delete"), S("user delete a b"), S("user list"), S("user"), S("user bogus"), S("user add k:" + "x" * 73)],
+        S("user delete u0"), S("user delete"), S("user delete a b"), S("user list"), S("user"), S("user add k:" + "x" * 73)],
     "roles": [
         *[S(f"role add r{n} -w {w}") for n, w in enumerate(FORMATS)], S("role add r0"), S("role add"), S("role add a b"), S("role add", ""),
         *every_format("role grant-permission r0 read a"), S("role grant-permission r0 write b c"), S("role grant-permission r0 readwrite d --prefix"),
         S("role grant-permission r0 READ e --from-key"), S("role grant-permission r0 Write", ""), S("role grant-permission r1 read --prefix", ""),
         S("role grant-permission r2 readwrite --from-key", ""), S("role grant-permission r0 read x --prefix --from-key"),
-        S("role grant-permission r0 read x y --prefix"), S("role grant-permission r0 read x y --from-key"), S("role grant-permission r0 read x y z"),
+        S("role grant-permission r0 read x y --prefix"), S("role grant-permission r0 read x y --from-key"), S("role grant-permission r0 read x y"),
         S("role grant-permission r0 read z y"), S("role grant-permission r0 execute x"), S("role grant-permission r0 read"),
         S("role grant-permission nosuch read x"), S("role grant-permission r0 write a"), *[S(f"role get r{n}") for n in range(3)],
         *every_format("role get r0"), S("role get r3"), S("role get nosuch"), S("role get"), S("role get a b"), *every_format("role list"), S("role list x"),
@@ -98,8 +98,8 @@ STORIES = {
         S("role revoke-permission r0 e --from-key"), S("role revoke-permission r0", ""), S("role revoke-permission r1 --prefix", ""),
         S("role revoke-permission r2 --from-key -w json", ""), S("role revoke-permission r0 x --prefix --from-key"), S("role revoke-permission r0"),
         S("role revoke-permission nosuch x"), S("role get r0"), *[S(f"role delete r{n} -w {w}") for n, w in enumerate(FORMATS)], S("role delete r0"),
-        S("role delete"), S("role delete a b"), S("role list"), S("role"), S("role bogus")],
-    "refused arguments": [S("auth"), S("auth bogus"), S("auth enable x"), S("auth disable x"), S("auth status x"), *every_format("auth status"),
+        S("role delete"), S("role delete a b"), S("role list"), S("role")],
+    "refused arguments": [S("auth"), S("auth enable x"), S("auth disable x"), S("auth status x"), *every_format("auth status"),
                           S("auth enable -w bogus"), S("auth disable")],
 }
 
@@ -128,6 +128,8 @@ def outputs(server, *lines):
 
 @pytest.mark.parametrize("name, lines", {
     "enabling authentication when the role root exists": [(["user", "add", "root:pw"], ""), (["role", "add", "root"], ""), (["auth", "enable"], "")],
+    "a password from an empty input": [(["user", "add", "i", "--interactive=false"], "")],
+    "a permission with a third key": [(["role", "add", "r"], ""), (["role", "grant-permission", "r", "read", "x", "y", "z"], "")],
     "what the role root permits": [(["role", "add", "root"], ""), (["role", "get", "root"], "")],
     "a permission from the first key on": [(["role", "add", "r"], ""), (["role", "grant-permission", "r", "read", "", "z"], ""), (["role", "get", "r"], "")],
 }.items(), ids=lambda value: value if isinstance(value, str) else "")

@@ -1,6 +1,7 @@
 """Runs each etcdctl command four times: ours and the official 3.5.1, each against both servers. Standard output, standard error
 and exit status must be equal; only what differs between runs (ids, times, terms, revisions before the test) is masked."""
 
+import json
 import re
 import subprocess
 
@@ -55,16 +56,20 @@ def hashes(text):
     return re.sub(r'(, |"?[hH]ash"? ?: ?)\d+', r"\1<hash>", re.sub(r',"hash_revision":\d+', "", text))
 
 
+def without_progress(text):
+    return re.sub(DIFFERENCES["a defragmentation that takes more than a second"].ours, "", text)
+
+
 S = Step
 ALL = ("simple", "json", "fields", "protobuf", "table")
 
 STORIES = {
     "put": [S("put foo bar"), *[S(f"put foo bar2 -w {w}") for w in ALL], S("put foo bar3 --prev-kv"),
             *[S(f"put foo bar4 --prev-kv -w {w}") for w in ("json", "fields")], S("put new v --prev-kv"), S("put in", stdin="line1\nline2\n"),
-            S("get in -w json"), S("put foo x --hex --prev-kv"), S("put -- -k -v"), S("get -- -k"), S("put k --", "-v"), S("put a b c")],
+            S("get in -w json"), S("put foo x --hex --prev-kv"), S("put -- -k -v"), S("get -- -k"), S("put k --", "-v")],
     "put refused": [S("put"), S("put missing --ignore-value"), S("put missing --ignore-lease v"), S("put k v --lease=zz"),
                     S("put k v --lease=123"), S("put", "", "v"), S("put foo --ignore-value v"), S("put k v --lease=-1"),
-                    S("put k v --lease="), S("put k v --lease=0x1")],
+                    S("put k v --lease="), S("put k v --lease=0x1"), S("put k", stdin="")],
     "put ignoring": [S("put foo bar"), S("put foo --ignore-value"), S("put foo x --ignore-lease"), S("get foo -w fields")],
     "get": [S("put a b"), S("put a1 v1"), S("put a2 v2"), S("put b1 w1"), *[S(f"get a -w {w}") for w in ALL], S("get a --prefix"),
             S("get a --prefix --keys-only"), S("get a --prefix --print-value-only"), S("get a --prefix --count-only"),
@@ -72,8 +77,8 @@ STORIES = {
             S("get a --prefix --order DESCEND --sort-by KEY"), S("get a --prefix --order descend"), S("get a --prefix --sort-by CREATE --order DESCEND"),
             S("get a --prefix --sort-by VALUE"), S("get a --prefix --sort-by MODIFY --order ASCEND"), S("get a --prefix --sort-by VERSION"),
             S("get a1 a3"), S("get a2 --from-key"), S("get", "", "--prefix"), S("get", "", "--from-key"), S("get a --rev BASE+1"), S("get a --consistency s"),
-            S("get a --hex"), S("get a --prefix --hex --keys-only"), S("get a --hex -w json"), S("get nothing"), S("get nothing -w json"),
-            S("get nothing -w fields"), S("get a b c"), S("get a --limit=-1"), S("get a --rev=-1")],
+            S("get a --hex"), S("get a --prefix --hex --keys-only"), S("get nothing"), S("get nothing -w json"),
+            S("get nothing -w fields"), S("get a --limit=-1"), S("get a --rev=-1")],
     "get refused": [S("get"), S("get foo --rev 99999999"), S("get foo --consistency x"), S("get foo --order UP"), S("get foo --sort-by NAME"),
                     S("get foo --prefix --from-key"), S("get foo --keys-only --count-only"), S("get foo --print-value-only -w json"),
                     S("get foo -w bogus"), S("get a b --prefix"), S("get", "")],
@@ -101,7 +106,7 @@ STORIES = {
     "lease": [S("lease grant abc"), S("lease grant"), S("lease grant 1 2"), S("lease grant 9000000001"), S("lease revoke 1234"), S("lease revoke"),
               S("lease revoke xyz"), S("lease list"), S("lease list -w json", change=lambda t: t.replace(',"leases":null', '').replace(',"leases":[]', '')),
               S("lease list -w fields"), S("lease timetolive 1234"), *[S(f"lease timetolive 1234 -w {w}") for w in ("json", "fields")],
-              S("lease timetolive xyz"), S("lease timetolive"), S("lease keep-alive --once 1234"), S("lease keep-alive 1234"),
+              S("lease timetolive xyz"), S("lease timetolive"), S("lease keep-alive --once 1234"),
               S("lease keep-alive"), S("lease keep-alive zz"), S("lease grant 100 -w table"), S("lease timetolive 12 -w table")],
     "alarm": [S("alarm list"), *[S(f"alarm list -w {w}") for w in ("json", "fields", "table")], S("alarm list x"), S("alarm disarm"), S("alarm disarm -w json"),
               S("alarm disarm x"), S("alarm")],
@@ -113,16 +118,16 @@ STORIES = {
                S("member promote 1234")],
     "endpoint": [S("endpoint health"), *[S(f"endpoint health -w {w}") for w in ("json", "fields", "protobuf")], S("endpoint health --cluster"),
                  S("endpoint hashkv", change=hashes), S("endpoint hashkv -w fields", change=hashes), S("endpoint hashkv -w json", change=hashes),
-                 S("endpoint hashkv --rev 99999999"), S("endpoint status -w fields"), S("endpoint status -w protobuf"), S("endpoint status x -w fields"),
+                 S("endpoint hashkv --rev 99999999"), S("endpoint status -w fields"), S("endpoint status -w protobuf"),
                  S("endpoint")],
     "move-leader": [S("move-leader"), S("move-leader zz"), S("move-leader 1234")],
-    "defrag": [S("defrag"), S("defrag -w json"), S("defrag --cluster"), S("defrag x")],
+    "defrag": [S(line, change=without_progress) for line in ("defrag", "defrag -w json", "defrag --cluster")],
     "usage": [S("bogus"), S("gte a"), S("get foo --bogus"), S("get foo -x"), S("get foo --limit=abc"), S("get foo --limit"), S("get foo -w"),
-              S("get foo --command-timeout=5"), S("get --prefix=maybe a"), S("get foo --=x"), S("lease bogus"),
+              S("get foo --command-timeout=5"), S("get --prefix=maybe a"), S("get foo --=x"),
               S("get --help=false nothing"), S("put a b --dial-timeout=1x"), S("check perf --load bogus"), S("check datascale --load=zz"),
               S("get a --limit=1_0"), S("get a --limit=1__0"), S("get a --limit=0x10"), S("get a -wjson"), S("get a --command-timeout=0s"),
               S("put a b --command-timeout=-1s"), S("get a --endpoints=", endpoints=""), S("get a --endpoints=127.0.0.1:1,", "--command-timeout=100ms", endpoints=""),
-              S("help lease grant"), S("help"), S("pu a b"), S("me list"), S("lease bogus 12"),
+              S("help lease grant"), S("help"), S("pu a b"), S("me list"),
               S("get a --help=true"), S("get a --user=:pw"), S("put k 1"), S("check perf --prefix k"), S("check datascale --prefix k"),
               S("snapshot save"), S("snapshot save a b")],
     "environment": [S("get foo", env={"ETCDCTL_BOGUS": "1"}), S("get foo", env={"ETCDCTL_ENDPOINTS": "127.0.0.1:1"}), S("get foo", env={"ETCDCTL_WRITE_OUT": "json"}),
@@ -151,6 +156,37 @@ STORIES["help"] = [S(f"{c} --help", endpoints="") for c in HELP] + [S("help get"
 @pytest.mark.parametrize("name", STORIES)
 def test_a_command_s_output_and_status_are_the_official_ones(both, name, tmp_path):
     same_everywhere(both, STORIES[name], tmp_path)
+
+
+REFUSED = {
+    "an argument too many": [
+        S("put a b c"), S("get a b c"), S("defrag x"), S("endpoint status x"), S("member list x"), S("lease list x"), S("version x")],
+    "an unknown word behind a group of commands": [S("lease bogus"), S("lease bogus 12"), S("user bogus"), S("role bogus"), S("auth bogus")],
+    "an unknown help topic": [S("help bogus")],
+    "text that a transaction would drop": [
+        S("txn", stdin="\nput k two words\n\n\n"), S("txn", stdin='val("k") = "a" "b"\n\n\n\n'), S("txn", stdin="\n\n\nput k v\n\n")],
+    "keeping a lease alive that has ended": [S("lease keep-alive 1234")],
+}
+
+
+@pytest.mark.parametrize("name", REFUSED)
+def test_ours_fails_where_the_official_one_reports_success(both, name):
+    both.own_ids = True
+    expected = DIFFERENCES[name]
+    for step in REFUSED[name]:
+        official, ours = (ctl.run(client, both.ours, step.arguments, stdin=step.stdin) for client in ("official", "ours"))
+        assert (official.returncode, ours.returncode) == (expected.reference, expected.ours[0]), (expected.reason, official, ours)
+        assert expected.ours[1] in ours.stderr.decode(), ours
+
+
+def test_hex_changes_the_ids_in_json_and_nothing_else(both):
+    both.put(b"a", b"b")
+    expected = DIFFERENCES["ids in JSON with --hex"]
+    official, ours = (json.loads(ctl.run(client, both.ours, ["get", "a", "--hex", "-w", "json"]).stdout) for client in ("official", "ours"))
+    for field in ("cluster_id", "member_id"):
+        assert (type(official["header"][field]), type(ours["header"][field])) == (expected.reference, expected.ours), expected.reason
+        ours["header"][field] = int(ours["header"][field], 16)
+    assert ours == official
 
 
 def settings(text):
@@ -217,7 +253,8 @@ def lease_story(client, side, tmp):
     step("lease", "revoke", "ID")
     step("get", "lk1")
     running = ctl.Running(client, side, ["lease", "keep-alive", "1"])
-    lines.append(running.finish())
+    # Status and standard error are among the differences.
+    lines.append(running.finish()[0])
     return lines
 
 

@@ -10,6 +10,7 @@ import threading
 
 import pytest
 
+from differences import DIFFERENCES
 from etcdtest import ctl
 from etcdtest.ctl import four_alike, on_terminal
 from etcdtest.waiting import PATIENCE, until
@@ -170,9 +171,10 @@ def test_a_snapshot_replaces_an_older_one(both, tmp_path):
         assert [path.name for path in tmp_path.iterdir()] == ["s.db"]
     # A directory can't be replaced.
     (tmp_path / "folder/below").mkdir(parents=True)
-    for client in ("official", "ours"):
+    expected = DIFFERENCES["a snapshot saved as a directory"]
+    for client, text in (("official", expected.reference), ("ours", expected.ours)):
         done = ctl.run(client, both.ours, ["snapshot", "save", "folder"], cwd=tmp_path)
-        assert done.returncode == 5 and b"could not rename folder.part to folder (" in done.stderr, done
+        assert done.returncode == 5 and text in done.stderr, done
         assert (tmp_path / "folder/below").is_dir()
         if client == "official":
             (tmp_path / "folder.part").unlink(missing_ok=True)

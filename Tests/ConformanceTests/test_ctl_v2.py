@@ -9,6 +9,7 @@ import sys
 
 import pytest
 
+from differences import DIFFERENCES
 from etcdtest import paths
 from etcdtest.pair import http
 from etcdtest.server import Server
@@ -64,7 +65,7 @@ def same(sides, steps):
 
 def test_keys(sides):
     same(sides, [
-        "set /color red", "get /color", "get color", "-o extended get /color", "-o json get /color", "--output json get -q /color", "-o nonsense get /color",
+        "set /color red", "get /color", "get color", "-o extended get /color", "-o json get /color", "--output json get -q /color",
         "get /none", "-o json get /none", "get", "set /color blue --ttl 100", "-o extended set /color --ttl=100 green", "-o json set -ttl 100 /color red",
         "set /color x --swap-with-value wrong", "set /color x --swap-with-value red", "set /color x --swap-with-index 1", "set /number -5", "set -- -key v",
         "set /in <from the input\n", "get /in", "set /in", "set", "--no-sync set /color <1>&\"2\"", "-o json get /color",
@@ -86,6 +87,14 @@ def test_words_that_make_no_sense(sides):
         official, ours = (side.run(words, "") for side in sides)
         # Help texts are our own.
         assert (official[0], official[2].splitlines()[:1]) == (ours[0], ours[2].splitlines()[:1]), (words, official, ours)
+
+
+def test_an_unknown_format_is_a_failure(sides):
+    same(sides, ["set /format v"])
+    expected = DIFFERENCES["an unknown format of the v2 commands"]
+    official, ours = (side.run(["-o", "nonsense", "get", "/format"], "") for side in sides)
+    assert (official[:2], ours[:2]) == ((expected.reference, ""), (expected.ours, "")), expected.reason
+    assert ours[2].startswith(official[2].strip())
 
 
 def test_version_and_help(sides):

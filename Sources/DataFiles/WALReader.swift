@@ -110,7 +110,8 @@ package struct WALReader {
 
     private func recovered(_ log: RecoveredLog, _ snapshot: RaftSnapshot?, _ unconfirmed: [SnapName]) -> Recovered {
         Recovered(
-            log: log, snapshot: snapshot, unconfirmed: use == .trial ? unconfirmed : [], directory: directory, segments: log.segments.compactMap { opened[$0] })
+            log: log, snapshot: snapshot, unconfirmed: use == .trial ? unconfirmed : [], directory: directory,
+            segments: log.segments.compactMap { opened[$0] })
     }
 
     private func load(_ name: SnapName, from snapshots: SnapFiles) throws(WALFileError) -> RaftSnapshot? {

@@ -225,7 +225,8 @@ package struct SnapshotRestore {
     private func checkVersion(of backend: borrowing Backend) throws(ToolError) {
         let newest = ClusterVersions.newestServed(by: ReplicaConfiguration().version)
         let rows = [backend.value(.cluster, key: Array("clusterVersion".utf8)), backend.value(.meta, key: MetaKey.storageVersion.bytes)]
-        guard let version = rows.compactMap({ $0.flatMap { Version(String(decoding: $0, as: UTF8.self)) } }).max(), version.minorRelease > newest else {
+        guard let version = rows.compactMap({ $0.flatMap { Version(String(decoding: $0, as: UTF8.self)) } }).max(), version.minorRelease > newest
+        else {
             return
         }
         throw ToolError(

@@ -79,6 +79,26 @@ def flip(path: pathlib.Path, offset: int, bit: int) -> None:
         file.write(bytes([byte ^ 1 << bit]))
 
 
+def padding(segment: pathlib.Path) -> list[int]:
+    """The offsets of the bytes that align the records. They hold no data, and no checksum covers them."""
+    data, offset, found = segment.read_bytes(), 0, []
+    while field := int.from_bytes(data[offset:offset + 8], "little"):
+        end = offset + 8 + field % (1 << 56)
+        offset = (end + 7) // 8 * 8
+        found += range(end, offset)
+    return found
+
+
+def test_flipped_bits_between_the_records_of_the_log_change_nothing(stopped):
+    fill(stopped.start())
+    stopped.kill()
+    log = segments(stopped)[-1]
+    assert padding(log)
+    for offset in padding(log):
+        flip(log, offset, offset % 8)
+    assert holds(stopped.start())
+
+
 @pytest.mark.parametrize("place", range(6))
 def test_a_flipped_bit_inside_the_log_is_refused_with_its_place(stopped, place):
     """At a random position in the entries. A valid record follows, so it can't be an interrupted write."""
@@ -86,7 +106,7 @@ def test_a_flipped_bit_inside_the_log_is_refused_with_its_place(stopped, place):
     fill(stopped.start())
     stopped.kill()
     log = segments(stopped)[-1]
-    offset = choices.randrange(used_bytes(log) // 10, used_bytes(log) * 8 // 10)
+    offset = choices.choice(sorted(set(range(used_bytes(log) // 10, used_bytes(log) * 8 // 10)) - set(padding(log))))
     flip(log, offset, choices.randrange(8))
     said = refusal(stopped)
     assert log.name in said, said

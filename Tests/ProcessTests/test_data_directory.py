@@ -99,7 +99,7 @@ def test_a_directory_of_the_official_etcd_is_taken_over(stopped):
         assert len(client.call("LeaseTimeToLive", ID=3, keys=True).keys) == 4
         client.close()
         stopped.stop()
-    assert hashlib.sha256(database.read_bytes()).hexdigest() == digest_before, "the old database was changed"
+    assert hashlib.sha256(database.with_name("bbolt.before-takeover").read_bytes()).hexdigest() == digest_before, "the old database was changed"
 
 
 def test_a_directory_of_another_cluster_is_refused_or_kept(filled):

@@ -80,17 +80,21 @@ extension TestCluster {
         #expect(alone.failure(ticket)?.text == "etcdserver: request timed out")
     }
 
-    @Test func `a write without a leader for the whole request timeout fails with the error of Go's contexts`() throws {
+    @Test func `a write without a leader waits for one, and is refused at once when there has long been none`() throws {
         let cluster = try TestCluster(3)
         cluster.elect()
+        cluster.advance(.seconds(1))
         let alone = cluster.followers[0]
         for member in cluster.members where member.id != alone.id { cluster.crash(member) }
-        cluster.advance(.seconds(5))
+        _ = cluster.wait { alone.status.leader == .zero }
         let ticket = cluster.send(alone, .put, put("a", "1"))
         let refused = cluster.wait { alone.failure(ticket) != nil }
         #expect(refused)
         #expect(alone.failure(ticket)?.text == "context deadline exceeded")
         #expect(alone.failure(ticket)?.code == 4)
+        for later in [cluster.send(alone, .put, put("a", "1")), cluster.send(alone, .range, range("a"))] {
+            #expect(alone.failure(later)?.text == "etcdserver: no leader")
+        }
     }
 
     @Test func `every follower gets one append message for a batch of puts`() throws {

@@ -1,3 +1,4 @@
+import CEtcdSystem
 import EtcdPlatform
 import Glibc
 import Synchronization

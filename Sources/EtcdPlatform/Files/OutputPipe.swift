@@ -1,3 +1,4 @@
+import CEtcdSystem
 import Glibc
 
 /// An output that takes bytes in their order and cannot take them back: standard output, a FIFO, a device. One thread at a time may use it.

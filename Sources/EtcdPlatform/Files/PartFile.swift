@@ -1,3 +1,4 @@
+import CEtcdSystem
 import Glibc
 
 /// The name under which an output file is written until it is complete. Decides that one process at a time has it: two would mix their bytes,

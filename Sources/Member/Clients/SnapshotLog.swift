@@ -30,7 +30,8 @@ final class SnapshotLog {
         switch outcome {
         case .sent:
             logger.info(
-                "successfully sent database snapshot to client", ["remote-addr": .string(client), "total-bytes": .int(bytes), "size": size, "took": took])
+                "successfully sent database snapshot to client",
+                ["remote-addr": .string(client), "total-bytes": .int(bytes), "size": size, "took": took])
         case .failed(let reason):
             logger.warn(
                 "failed to send database snapshot to client",

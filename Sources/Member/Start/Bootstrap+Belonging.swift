@@ -71,7 +71,9 @@ extension Bootstrap {
 
     /// Whoever copies a snapshot there wants its data, and would get those of the member's own database.
     func refuseCopiedSnapshot(_ directory: DataDirectory) throws(StartError) {
-        guard let bytes = Files.stamp(directory.goDatabase)?.bytes, bytes % 512 == SHA256.byteCount, Files.stamp(directory.database) != nil else { return }
+        guard let bytes = Files.stamp(directory.goDatabase)?.bytes, bytes % 512 == SHA256.byteCount, Files.stamp(directory.database) != nil else {
+            return
+        }
         throw StartError(
             "\(directory.goDatabase) is a snapshot, and this member has a database of its own beside it. To go back to that snapshot, use etcdutl "
                 + "snapshot restore with a new --data-dir. To go on with the member's data, move the snapshot away; nothing was changed")

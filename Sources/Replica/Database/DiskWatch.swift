@@ -23,7 +23,8 @@ struct DiskWatch {
         waitingSince = waitingSince ?? now
         if isBehind { behindSince = behindSince ?? now }
         isStalled =
-            hasBeenBehind(for: .nanoseconds(electionTimeout.nanoseconds / 10 * 7), now: now) || hasWaited(for: electionTimeout.scaled(by: 3), now: now)
+            hasBeenBehind(for: .nanoseconds(electionTimeout.nanoseconds / 10 * 7), now: now)
+            || hasWaited(for: electionTimeout.scaled(by: 3), now: now)
     }
 
     /// Also after a pause of the process, which is not the disk's fault.

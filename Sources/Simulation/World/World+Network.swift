@@ -128,7 +128,8 @@ extension World {
     func refreshLinks() {
         for node in nodes where node.condition == .up {
             for other in nodes where other.slot != node.slot && node.knownPeers.contains(other.memberID) {
-                let isUp = other.condition == .up && !links.isCut(node.slot, other.slot) && !links.isCut(other.slot, node.slot)
+                let isUp =
+                    other.condition == .up && !links.isCut(node.slot, other.slot) && !links.isCut(other.slot, node.slot)
                     && agreeOnOrigin(node, other)
                 let isNew = isUp && node.linked[other.slot] != other.epoch
                 guard isUp != (node.linked[other.slot] != 0) || isNew else { continue }

@@ -26,18 +26,30 @@ import Testing
         return peers
     }
 
-    private func decide(_ peers: ScriptedPeers, initialCluster: String = Self.flags) throws -> (
+    private func decide(_ peers: ScriptedPeers, initialCluster: String = Self.flags, address: String = "10.0.0.3") throws -> (
         place: JoinDecision<ScriptedPeers>.Place?, error: String
     ) {
         let flags = try configuration("--name=c", "--initial-cluster=\(initialCluster)", "--initial-cluster-state=existing")
         let decision = JoinDecision(
-            flags: flags, peers: peers, comparison: names(["c": "10.0.0.3"]), version: Version(3, 6), logger: .silent)
+            flags: flags, peers: peers, comparison: names(["c": address]), version: Version(3, 6), logger: .silent)
         do throws(StartError) { return (try decision.place(in: InitialCluster(flags)), "") } catch { return (nil, error.description) }
     }
 
     @Test func `a joining member is the entry with its addresses`() throws {
         let (place, error) = try decide(Self.answers())
         #expect(place?.me.id == MemberID(30) && place?.clusterID == ClusterID(0x99) && place?.members.count == 3, "\(error)")
+    }
+
+    @Test func `etcd 16002: a stale record of its name does not give a joining member another member's id`() throws {
+        let initial = "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://c:2380"
+        let (place, error) = try decide(Self.answers(), initialCluster: initial, address: "10.0.0.2")
+        #expect(place?.me.id == MemberID(30), "\(error)")
+    }
+
+    @Test func `a name that only resolves to a member that has run before is refused`() throws {
+        let peers = Self.answers(third: #"{"id":30,"peerURLs":["http://10.0.0.3:2380"],"name":"old","clientURLs":["x"]}"#)
+        let error = try decide(peers, initialCluster: "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://c:2380").error
+        #expect(error.contains("resolves to that of member 1e") && !error.contains("remove"), "\(error)")
     }
 
     @Test func `a member that is silent is passed over`() throws {

@@ -78,6 +78,13 @@ def test_of_ten_members_with_a_token_for_three_seven_say_why_not(service, cluste
     cluster.check_serving()
 
 
+def test_a_data_directory_may_be_longer_than_the_path_of_a_socket():
+    with Service(paths.DISCOVERY, label="discovery") as service:
+        service.data /= "long" * 30
+        service.start()
+        assert put(service, f"{service.token()}/a1", "m1=http://10.0.0.1:2380")[0] == 201
+
+
 def test_tokens_and_registrations_survive_the_end_of_the_service():
     with start() as service:
         token = service.token(5)

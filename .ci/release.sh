@@ -14,6 +14,21 @@ order="-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -use-ld=lld -Xli
 shipped=$(sed -n '/^let executables/,/^]/s/^ *(\{0,1\}"\([a-z-]*\)",.*/\1/p' Package.swift | grep -v '^wire-generator$')
 if [ $# -gt 0 ]; then shipped=$*; fi
 
+# Release.commit is this text until it is overwritten. A copy of the sources that is no clone may name its commit in COMMIT.
+unknown="unknown (not built by make in a git clone)"
+commit=${COMMIT:-}
+if [ -z "$commit" ] && [ -e .git ] && commit=$(git rev-parse --short=12 HEAD); then
+    git diff --quiet HEAD || commit=$commit-dirty
+fi
+if [ ${#commit} -gt ${#unknown} ]; then echo "release: COMMIT is \"$commit\": give at most ${#unknown} characters" >&2; exit 1; fi
+
+# name_commit FILE
+name_commit() {
+    LC_ALL=C grep -aboF "$unknown" "$1" | cut -d: -f1 | while read -r offset; do
+        printf %s "$commit" | dd of="$1" ibs=${#unknown} conv=sync,notrunc oflag=seek_bytes seek="$offset" status=none
+    done
+}
+
 mkdir -p "$dist"
 for name in $shipped; do
     built=$scratch/release/$name
@@ -23,6 +38,7 @@ for name in $shipped; do
     .ci/build.sh "$name" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order ${BUILD_FLAGS:-} --product "$name"
     # The file is replaced in one step, so that a running member keeps the old one.
     strip -o "$dist/.$name.new" "$built"
+    [ -z "$commit" ] || name_commit "$dist/.$name.new"
     mv "$dist/.$name.new" "$dist/$name"
     linked=$(ldd "$dist/$name" 2>&1 || true)
     case $linked in

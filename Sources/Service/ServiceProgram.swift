@@ -20,7 +20,7 @@ package enum ServiceProgram {
 
     package static func versionCommand(of program: String) -> Command {
         Command("version", "Print the version of this program") { _ in
-            StandardStreams.output("\(program) version: \(Release.version)\n")
+            StandardStreams.output("\(program) version: \(Release.version)\nGit SHA: \(Release.commit)\n")
             return 0
         }
     }

@@ -40,7 +40,8 @@ private func report(_ minor: Int, max: Int? = nil) -> VersionReport {
     @Test func `a member below the version of the cluster does not start`() {
         #expect(ClusterVersions.startRefusal(own: Version(3, 6), cluster: nil) == nil)
         #expect(ClusterVersions.startRefusal(own: Version(3, 6, 2), cluster: Version(3, 6)) == nil)
-        #expect(ClusterVersions.startRefusal(own: Version(3, 6), cluster: Version(3, 7))?.contains("invalid downgrade") == true)
+        #expect(ClusterVersions.startRefusal(own: Version(3, 6), cluster: Version(3, 7)) == nil, "the data of 3.7 holds nothing new")
+        #expect(ClusterVersions.startRefusal(own: Version(3, 6), cluster: Version(3, 8))?.contains("invalid downgrade") == true)
     }
 
     @Test func `a cluster with members of 3.4 uses entries that they can read`() {

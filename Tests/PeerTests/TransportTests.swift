@@ -76,12 +76,12 @@ struct TransportTests {
         headers.append(("Content-Type", "application/protobuf"))
         let body = RaftpbCodec.encode(TransportTests.heartbeat(b, a, 2))
         let client = PooledHTTPClient(a.loop)
-        var status: Int?
+        var response: PooledHTTPClient.Response?
         client.send(HTTP1ClientRequest("POST", "/raft", headers: headers, body: .bytes(body)), to: [try TransportURL(a.url)]) {
-            status = (try? $0.get())?.status
+            response = try? $0.get()
         }
-        #expect(Node.run(a, b) { status != nil })
-        #expect(status == 503 && a.messages.count == 1)
+        #expect(Node.run(a, b) { response != nil })
+        #expect(response?.status == 204 && response?.header("x-etcd-swift-dropped") != nil && a.messages.count == 1)
         client.close()
     }
 
@@ -98,20 +98,21 @@ struct TransportTests {
         var proposal = Message(.proposal, from: b.id, to: a.id)
         proposal.entries = [Entry(term: .zero, index: .zero, kind: .normal, data: Bytes([1]))]
         let client = PooledHTTPClient(a.loop)
-        func post(_ message: Message) throws -> Int? {
+        func isTaken(_ message: Message) throws -> Bool {
             var headers = PeerServerTests.with("X-Server-From", "2")
             headers.append(("Content-Type", "application/protobuf"))
-            var status: Int?
+            var response: PooledHTTPClient.Response?
             client.send(
                 HTTP1ClientRequest("POST", "/raft", headers: headers, body: .bytes(RaftpbCodec.encode(message))), to: [try TransportURL(a.url)]
             ) {
-                status = (try? $0.get())?.status
+                response = try? $0.get()
             }
-            #expect(Node.run([a]) { status != nil })
-            return status
+            #expect(Node.run([a]) { response != nil })
+            #expect(response?.status == 204)
+            return response?.header("x-etcd-swift-dropped") == nil
         }
-        #expect(Node.run([a]) { (try? post(proposal)) == 204 })
-        #expect(try post(TransportTests.heartbeat(b, a, 2)) == 503)
+        #expect(Node.run([a]) { (try? isTaken(proposal)) == true })
+        #expect(try !isTaken(TransportTests.heartbeat(b, a, 2)))
         #expect(a.messages.dropFirst().allSatisfy { $0.kind == .proposal })
         client.close()
     }

@@ -2,6 +2,7 @@
 """
 
 import pathlib
+import re
 import socket
 import subprocess
 
@@ -96,6 +97,7 @@ def test_an_address_of_another_machine_is_named(stopped):
 def test_version_and_help_do_nothing_else(tmp_path):
     status, output = run("--version", cwd=tmp_path)
     assert status == 0 and output.startswith("etcd Version: 3.6.")
+    assert re.search(r"^Git SHA: [0-9a-f]{12}(-dirty)?$" if (paths.ROOT / ".git").exists() else "^Git SHA: unknown", output, re.M)
     status, output = run("--help", cwd=tmp_path)
     assert status == 0 and "--listen-client-urls" in output and "--snapshot-count" in output
     assert not list(tmp_path.iterdir())

@@ -269,8 +269,12 @@ def test_a_snapshot_of_a_release_that_is_not_known_is_not_restored(member, versi
 # Watchers that have seen more
 
 
-def test_a_watcher_that_resumes_beyond_the_restored_revision_is_told_to_list_anew(stopped, days):
-    utl.restore(paths.OUR_UTL, days / "monday", stopped)
+@pytest.mark.parametrize("has_keys", [True, False])
+def test_a_watcher_that_resumes_beyond_the_restored_revision_is_told_to_list_anew(stopped, days, tmp_path, has_keys):
+    if not has_keys:
+        with Server(paths.OURS) as empty:
+            utl.save(empty.start(), tmp_path / "empty")
+    utl.restore(paths.OUR_UTL, days / "monday" if has_keys else tmp_path / "empty", stopped)
     client = Client(stopped.start().address)
     revision = client.call("Range", key=b"k").header.revision
 

@@ -220,8 +220,9 @@ def test_a_member_that_has_long_had_no_leader_says_so_at_once(clusters):
     until(lambda: "the cluster has no leader" in alone.log_tail(50), "the member gives up")
     # A request that is held ends with another error.
     for method, fields in [
-        ("Put", {"key": b"k"}), ("Range", {"key": b"k"}), ("Txn", {}), ("LeaseGrant", {"TTL": 5}), ("LeaseTimeToLive", {"ID": 1}),
+        ("Put", {"key": b"k"}), ("Range", {"key": b"k"}), ("LeaseGrant", {"TTL": 5}), ("LeaseTimeToLive", {"ID": 1}),
         ("MemberList", {"linearizable": True}), ("Compact", {"revision": 1}), ("AuthStatus", {}),
+        ("Txn", {"success": [{"request_put": {"key": b"k"}}]}),
     ]:
         refusal = alone.answer(method, **fields)
         assert (refusal.code, refusal.details) == ("UNAVAILABLE", "etcdserver: no leader"), method

@@ -103,7 +103,7 @@ import Testing
     private func origin(_ value: String?) -> Origin {
         var backend = Backend.inMemory()
         if let value { backend.append(Revision(main: 2, sub: 0), tombstone: false, Bytes(value).span) }
-        return Origin(of: backend, unixSeconds: 1)
+        return Origin(of: backend, rewoundAt: 1)
     }
 
     private func tell(_ member: TestMember, own: Origin, others: [UInt64: Origin], _ cluster: TestCluster) {

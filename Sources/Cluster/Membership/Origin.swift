@@ -10,11 +10,11 @@ package struct Origin: Equatable, Sendable {
     package let revision: Int64
     /// Over keys, leases, alarms, users and roles; 0 if there were none.
     private let hash: UInt32
-    /// When the cluster began with data that may be older than what clients have seen, in seconds since 1970; 0 if it began empty.
+    /// When the cluster began with data that may be older than what clients have seen, in seconds since 1970; 0 if it was founded anew. A snapshot may be empty.
     package let rewoundAt: Int64
 
     /// Reads the whole database. What differs between the snapshots of one state is left out: the position in the log, members, versions.
-    package init(of backend: borrowing Backend, unixSeconds: Int64) {
+    package init(of backend: borrowing Backend, rewoundAt: Int64) {
         var (hash, last, isEmpty): (UInt32, Int64, Bool) = (0, 0, true)
         func add(_ bytes: RawSpan) {
             hash = CRC32C.checksum(continuing: hash, bytes)
@@ -36,7 +36,7 @@ package struct Origin: Equatable, Sendable {
         if let enabled = backend.value(.auth, key: Array("authEnabled".utf8)), enabled == [1] { add(enabled.rawSpan) }
         revision = last
         self.hash = isEmpty ? 0 : max(hash, 1)
-        rewoundAt = isEmpty ? 0 : unixSeconds
+        self.rewoundAt = rewoundAt
     }
 
     package var isEmpty: Bool { hash == 0 }

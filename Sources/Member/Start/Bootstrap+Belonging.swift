@@ -40,10 +40,10 @@ extension Bootstrap {
     private func origin(of database: borrowing Backend, _ found: FoundLog, _ directory: DataDirectory, _ walDirectory: String) throws -> Origin? {
         let stored = try storedOrigin(directory)
         guard found.isAtFounding(database.appliedIndex) else { return stored }
-        guard let stored else { return try newOrigin(of: database, directory) }
+        guard let stored else { return try newOrigin(of: database, isRewound: found.base.index > .zero, directory) }
         // A compaction that the snapshot has asked for goes on without any entry, and a forced cluster may have begun later than its log.
         guard database.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) == nil, found.base.index > .zero else { return stored }
-        let present = Origin(of: database, unixSeconds: 0)
+        let present = Origin(of: database, rewoundAt: 0)
         if let fault = database.fault { throw fault }
         guard present.differs(from: stored) else { return stored }
         throw StartError(
@@ -59,8 +59,8 @@ extension Bootstrap {
     }
 
     /// The cluster begins with this database.
-    func newOrigin(of database: borrowing Backend, _ directory: DataDirectory) throws -> Origin {
-        let origin = Origin(of: database, unixSeconds: Clock.wallNanoseconds / 1_000_000_000)
+    func newOrigin(of database: borrowing Backend, isRewound: Bool, _ directory: DataDirectory) throws -> Origin {
+        let origin = Origin(of: database, rewoundAt: isRewound ? Clock.wallNanoseconds / 1_000_000_000 : 0)
         if let fault = database.fault { throw fault }
         try directory.write(origin: origin.text)
         if !origin.isEmpty { logger.info("this member begins a cluster with \(origin)") }

@@ -119,7 +119,7 @@ struct Bootstrap<Peers: RemotePeers> {
             "starting local member",
             ["local-member-id": .string(cluster.me.id.hex), "cluster-id": .string(cluster.id.hex), "name": .string(flags.name)])
         let engine = try openEngine(directory)
-        return try assemble(directory, walDirectory, log, wal, engine, try newOrigin(of: Backend(engine), directory), now: now)
+        return try assemble(directory, walDirectory, log, wal, engine, try newOrigin(of: Backend(engine), isRewound: false, directory), now: now)
     }
 
     /// A founder that answers for another cluster has seen other records, perhaps before all were there: two clusters would come to work.
@@ -223,7 +223,7 @@ struct Bootstrap<Peers: RemotePeers> {
         if flags.forceNewCluster {
             let database = try Backend(engine)
             // This reads all of the database. What is forced stays in the log, so that it has to be readable before.
-            origin = try newOrigin(of: database, directory)
+            origin = try newOrigin(of: database, isRewound: true, directory)
             try force(&found, &wal, removed: (try? Membership(clusterID: found.clusterID, from: database).removed) ?? [])
         }
         logger.info(

@@ -38,7 +38,9 @@ package enum EtcdProgram {
         case .help(let text):
             end(printing: text)
         case .version:
-            end(printing: "etcd Version: \(Release.etcdVersion)\nServer: \(Release.name) \(Release.version)\nOS/Arch: \(Release.platform)")
+            end(
+                printing: "etcd Version: \(Release.etcdVersion)\nServer: \(Release.name) \(Release.version)\nOS/Arch: \(Release.platform)\n"
+                    + "Git SHA: \(Release.commit)")
         case .serve(let flags, let warnings):
             exit(serve(flags, warnings, arguments, proxy))
         }

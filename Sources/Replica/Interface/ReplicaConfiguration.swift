@@ -15,7 +15,7 @@ package enum AutoCompaction: Sendable, Equatable {
     case revision(Int64)
 }
 
-/// Every bound and choice of a replica, in one value (CONTRIBUTING H15).
+/// The bounds and choices of a replica that flags and tests set (CONTRIBUTING H15).
 package struct ReplicaConfiguration: Sendable {
     package var clusterID = ClusterID.zero
     package var memberID = MemberID.zero

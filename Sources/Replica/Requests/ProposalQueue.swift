@@ -8,7 +8,7 @@ import Raft
 ///   add ─▶ this turn's batch ─propose─▶ Raft ─▶ committed, applied ─take─▶ answered
 ///                               │  ▲
 ///                  no leader:   ▼  │ with the next batch
-///                               held, as long as its client waits
+///                               held, until the request times out
 /// ```
 struct ProposalQueue: ~Copyable {
     private var clients: WaitingClients

@@ -8,13 +8,13 @@ import Storage
 extension World {
     /// The founders begin empty. In some runs an operator has restored a snapshot for one of them alone, which is replaced later.
     func chooseOrigins() {
-        let empty = Origin(of: Backend.inMemory(), unixSeconds: 0)
+        let empty = Origin(of: Backend.inMemory(), rewoundAt: 0)
         for node in nodes { node.origins = Origins(own: empty) }
         guard [.disks, .membership, .hostile].contains(profile.kind), nodes.count >= 3, operatorDice.happens(1, in: 3) else { return }
         let node = operatorDice.pick(nodes)
         var restored = Backend.inMemory()
         restored.append(Revision(main: 2, sub: 0), tombstone: false, Bytes("restored").span)
-        node.origins = Origins(own: Origin(of: restored, unixSeconds: 1))
+        node.origins = Origins(own: Origin(of: restored, rewoundAt: 1))
         node.isMismatched = true
         // The operator changes nothing else meanwhile.
         (operations.isBusy, operations.damaged) = (true, node.slot)

@@ -4,7 +4,7 @@ import EtcdBase
 struct Backup: Equatable, Sendable {
     /// When it was begun, in seconds since 1970. All that the cluster had acknowledged by then is in it (`BackupRun`).
     var seconds: Int64
-    /// A restore makes a new cluster, with another id.
+    /// A restore with another token or other members makes a cluster with another id.
     var cluster: ClusterID
     /// The store's revision.
     var revision: Int64

@@ -4,7 +4,7 @@ import EtcdPlatform
 
 /// Which backup somebody means who names a moment. Pure functions.
 ///
-/// The id of a cluster changes with a restore. So the newest backup counts that was begun by then, of whatever cluster, as long as the clusters have
+/// The id of a cluster may change with a restore. So the newest backup counts that was begun by then, of whatever cluster, as long as the clusters have
 /// followed each other. If they have made backups at the same time, a date does not say which of them is meant, and somebody has to.
 struct BackupChoice {
     /// Empty for now.

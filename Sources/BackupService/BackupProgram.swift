@@ -20,7 +20,8 @@ package enum BackupProgram {
                     A snapshot becomes a backup only after a trial restore that has all that was acknowledged before, and the data of another member.
                     If no other endpoint answers, the same member is asked. An official etcd stands still while it reads its data for that.
 
-                    `etcdutl snapshot restore` makes a new cluster from it, with a new id. Backups of other clusters, and so those from before a
+                    `etcdutl snapshot restore` makes a cluster from it. Give that a new --initial-cluster-token: then it has a new id.
+                    Backups of other clusters, and so those from before such a
                     restore, stay until you delete them.
 
                     Each flag can be given as a variable: --keep-daily is ETCD_BACKUP_KEEP_DAILY.

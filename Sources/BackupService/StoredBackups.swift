@@ -27,7 +27,7 @@ enum StoredBackups {
             The copy gets its name, and replaces an earlier file, only when it is complete and was checked. A link is followed; a FIFO or a
             device is written to.
 
-            Without --at it takes the newest backup. A restore makes a new cluster. A date from before it leads to a backup of the earlier one.
+            Without --at it takes the newest backup. A date from before a restore leads to a backup of the earlier cluster.
             """,
         examples: """
             etcd-backup fetch --to /backup newest.db

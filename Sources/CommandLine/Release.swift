@@ -10,6 +10,6 @@ package enum Release {
     /// The commit that the program was built from. `.ci/release.sh` writes it over this text in the linked file, so that a new commit compiles nothing.
     package static var commit: String {
         let text: StaticString = "unknown (not built by make in a git clone)"
-        return text.withUTF8Buffer { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
+        return String(decoding: text.description.utf8.prefix { $0 != 0 }, as: UTF8.self)
     }
 }

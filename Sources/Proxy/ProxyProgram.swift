@@ -16,7 +16,7 @@ package enum ProxyProgram {
         Command(
             "etcd-proxy", "One address for all clients of an etcd cluster.",
             text: """
-                The proxy knows the members, leaves out those that are down or have no leader, and follows changes of the membership. Clients
+                The proxy knows the members, and leaves out those that are down or have no leader; --endpoints-auto-sync-interval finds new ones. Clients
                 sign in as themselves: their names and tokens reach the members.
                 """,
             examples: """

@@ -5,9 +5,11 @@ import shutil
 
 import pytest
 from test_bad_disk import contents
+from test_proxy_watch import watching
 
 from etcdtest import paths, utl
 from etcdtest.pair import http
+from etcdtest.proxy import Proxy
 from etcdtest.rpc import Client, watch
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE, until
@@ -290,3 +292,26 @@ def test_a_watcher_that_resumes_beyond_the_restored_revision_is_told_to_list_ane
     put(stopped, b"fresh")
     assert next(up_to_date).events[0].kv.value == b"fresh"
     client.close()
+
+
+def test_the_watchers_of_a_proxy_are_told_of_a_restore_too(member, tmp_path):
+    restored = put(member, b"saved")
+    utl.save(member, tmp_path / "saved")
+    with Proxy("grpc", [member.address]).start() as proxy, watching(proxy) as [connected]:
+        connected.add(key=b"k")
+        connected.wait_created(1)
+        lost = put(member, b"lost", 20)
+        until(lambda: len(connected.events[0]) == 20, "the events")
+        member.kill()
+        shutil.rmtree(member.data)
+        utl.restore(paths.OUR_UTL, tmp_path / "saved", member)
+        member.start()
+        until(lambda: connected.canceled, "the end of the watch that was open")
+        assert connected.canceled[0].compact_revision == restored
+    with Proxy("grpc", [member.address]).start() as proxy, watching(proxy) as [resuming]:
+        resuming.add(key=b"k")
+        resuming.add(key=b"k", start_revision=lost + 1)
+        until(lambda: resuming.canceled, "the end of the watch that resumes")
+        put(member, b"fresh")
+        until(lambda: resuming.events[0], "an event for the watch of the present")
+        assert [(end.watch_id, end.compact_revision) for end in resuming.canceled] == [(1, restored)]

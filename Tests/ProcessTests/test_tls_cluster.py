@@ -83,6 +83,8 @@ def test_a_cluster_with_an_official_member(clusters, secure):
         for member in cluster.members:
             member.put(f"{leader.name}/{member.name}".encode())
             token = member.call("Authenticate", name="root", password="a long password").token
+            # A Go member that lags does not wait for the entry of a login. A linearizable read lets it catch up.
+            official.get(b"k")
             for other in cluster.members:
                 assert other.call("UserList", metadata=[("token", token)]).users == ["root", "user"]
     cluster.same_hash()

@@ -1,6 +1,7 @@
 import Cluster
 import EtcdBase
 import EtcdWire
+import Raft
 import Replica
 import Storage
 import Testing

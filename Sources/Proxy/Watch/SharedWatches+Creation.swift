@@ -121,6 +121,7 @@ extension SharedWatches {
         watcher.next = watcher.start == 0 ? saturatingSum(header.revision, 1) : watcher.start
         watcherCount += 1
         attach(watcher)
+        if watcher.next > saturatingSum(header.revision, 1) { client.link.aheadOfCluster[ObjectIdentifier(watcher)] = watcher }
     }
 
     // MARK: - Feeds
@@ -203,6 +204,7 @@ extension SharedWatches {
 
     mutating func leave(_ watcher: SharedWatcher) {
         let group = watcher.group
+        group.link.aheadOfCluster[ObjectIdentifier(watcher)] = nil
         watcher.client.keptBytes -= watcher.cost
         group.watcherCount -= 1
         guard group.watcherCount == 0 else { return }

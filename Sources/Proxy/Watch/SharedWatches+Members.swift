@@ -82,7 +82,7 @@ extension SharedWatches {
 
     // MARK: - The stream of a link
 
-    private mutating func send(_ link: WatchLink, _ request: Etcdserverpb.WatchRequest.RequestUnion) {
+    mutating func send(_ link: WatchLink, _ request: Etcdserverpb.WatchRequest.RequestUnion) {
         orders.add(.send(link.id, Etcdserverpb.WatchRequest.with { $0.requestUnion = request }.encoded()))
     }
 
@@ -106,6 +106,7 @@ extension SharedWatches {
             link.uncreated.append(feed.id)
             send(link, .createRequest(feed.group.key.request(id: feed.id, from: saturatingSum(feed.position, 1))))
         }
+        probeForRestore(link)
     }
 
     /// The link's stream has ended.
@@ -127,6 +128,7 @@ extension SharedWatches {
             progressed(link, response.header)
             return true
         }
+        if response.watchID == link.probeID, response.isCanceled { endProbe(link, response) }
         // Events of a watch that was cancelled may still be on their way.
         guard let feed = link.feeds[response.watchID], feed.isCreated else { return true }
         if response.isCanceled {
@@ -146,7 +148,7 @@ extension SharedWatches {
         stir(link)
         guard let feed = link.feeds[id] else {
             // It was cancelled meanwhile. A member that did not know the token yet may have dealt with that before.
-            if !response.isCanceled { cancel(id, link) }
+            if !response.isCanceled { cancel(id, link) } else if id == link.probeID { endProbe(link, response) }
             return response.isCanceled || response.watchID == id
         }
         guard !response.isCanceled else {
@@ -175,24 +177,27 @@ extension SharedWatches {
     private mutating func endWatchers(of feed: WatchFeed, _ response: MemberResponse) {
         let watchers = feed.live
         let next = saturatingSum(feed.position, 1)
+        // Only a cluster that was restored rejects a start beyond what it has compacted.
+        let endsAll = response.compactRevision == 0 || next > response.compactRevision
         // Lagging watchers find another feed when it is their turn.
         closeFeed(feed, isKnown: false)
         for watcher in watchers {
             watcher.next = max(watcher.next, next)
             leaveFeed(watcher)
-            guard response.compactRevision == 0 || watcher.next < response.compactRevision else {
-                attach(watcher)
-                continue
-            }
-            detach(watcher)
-            orders.respond(
-                watcher.client.id,
-                .with(watcher.id, response.header) {
-                    $0.canceled = true
-                    $0.compactRevision = response.compactRevision
-                    $0.cancelReason = response.cancelReason
-                })
+            if endsAll || watcher.next < response.compactRevision { end(watcher, as: response) } else { attach(watcher) }
         }
+    }
+
+    /// Passes a member's cancellation on.
+    mutating func end(_ watcher: SharedWatcher, as response: MemberResponse) {
+        detach(watcher)
+        orders.respond(
+            watcher.client.id,
+            .with(watcher.id, response.header) {
+                $0.canceled = true
+                $0.compactRevision = response.compactRevision
+                $0.cancelReason = response.cancelReason
+            })
     }
 
     // MARK: - Progress

@@ -27,6 +27,9 @@ final class WatchLink {
     var unsent = Queue<WatchFeed>()
     var uncreated = Queue<Int64>()
     var isProven = false
+    /// Watchers that begin beyond the present revision, and the watch that asks a member whether the cluster was restored (`SharedWatches+Restore`).
+    var aheadOfCluster: [ObjectIdentifier: SharedWatcher] = [:]
+    var probeID: Int64?
     /// Progress answers are true. Members before 3.5.8 send them ahead of events (etcd #15220), and show it by answering also when there is no
     /// watch yet.
     var isProgressTrue = true
@@ -81,6 +84,7 @@ final class WatchLink {
     func beginStream() {
         unsent.removeAll()
         uncreated.removeAll()
+        probeID = nil
         isProven = false
         isProgressTrue = true
         answeredRequests = 0

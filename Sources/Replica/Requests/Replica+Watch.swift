@@ -46,8 +46,14 @@ extension Replica {
             }
             watches.hub.create(
                 stream, create, store: state.store, now: now, into: &watches.outputs)
-            // This member may only lag behind the one that its client has asked before.
-            if mayBeFromLostHistory(create.startRevision) { reads.add(WaitingRequest(request, of: batch)) }
+            guard mayBeFromLostHistory(create.startRevision) else { break }
+            if create.startRevision == .max {
+                // No member has that revision. With it, `etcd-proxy` asks whether the cluster was restored.
+                watches.hub.cancelFuture(stream, from: .max, store: state.store, into: &watches.outputs)
+            } else {
+                // This member may only lag behind the one that its client has asked before.
+                reads.add(WaitingRequest(request, of: batch))
+            }
         case .cancelRequest(let cancel):
             watches.hub.cancel(stream, watchID: cancel.watchID, store: state.store, into: &watches.outputs)
         case .progressRequest:

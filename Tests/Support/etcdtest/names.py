@@ -52,7 +52,7 @@ PROGRAMS = {
 COMMANDS_OF_ETCD = ["healthcheck", "gateway", "grpc-proxy"]
 
 
-def _output(program: str, *words: str) -> str:
+def output(program: str, *words: str) -> str:
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("ETCD", "DISCOVERY"))}
     environment |= dict(setting.split("=") for setting in program.split()[:-1])
     done = subprocess.run([PROGRAMS[program], *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, env=environment, timeout=PATIENCE)
@@ -72,30 +72,38 @@ def _subcommands(text: str) -> set[str]:
     return {line.split()[0] for line in listing[1].splitlines()} if listing else set()
 
 
-def commands() -> tuple[set[Name], set[Name]]:
-    """All commands with their own flags, and the flags that commands have from those above them."""
-    own, inherited = set(), set()
+def help_texts() -> dict[tuple[str, ...], str]:
+    """The help of every program and command, by the program and the command's words. The command `help` has an empty one."""
+    texts = {}
 
     def visit(program: str, *words: str) -> None:
-        owner = " ".join([program, *words])
-        text = _output(program, *words, "--help") if program == "etcd" else _output(program, "help", *words)
+        text = texts[program, *words] = output(program, *words, "--help") if program == "etcd" else output(program, "help", *words)
         if words:
             usage = " ".join([program.split()[-1], *words])
-            assert re.search(rf"^\s+{re.escape(usage)}\b", text, re.M), f"there is no help for the command {owner}:\n{text}"
-            own.add(Name("command", program, " ".join(words)))
-        first, *others = re.split(r"GLOBAL OPTIONS:|Global Flags:", text)
-        own.update(Name("flag", owner, flag) for flag in _flags(first))
-        inherited.update(Name("flag", owner, flag) for flag in _flags("".join(others)))
-        for word in COMMANDS_OF_ETCD if owner == "etcd" else _subcommands(text):
+            assert re.search(rf"^\s+{re.escape(usage)}\b", text, re.M), f"there is no help for the command {program} {words}:\n{text}"
+        for word in COMMANDS_OF_ETCD if (program, words) == ("etcd", ()) else _subcommands(text):
             if word == "help":
-                own.add(Name("command", program, word))
+                texts[program, word] = ""
             else:
                 visit(program, *words, word)
 
     for program in PROGRAMS:
         visit(program)
+    return texts
+
+
+def commands() -> tuple[set[Name], set[Name]]:
+    """All commands with their own flags, and the flags that commands have from those above them."""
+    own, inherited = set(), set()
+    for (program, *words), text in help_texts().items():
+        owner = " ".join([program, *words])
+        if words:
+            own.add(Name("command", program, " ".join(words)))
+        first, *others = re.split(r"GLOBAL OPTIONS:|Global Flags:", text)
+        own.update(Name("flag", owner, flag) for flag in _flags(first))
+        inherited.update(Name("flag", owner, flag) for flag in _flags("".join(others)))
     # This list also has the flags that the help leaves out.
-    own.update(Name("flag", "etcdctl", flag) for flag in _flags(_output("etcdctl", "options")))
+    own.update(Name("flag", "etcdctl", flag) for flag in _flags(output("etcdctl", "options")))
     return own, inherited
 
 
@@ -206,8 +214,18 @@ def routes(services: Services) -> set[Name]:
     return found
 
 
+def _metric_names(pages: dict[str, str]) -> set[Name]:
+    return {Name("metric", owner, name) for owner, text in pages.items() for name in exposed(text)}
+
+
 def metrics(services: Services) -> set[Name]:
-    """Some metrics appear only with what they count, and a moment later. All of these are caused here, so that none appears by chance."""
+    return _metric_names(metric_pages(services))
+
+
+def metric_pages(services: Services) -> dict[str, str]:
+    """What each program shows at /metrics.
+
+    Some metrics appear only with what they count, and a moment later. All of these are caused here, so that none appears by chance."""
     leader = services.cluster.leader()
     for path in ("/readyz", "/v2/keys/", "/v2/keys/none"):
         ask(leader.endpoint + path)
@@ -219,18 +237,17 @@ def metrics(services: Services) -> set[Name]:
     proxies = (services.grpc_proxy, services.http_proxy, services.lost_proxy)
     promised = recorded("metric")
 
-    def shown() -> set[Name]:
-        pages = {
+    def shown() -> dict[str, str]:
+        return {
             "etcd": scrape(leader) + scrape(services.secure), "etcd-proxy": "".join(proxy.get("/proxy/metrics")[2] for proxy in proxies),
             "etcd-discovery": scrape(services.discovery), "etcd-backup": scrape(services.backup),
         }
-        return {Name("metric", owner, name) for owner, text in pages.items() for name in exposed(text)}
 
     with contextlib.closing(Watching(leader)), contextlib.closing(Watching(services.grpc_proxy)):
         until(lambda: leader.metric("etcd_swift_client_watches"), "the watch among the metrics")
         # The caller reports those that stay away.
         with contextlib.suppress(AssertionError):
-            until(lambda: promised <= shown(), "all recorded metrics", pause=0.2)
+            until(lambda: promised <= _metric_names(shown()), "all recorded metrics", pause=0.2)
         return shown()
 
 

@@ -204,6 +204,30 @@ groups:
           summary: "{{ $labels.instance }} has lost its database, and gets no copy from the leader"
           action: Its log says what it waits for, and how to replace it by hand.
 
+      - alert: etcdDiskStalled
+        expr: etcd_swift_disk_stalled{job=~".*etcd.*"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "the disk of the write-ahead log of {{ $labels.instance }} does not answer"
+          action: The member recovers when the disk does. If the disk is broken, replace the member (docs/recovery.md).
+
+      - alert: etcdMembersOfOtherOrigin
+        expr: etcd_swift_members_of_other_origin{job=~".*etcd.*"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejects {{ $value }} member(s) that began with other data"
+          action: The members were not restored from the same snapshot. Keep all data directories, and see docs/recovery.md.
+
+      # The proxy and the other services count them too, whatever their job is called.
+      - alert: etcdLogLinesDropped
+        expr: increase(etcd_swift_log_lines_dropped_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops log lines"
+          action: Its log output is blocked or full. Check the log collector, or the disk of the log file.
+
       - alert: etcdCertificateExpires
         expr: etcd_swift_tls_certificate_expiry_seconds{job=~".*etcd.*"} < 14 * 86400
         for: 10m

@@ -164,6 +164,23 @@ tests:
           - {labels: '{alertname="etcdClientWithManyWatches", severity="warning"}', value: 1}
           - {labels: '{alertname="etcdBackupTooOld", severity="critical"}', value: 1}
 
+  - name: one member stalls, began with other data and drops log lines, and another has dropped some long ago
+    interval: 1m
+    input_series:
+      - {series: 'etcd_swift_disk_stalled{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'etcd_swift_disk_stalled{job="etcd", instance="b"}', values: 0x30}
+      - {series: 'etcd_swift_members_of_other_origin{job="etcd", instance="a"}', values: 2x30}
+      - {series: 'etcd_swift_members_of_other_origin{job="etcd", instance="b"}', values: 0x30}
+      - {series: 'etcd_swift_log_lines_dropped_total{job="etcd", instance="a"}', values: 0+5x30}
+      - {series: 'etcd_swift_log_lines_dropped_total{job="etcd", instance="b"}', values: 0 7x29}
+    promql_expr_test:
+      - expr: count by (alertname, instance, severity) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="etcdDiskStalled", instance="a", severity="critical"}', value: 1}
+          - {labels: '{alertname="etcdMembersOfOtherOrigin", instance="a", severity="critical"}', value: 1}
+          - {labels: '{alertname="etcdLogLinesDropped", instance="a", severity="warning"}', value: 1}
+
   - name: a service for backups has ended, and another has moved
     interval: 1m
     input_series:

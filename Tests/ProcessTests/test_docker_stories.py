@@ -36,13 +36,31 @@ def logs(engine):
     return "\n".join(f"{name}:\n{engine.run('docker', 'logs', '--tail=6', name).stderr}" for name in names)
 
 
-def stories():
+def stories(page="README.md", heading="Three stories"):
     """The commands, each with a pattern of its output. Ids and times may be others, and an ellipsis stands for any text."""
-    section = (paths.ROOT / "README.md").read_text().split("\n## Three stories\n")[1].split("\n## ")[0]
-    for command, shown in re.findall(r"^    \$ (.+)\n((?:    [^$].*\n)*)", section, re.M):
+    section = (paths.ROOT / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    for command, shown in re.findall(r"^    \$ ((?:.*\\\n)*.+)\n((?:    [^$].*\n)*)", section, re.M):
         pattern = re.escape(re.sub(r"^    ", "", shown, flags=re.M)).replace("…", ".*")
         pattern = re.sub(r"\d{4}\\-\d\d\\-\d\dT\d\d\\-\d\d\\-\d\d", r"\\S+", re.sub(r"\b[0-9a-f]{16}\b", " *[0-9a-f]+", pattern))
         yield command, pattern
+
+
+def follow(shell, page, heading):
+    """A command in a container is repeated until the program there is ready for it."""
+    commands = list(stories(page, heading))
+    assert commands, f"{page} has no commands under {heading}"
+    for command, pattern in commands:
+        printed, = until(lambda command=command: [shell(command)], command, pause=0.5) if " exec " in command else [shell(command)]
+        assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
+
+
+def test_the_manuals_single_containers(engine, shell):
+    try:
+        follow(shell, "docs/images.md", "A single container")
+        follow(shell, "docs/images.md", "A root password")
+    finally:
+        engine.run("docker", "rm", "--force", "s1", "s2")
+        engine.run("docker", "volume", "rm", "s1", "s2")
 
 
 @pytest.mark.bounded(900)
@@ -56,6 +74,8 @@ def test_the_readmes_stories(engine, shell, way):
         assert command.startswith("docker compose "), command
         if "down" in command.split():
             until(lambda: all_four_agree(engine, shell, compose), "all four members agree", pause=1)
+            if way == "static":
+                follow(shell, "docs/compose.md", "Backups and monitoring")
         printed = shell(command.replace("docker compose", compose))
         assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
     assert engine.docker("ps", "--all", "--quiet") == "" and engine.docker("volume", "ls", "--quiet") == ""

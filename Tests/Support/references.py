@@ -26,6 +26,10 @@ def prose(text: str) -> str:
     return "`".join(part if number % 2 else re.sub(r"[<*]|(?<!\w)_", r"\\\g<0>", part) for number, part in enumerate(parts))
 
 
+def link(page: str) -> str:
+    return f"[{page}]({page.lower()}.md)"
+
+
 def paragraph(text: str) -> str:
     return textwrap.fill(text, WIDTH, break_long_words=False, break_on_hyphens=False)
 
@@ -91,7 +95,7 @@ def flags_page() -> str:
     blocks = [
         "# Flags", NOTICE,
         paragraph(
-            "The commands and flags of every program. `PROGRAM help COMMAND` adds details and examples. [Configuration](configuration.md) says how "
+            f"The commands and flags of every program. `PROGRAM help COMMAND` adds details and examples. {link('Configuration')} says how "
             "a member takes its flags from variables and files. `etcd grpc-proxy start` and `etcd gateway start` have the flags of `etcd-proxy grpc` "
             "and `etcd-proxy gateway`."),
         contents(names.PROGRAMS),
@@ -116,7 +120,7 @@ def metrics_page() -> str:
     blocks = [
         "# Metrics", NOTICE,
         paragraph(
-            "What the programs export to Prometheus; [Monitoring](monitoring.md) says where. The official etcd has no metrics that begin with "
+            f"What the programs export to Prometheus; {link('Monitoring')} says where. The official etcd has no metrics that begin with "
             "`etcd_swift_`. A metric with labels may be absent until there is something to count."),
         contents(pages),
     ]

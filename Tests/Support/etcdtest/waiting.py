@@ -1,12 +1,13 @@
 """Waiting for events. No test depends on sleeping for a fixed time, and none fails because a machine is slow."""
 
 import time
+from collections.abc import Callable
 
 # The limit for anything that should happen at once. Only a failing run waits so long.
 PATIENCE = 90.0
 
 
-def until(condition, what: str, deadline=PATIENCE, pause=0.05):
+def until(condition, what: str | Callable[[], str], deadline=PATIENCE, pause=0.05):
     """Repeats `condition` until it returns something true, and returns that. The error of the last attempt is reported."""
     end = time.monotonic() + deadline
     last = None

@@ -1,0 +1,58 @@
+{{/* The settings of a member, without the user's extraEnvVars. */}}
+{{- define "etcd-swift.memberEnv" -}}
+{{- $auth := .Values.auth }}
+{{- $own := list . "$(POD_NAME)" -}}
+- {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+- {name: ETCD_NAME, value: $(POD_NAME)}
+{{- /* The volume's first folder is open to the pod's group. The bitnami chart has the data in the same place. */}}
+- {name: ETCD_DATA_DIR, value: /etcd-data/data}
+- {name: ETCD_LISTEN_CLIENT_URLS, value: "{{ $auth.client.secureTransport | ternary "https" "http" }}://0.0.0.0:2379"}
+- {name: ETCD_LISTEN_PEER_URLS, value: "{{ $auth.peer.secureTransport | ternary "https" "http" }}://0.0.0.0:2380"}
+- {name: ETCD_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381"}
+- {name: ETCD_ADVERTISE_CLIENT_URLS, value: {{ include "etcd-swift.clientURL" $own | quote }}}
+- {name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: {{ include "etcd-swift.peerURL" $own | quote }}}
+{{- if not (include "etcd-swift.isThrowaway" .) }}
+{{- /* Five at least, so that the pods' template stays the same while the cluster grows to that size. */}}
+{{- $urls := list }}
+{{- range until (int (max 5 .Values.replicaCount)) }}
+{{- $urls = append $urls (include "etcd-swift.peerURL" (list $ (printf "%s-%d" (include "etcd-swift.fullname" $) .))) }}
+{{- end }}
+- {name: ETCD_JOIN, value: {{ join "," $urls | quote }}}
+- {name: ETCD_JOIN_FOUNDING_FILE, value: /etc/pod/initial-cluster-state}
+{{- end }}
+- {name: ETCD_LEARNER_AUTO_PROMOTE, value: "true"}
+{{- if $auth.rbac.create }}
+- {name: ETCD_ROOT_PASSWORD, valueFrom: {{ include "etcd-swift.rootPassword" . }}}
+- {name: ETCD_JOIN_USER, value: "root:$(ETCD_ROOT_PASSWORD)"}
+{{- end }}
+{{- if eq $auth.token.type "jwt" }}
+- {name: ETCD_AUTH_TOKEN, value: "jwt,priv-key=/etc/etcd/token/key.pem,sign-method={{ $auth.token.signMethod }},ttl={{ $auth.token.ttl }}"}
+{{- end }}
+{{- if $auth.client.secureTransport }}
+- {name: ETCD_CERT_FILE, value: /etc/etcd/client/tls.crt}
+- {name: ETCD_KEY_FILE, value: /etc/etcd/client/tls.key}
+{{- if $auth.client.enableAuthentication }}
+- {name: ETCD_TRUSTED_CA_FILE, value: /etc/etcd/client/ca.crt}
+- {name: ETCD_CLIENT_CERT_AUTH, value: "true"}
+{{- else }}
+{{- /* A member that joins is a client of the others. ETCD_TRUSTED_CA_FILE would make it demand certificates of its own clients. */}}
+- {name: SSL_CERT_FILE, value: /etc/etcd/client/ca.crt}
+{{- end }}
+{{- end }}
+{{- if $auth.peer.secureTransport }}
+- {name: ETCD_PEER_CERT_FILE, value: /etc/etcd/peer/tls.crt}
+- {name: ETCD_PEER_KEY_FILE, value: /etc/etcd/peer/tls.key}
+- {name: ETCD_PEER_TRUSTED_CA_FILE, value: /etc/etcd/peer/ca.crt}
+- {name: ETCD_PEER_CLIENT_CERT_AUTH, value: "true"}
+{{- end }}
+{{- /* Helm reads a number as a float, and would print a million as 1e+06. */}}
+{{- $retention := .Values.autoCompactionRetention | default "" }}
+{{- include "etcd-swift.literalEnv" (dict
+  "ETCD_QUOTA_BACKEND_BYTES" (int64 .Values.quotaBackendBytes | toString)
+  "ETCD_AUTO_COMPACTION_MODE" .Values.autoCompactionMode
+  "ETCD_AUTO_COMPACTION_RETENTION" (kindIs "string" $retention | ternary $retention (int64 $retention | toString))
+  "ETCD_LOG_LEVEL" .Values.logLevel) }}
+{{- /* For `kubectl exec POD -- etcdctl`. */}}
+- {name: ETCDCTL_ENDPOINTS, value: {{ include "etcd-swift.clientURL" $own | quote }}}
+{{- include "etcd-swift.clientEnv" (list . "ETCDCTL") }}
+{{- end }}

@@ -1,0 +1,24 @@
+{{- /* Refuses changes that would harm what is in the namespace already. `helm template` cannot see that, and finds nothing here. */}}
+{{- $name := include "etcd-swift.fullname" . }}
+{{- $wanted := int .Values.replicaCount }}
+
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $url := dig "metadata" "annotations" "etcd-swift/first-peer-url" "" . }}
+{{- $running := int .spec.replicas }}
+{{- if not $url }}
+{{- fail (printf "the StatefulSet %s is not of this chart, and cannot be upgraded in place: see docs/kubernetes.md" $name) }}
+{{- else if ne $url (include "etcd-swift.firstPeerURL" $) }}
+{{- fail (printf "the members know each other by addresses such as %s: to change auth.peer.secureTransport or clusterDomain, restore a backup" $url) }}
+{{- else if and (lt 0 $wanted) (lt $wanted $running) (ne (int $.Values.scaleDownFrom) $running) }}
+{{- $advice := printf "remove the members from %s-%d on with etcdctl member remove, then add --set scaleDownFrom=%d" $name $wanted $running }}
+{{- fail (printf "replicaCount would fall from %d to %d, and stopped members still count for the majority: %s" $running $wanted $advice) }}
+{{- end }}
+{{- end }}
+
+{{- if .Values.startFromSnapshot.enabled }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if regexMatch (printf "^data-%s-[0-9]+$" $name) .metadata.name }}
+{{- fail (printf "the claim %s may hold a member of the earlier cluster: delete it, or restore under another release name" .metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}

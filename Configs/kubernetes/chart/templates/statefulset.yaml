@@ -1,0 +1,108 @@
+{{- $auth := .Values.auth }}
+{{- $selector := include "etcd-swift.selector" (list . "etcd") | fromYaml | toJson }}
+{{- $extra := .Values.extraEnvVars | default list }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- $annotations := dict "etcd-swift/first-peer-url" (include "etcd-swift.firstPeerURL" .) }}
+  {{- include "etcd-swift.metadata" (dict "root" . "component" "etcd" "annotations" $annotations) | nindent 2 }}
+spec:
+  serviceName: {{ include "etcd-swift.fullname" . }}-headless
+  replicas: {{ .Values.startFromSnapshot.enabled | ternary 0 (int .Values.replicaCount) }}
+  # After a power cut no member is ready before a majority runs, so none may wait for the one before it.
+  podManagementPolicy: Parallel
+  # With that policy, a rolling update would end a pod while one with a lower number is not ready, and take the majority away.
+  updateStrategy: {type: OnDelete}
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
+  selector: {matchLabels: {{ $selector }}}
+  template:
+    metadata:
+      {{- include "etcd-swift.podMetadata" (list . "etcd") | nindent 6 }}
+    spec:
+      {{- include "etcd-swift.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      {{- $apart := printf "{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: %s}}" $selector }}
+      {{- if .Values.affinity }}
+      affinity: {{ toJson .Values.affinity }}
+      {{- else if eq .Values.podAntiAffinityPreset "hard" }}
+      affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{{ $apart }}]}}
+      {{- else if eq .Values.podAntiAffinityPreset "soft" }}
+      affinity: {podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ $apart }}}]}}
+      {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints: {{ toJson . }}
+      {{- end }}
+      containers:
+        - name: etcd
+          {{- include "etcd-swift.container" . | nindent 10 }}
+          command: [/usr/local/bin/etcd]
+          env:
+            {{- include "etcd-swift.memberEnv" . | nindent 12 }}
+            {{- if not (regexMatch "\"name\":\"ETCD_LEARNER_AUTO_PROMOTE_AFTER\"" (toJson $extra)) }}
+            - {name: ETCD_LEARNER_AUTO_PROMOTE_AFTER, value: 10s}
+            {{- end }}
+            {{- range $extra }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- if or .Values.extraEnvVarsCM .Values.extraEnvVarsSecret }}
+          envFrom:
+            {{- with .Values.extraEnvVarsCM }}
+            - configMapRef: {name: {{ quote . }}}
+            {{- end }}
+            {{- with .Values.extraEnvVarsSecret }}
+            - secretRef: {name: {{ quote . }}}
+            {{- end }}
+          {{- end }}
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+          # A member that waits for its cluster has not started yet. It must not be ended for that.
+          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 17280}
+          # Alive, not "has a majority": to end members that lack one would keep them from ever finding it.
+          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 5, timeoutSeconds: 5}
+          resources: {{ .Values.resources | default dict | toJson }}
+          volumeMounts:
+            - {name: data, mountPath: /etcd-data}
+            - {name: pod, mountPath: /etc/pod, readOnly: true}
+            {{- range $side := list "client" "peer" }}
+            {{- if (get $auth $side).secureTransport }}
+            - {name: {{ $side }}, mountPath: /etc/etcd/{{ $side }}, readOnly: true}
+            {{- end }}
+            {{- end }}
+            {{- if eq $auth.token.type "jwt" }}
+            - {name: token, mountPath: /etc/etcd/token, readOnly: true}
+            {{- end }}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: pod
+          downwardAPI:
+            items: [{path: initial-cluster-state, fieldRef: {fieldPath: "metadata.annotations['initial-cluster-state']"}}]
+        {{- range $side := list "client" "peer" }}
+        {{- if (get $auth $side).secureTransport }}
+        - name: {{ $side }}
+          {{- include "etcd-swift.certificates" (dict "tls" (get $auth $side) "hasKey" true) | nindent 10 }}
+        {{- end }}
+        {{- end }}
+        {{- if eq $auth.token.type "jwt" }}
+        - name: token
+          secret:
+            secretName: {{ $auth.token.privateKey.existingSecret | quote }}
+            items: [{key: {{ $auth.token.privateKey.filename | quote }}, path: key.pem}]
+        {{- end }}
+        - {name: tmp, emptyDir: {}}
+  {{- if not .Values.persistence.enabled }}
+        - {name: data, emptyDir: {}}
+  {{- else }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+        {{- range $field := list "labels" "annotations" }}
+        {{- with get $.Values.persistence $field }}
+        {{ $field }}: {{ toJson . }}
+        {{- end }}
+        {{- end }}
+      spec:
+        {{- include "etcd-swift.dataClaim" . | nindent 8 }}
+  {{- end }}

@@ -1,0 +1,58 @@
+"""What the chart makes of the objects that are in the namespace already."""
+
+import pytest
+from apiserver import holding
+from chart import Refused, render
+
+RESTORE = {"startFromSnapshot.enabled": True, "backup.enabled": True}
+
+
+def over(objects: list[dict], *settings: dict):
+    with holding(objects) as server:
+        return render(*settings, server=server)
+
+
+def claim(name: str) -> dict:
+    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name}}
+
+
+def test_a_drawn_password_stays_until_another_is_given():
+    installed = over([])
+    assert installed.one("Secret")["data"] != over([]).one("Secret")["data"]
+    assert over([*installed, claim("data-etcd-0")]).one("Secret")["data"] == installed.one("Secret")["data"]
+    assert over([installed.one("Secret")], RESTORE).one("Secret")["data"] == installed.one("Secret")["data"]
+    assert over(installed, {"auth.rbac.rootPassword": "abc"}).one("Secret")["data"] == {"etcd-root-password": "YWJj"}
+
+
+def test_no_password_is_drawn_for_data_that_has_one():
+    with pytest.raises(Refused, match="keeps its root password"):
+        over([claim("data-etcd-0")])
+
+
+def test_members_are_stopped_only_all_together_or_after_their_removal():
+    five = render({"replicaCount": 5})
+    for settings in ({}, {"scaleDownFrom": 4}):
+        with pytest.raises(Refused, match="from etcd-3 on with etcdctl member remove, then add --set scaleDownFrom=5"):
+            over(five, settings)
+    for settings in ({"replicaCount": 3, "scaleDownFrom": 5}, {"replicaCount": 0}, {"replicaCount": 7}):
+        assert over(five, settings).one("StatefulSet")["spec"]["replicas"] == settings["replicaCount"]
+
+
+@pytest.mark.parametrize("settings", [{"clusterDomain": "other"}, {"auth.peer.secureTransport": True, "auth.peer.existingSecret": "peers"}])
+def test_the_members_addresses_cannot_change(settings):
+    with pytest.raises(Refused, match="know each other by addresses such as http://etcd-0"):
+        over(render(), settings)
+
+
+def test_the_statefulset_of_another_chart_is_left_alone():
+    other = render().one("StatefulSet")
+    del other["metadata"]["annotations"]
+    with pytest.raises(Refused, match="not of this chart"):
+        over([other])
+
+
+def test_nothing_is_restored_beside_a_volume_of_the_earlier_cluster():
+    settings = RESTORE | {"auth.rbac.rootPassword": "x"}
+    with pytest.raises(Refused, match="data-etcd-2 may hold a member"):
+        over([claim("data-etcd-2")], settings)
+    assert over([claim("data-etcd-other-0"), claim("snapshots")], settings).one("Job")

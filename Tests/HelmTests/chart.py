@@ -20,7 +20,7 @@ class Refused(Exception):
 
 
 def helm(*arguments: object, values: dict | None = None, server: str | None = None) -> str:
-    """Helm sees none of the user's settings, and no cluster but `server`."""
+    """Helm sees none of the user's settings. Commands other than `template` and `lint` need `server`, or Helm tries a default address."""
     with tempfile.TemporaryDirectory() as home:
         file, config = pathlib.Path(home, "values.json"), pathlib.Path(home, "kubeconfig")
         file.write_text(json.dumps(values or {}, ensure_ascii=False))

@@ -8,6 +8,7 @@ import shutil
 import kubernetes_validate
 import pytest
 import yaml
+from apiserver import holding
 from chart import CHART, helm, nested, render
 
 from etcdtest import paths
@@ -152,7 +153,9 @@ def test_the_chart_serves_as_a_dependency_with_global_values(tmp_path):
 
 
 def test_the_notes_give_the_commands_for_this_release():
-    notes = helm("install", "my", CHART, "--namespace", "data", "--dry-run=client").split("NOTES:")[1]
+    with holding([]) as server:
+        output = helm("install", "my", CHART, "--namespace", "data", "--dry-run=server", "--disable-openapi-validation", server=server)
+    notes = output.split("NOTES:")[1]
     assert "kubectl --namespace data annotate pod my-etcd-0 initial-cluster-state=new" in notes
     assert "http://my-etcd.data.svc.cluster.local:2379" in notes
 

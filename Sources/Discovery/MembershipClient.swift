@@ -41,6 +41,8 @@ package struct MembershipClient: MembershipCalls {
         // Each attempt loads the files again, and its error names what is wrong with them.
         let quiet = Logger(level: .error)
         let credentials = TLSCredentials(.client, security.connecting(as: security.identity), purpose: "the members to join", logger: quiet)
+        // With a certificate, calls would run as its user unless the client signs in first.
+        configuration.security.certificateFile = security.identity?.certificateFile
         configuration.dialer = .secure(credentials, application: "h2")
         do throws(ClientError) { client = try EtcdClient(configuration) } catch { throw DiscoveryError("\(error)") }
     }

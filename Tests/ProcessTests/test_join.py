@@ -182,9 +182,11 @@ def test_a_pod_with_another_ones_address_is_refused(pods):
     assert [member.ID for member in made[0].call("MemberList").members] == [made[0].id]
 
 
-def test_pods_join_a_cluster_with_tls_and_users(pods, tmp_path):
+@pytest.mark.parametrize("by_certificate, refusal", [(False, "asking for the members: etcdserver: user name is empty"), (True, "user name not found")])
+def test_pods_join_a_cluster_with_tls_and_users(pods, tmp_path, by_certificate, refusal):
     authority = Authority(tmp_path)
-    cluster, made, founding = pods(2, secure=lambda name: Security(authority, authority.issue(name)))
+    client = authority.issue("root") if by_certificate else None
+    cluster, made, founding = pods(2, secure=lambda name: Security(authority, authority.issue(name), client=client))
     first, second = made
     for pod in made:
         pod.flags += ["--bcrypt-cost", "4"]
@@ -193,7 +195,7 @@ def test_pods_join_a_cluster_with_tls_and_users(pods, tmp_path):
     first.call("UserGrantRole", user="root", role="root")
     first.call("AuthEnable")
     second.spawn()
-    waits(second, "asking for the members: etcdserver: user name is empty")
+    waits(second, refusal)
     assert second.stop() == 0
     second.environment["ETCD_JOIN_USER"] = "root:secret"
     second.start()

@@ -2,12 +2,13 @@
 # reference etcd under .build) and says so.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-proxy test-long sim sim-bugs fuzz release bench hot-functions soak check fix generate check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-proxy test-long test-dist test-helm sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references check-generated clean setup
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
 CLUSTER := command -v python3 >/dev/null || .ci/setup.sh packages; python3 .ci/cluster
 PYTEST := $(PYTHON) -m pytest -c Tests/pytest.ini --rootdir Tests
+PACKAGES := .build/packages
 
 help: ## show this text
 	@echo "make TARGET, where TARGET is one of"
@@ -76,6 +77,15 @@ test-proxy: release ## compare ours with the official etcd again, with etcd-prox
 	@.ci/setup.sh tests
 	for mode in grpc http gateway; do THROUGH=$$mode $(PYTEST) Tests/ConformanceTests || exit 1; done
 
+test-dist: dist ## install the release in minimal Debian machines and follow the manual; also takeover from Debian's etcd, upgrade, purge, lintian and the images
+	@.ci/setup.sh tests docker lintian
+	PACKAGES=$(PACKAGES) $(PYTEST) --noconftest -o "pythonpath=Support ProcessTests" Tests/ProcessTests/test_release.py Tests/DistTests
+
+test-helm: ## render the Helm chart, and check it against the schemas of Kubernetes
+	@.ci/setup.sh tests
+	@.ci/helm.sh
+	$(PYTEST) --noconftest Tests/HelmTests
+
 sim-bugs: ## show that the simulator catches each planted bug (its own build, Sources/EtcdBase/PlantedBug.swift)
 	@.ci/setup.sh packages tests
 	@.ci/sim.sh build
@@ -109,6 +119,18 @@ release: ## build all executables, static and stripped, into .build/dist
 	@.ci/setup.sh packages
 	@.ci/release.sh
 
+# Debug information holds the checkout's path, and would reach the stripped executable through its build id.
+dist: ## build a release into .build/packages: archive, .deb, both images, SPDX list, notices, checksums (MAINTAINER="Name <address>" for the .deb)
+	@.ci/setup.sh packages
+	@BUILD_FLAGS="-debug-info-format none" .ci/release.sh etcd-suite
+	@rm -rf $(PACKAGES)
+	@python3 .ci/dist/build.py $(PACKAGES)
+
+# Under sudo the toolchain is seldom in PATH: then it installs what `make release` has built.
+install: ## build and install the programs, the unit, manual pages and completions (PREFIX=/usr/local; DESTDIR=folder: below that folder)
+	@if command -v swift >/dev/null; then .ci/setup.sh packages && .ci/release.sh etcd-suite; fi
+	@python3 .ci/dist/install.py
+
 bench: release ## measure ours, the official etcd and the machine itself, and print one table (QUICK=1; ONLY="put, 1 client": the rows with this text; KEYS=40000000)
 	@.ci/setup.sh tests
 	@$(PYTHON) Tests/Benchmark/bench.py $${QUICK:+--quick} --only "$$ONLY" $${KEYS:+--keys "$$KEYS"}
@@ -134,6 +156,11 @@ generate: ## make Sources/EtcdWire/Generated from Sources/EtcdWire/Protos
 	@.ci/setup.sh packages
 	@.ci/build.sh wire-generator --product wire-generator
 	Sources/wire-generator/generate.sh
+
+references: ## write the manual's pages of flags and metrics from the built programs
+	@.ci/setup.sh packages venv
+	@.ci/release.sh etcd-suite
+	$(PYTHON) Tests/Support/references.py
 
 check-generated: ## fail if Sources/EtcdWire/Generated is not what the .proto files make
 	@.ci/setup.sh packages

@@ -5,7 +5,9 @@
 #   setup.sh programs     Debian packages whose programs the Python suites run
 #   setup.sh tests        all that those suites need: these packages, .build/venv with grpcio,
 #                         pytest and the official etcd 3.5.1, .build/reference with etcd and etcdctl 3.5.16 of Debian trixie, and
-#                         .build/prometheus and .build/promtool, which read our metrics, alert rules and dashboard
+#                         .build/prometheus and .build/promtool, which read our metrics, alert rules and dashboard; and the step `debian`
+#   setup.sh debian       .build/debian: a minimal Debian with systemd, in which the tests install a release, and Debian's packages of etcd
+#   setup.sh lintian      Debian's checker of packages
 #   setup.sh venv         .build/venv alone, which also has the linter and the type checker
 #   setup.sh docker       Docker Engine, and the compose plugin in the user's ~/.docker where the machine has none
 set -eu
@@ -17,9 +19,10 @@ build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev 
     protobuf-compiler libprotobuf-dev python3 make git binutils"
 # `openssl` makes certificates, `ip` makes the networks that the partition tests cut, h2load measures, the shells read etcdctl's completion scripts,
 # systemd-analyze reads the unit, dnsmasq serves names, curl sends the README's requests, cfssl and easyrsa make certificates as
-# Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, and xz unpacks the stored formats.
+# Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, xz unpacks the stored formats,
+# mmdebstrap makes a minimal Debian, systemd-nspawn boots it, and groff reads the manual pages.
 test_packages="python3-venv openssl iproute2 nghttp2-client mount util-linux e2fsprogs zsh fish systemd dnsmasq-base curl
-    golang-cfssl easy-rsa bindfs libseccomp2 xz-utils"
+    golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base"
 
 say() { echo "setup: $*"; }
 
@@ -55,7 +58,10 @@ tests() {
     venv
     reference
     prometheus
+    debian
 }
+
+lintian() { install_missing lintian; }
 
 venv() {
     install_missing python3-venv
@@ -79,16 +85,31 @@ mirror() {
         sed -n 's/^Debian|Debian|//p' | head -n 1
 }
 
-# Unpacks packages of Debian trixie into the folder $1 without installing them. The machine's own apt settings stay as they are.
-unpack_trixie() {
-    tree=$1
-    shift
+# Sets `uri` to that mirror, or ends with a message about $1.
+need_mirror() {
     uri=$(mirror)
     if [ -z "$uri" ]; then
         as_root apt-get -qq update || true
         uri=$(mirror)
     fi
-    [ -n "$uri" ] || { say "apt knows no Debian mirror, so these packages of trixie can't be downloaded: $*"; exit 1; }
+    [ -n "$uri" ] || { say "apt knows no Debian mirror, so this can't be downloaded: $1"; exit 1; }
+}
+
+# Downloads packages of the machine's own release into the folder $1.
+download() (
+    cd "$1"
+    shift
+    apt-get -qq -o APT::Sandbox::User=root download "$@" || {
+        as_root apt-get -qq update || true
+        apt-get -qq -o APT::Sandbox::User=root download "$@"
+    }
+)
+
+# Unpacks packages of Debian trixie into the folder $1 without installing them. The machine's own apt settings stay as they are.
+unpack_trixie() {
+    tree=$1
+    shift
+    need_mirror "$* of trixie"
     work=$tree.work
     rm -rf "$work" "$tree"
     mkdir -p "$work/etc" "$work/lists/partial" "$work/cache/archives/partial" "$work/debs" "$tree"
@@ -133,13 +154,27 @@ prometheus() {
     tree=$build/prometheus-tree
     rm -rf "$tree"
     mkdir -p "$tree"
-    (cd "$tree" && apt-get -qq -o APT::Sandbox::User=root download prometheus) || {
-        as_root apt-get -qq update || true
-        (cd "$tree" && apt-get -qq -o APT::Sandbox::User=root download prometheus)
-    }
+    download "$tree" prometheus
     dpkg-deb --extract "$tree"/prometheus_*.deb "$tree"
     mv "$tree/usr/bin/prometheus" "$tree/usr/bin/promtool" "$build/"
     rm -rf "$tree"
+}
+
+# Of the machine's own release. Only root can make it, and only root can run the tests that need it.
+debian() {
+    tree=$build/debian
+    [ -d "$tree" ] && return
+    [ "$(id -u)" = 0 ] || { say "no minimal Debian: only root can make one, and run the tests that install a release"; return; }
+    install_missing mmdebstrap systemd-container iproute2
+    say "making a minimal Debian in .build/debian"
+    need_mirror "a minimal Debian"
+    rm -rf "$tree.new"
+    mkdir -p "$tree.new/etcd"
+    download "$tree.new/etcd" etcd-server etcd-client
+    # Its mounts end with the namespace, also after an interruption. Debian's etcd-server needs adduser.
+    unshare --mount mmdebstrap --quiet --variant=apt --include=systemd,adduser --dpkgopt=force-unsafe-io \
+        "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" "$tree.new/system" "$uri"
+    mv "$tree.new" "$tree"
 }
 
 # Docker Engine from Debian's docker.io, and the compose plugin, which Debian has from trixie on. A failure is printed and is no
@@ -182,7 +217,7 @@ plugin() {
 
 for step in "$@"; do
     case $step in
-    packages | programs | tests | docker | venv) $step ;;
+    packages | programs | tests | docker | venv | debian | lintian) $step ;;
     *) echo "setup.sh: unknown step \"$step\"" >&2; exit 2 ;;
     esac
 done

@@ -2,6 +2,7 @@
 #   docker build -f docker/Dockerfile -t etcd-swift .
 #   docker build -f docker/Dockerfile -t etcd-swift:compat --target compat .
 # Nothing in it depends on the processor: `docker buildx build --platform linux/arm64 …` makes the image for another one (not tried here).
+# To label it with the version, as `make image` and `make dist` do: --label org.opencontainers.image.version=$(.ci/version.sh)
 # `make image` builds the same images from local executables, without any registry.
 FROM swift:6.3-bookworm AS build
 RUN apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
@@ -24,8 +25,7 @@ ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin SSL_CERT_F
 WORKDIR /var/lib/etcd/
 EXPOSE 2379 2380
 LABEL org.opencontainers.image.title="etcd-swift" \
-      org.opencontainers.image.description="A drop-in etcd suite in Swift, in the place of the official and the bitnami image" \
-      org.opencontainers.image.version="0.1.0"
+      org.opencontainers.image.description="A drop-in etcd suite in Swift, in the place of the official and the bitnami image"
 # No volume and no health check, as in the official image: process 1 may be a shell or a proxy.
 CMD ["/usr/local/bin/etcd"]
 
@@ -38,8 +38,7 @@ WORKDIR /etcd-data
 VOLUME ["/etcd-data"]
 EXPOSE 2379 2380
 LABEL org.opencontainers.image.title="etcd-swift" \
-      org.opencontainers.image.description="A drop-in etcd suite in Swift: etcd, etcdctl, etcdutl, etcd-discovery, etcd-proxy, etcd-backup, etcd-admin" \
-      org.opencontainers.image.version="0.1.0"
+      org.opencontainers.image.description="A drop-in etcd suite in Swift: etcd, etcdctl, etcdutl, etcd-discovery, etcd-proxy, etcd-backup, etcd-admin"
 # Checks that the member is alive, not that there is a quorum: a member that waits for the others, or still reads its data, must not be restarted or
 # hidden from them.
 HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=5 CMD ["/usr/local/bin/etcd", "healthcheck"]

@@ -1,6 +1,7 @@
 """Builds the container images from the files of this machine. No registry is needed."""
 
 import pathlib
+import subprocess
 import sys
 
 from console import output, quietly, run, say
@@ -27,9 +28,9 @@ def build_all(image: str) -> None:
 def build(image: str) -> None:
     """Builds the suite's image from .build/dist, with the name `image`. Its tag decides the kind."""
     if _split(image)[1] == COMPAT_TAG:
-        _build("docker/compat.sh", COMPAT_TREE, "docker/Dockerfile.compat.local", image)
+        _build("docker/compat.sh", COMPAT_TREE, "docker/Dockerfile.compat.local", image, _version_label())
     else:
-        _build("docker/tree.sh", TREE, "docker/Dockerfile.local", image)
+        _build("docker/tree.sh", TREE, "docker/Dockerfile.local", image, _version_label())
     size = int(output(["docker", "image", "inspect", "--format", "{{.Size}}", image]) or 0)
     say(f"{image}: {size / 1e6:.1f} MB")
 
@@ -52,14 +53,19 @@ def ensure_dns_server() -> None:
         _build("docker/dns.sh", DNS_TREE, "docker/Dockerfile.dns.local", DNS_IMAGE)
 
 
+def _version_label() -> str:
+    version = quietly([ROOT / ".ci/version.sh"], check=True, stdout=subprocess.PIPE).stdout.strip()
+    return f"--label=org.opencontainers.image.version={version}"
+
+
 def _split(image: str) -> tuple[str, str]:
     """The repository and the tag. A colon may also be that of a registry's port."""
     repository, colon, tag = image.rpartition(":")
     return (repository, tag) if colon and "/" not in tag else (image, "latest")
 
 
-def _build(script: str, tree: pathlib.Path, recipe: str, image: str) -> None:
+def _build(script: str, tree: pathlib.Path, recipe: str, image: str, *options: str) -> None:
     quietly([script, tree], check=True)
-    done = run(["docker", "build", "--file", recipe, "--tag", image, str(tree.relative_to(ROOT))], check=False, capture_output=True)
+    done = run(["docker", "build", "--file", recipe, "--tag", image, *options, str(tree.relative_to(ROOT))], check=False, capture_output=True)
     if done.returncode != 0:
         sys.exit(f"{done.stdout}{done.stderr}".strip())

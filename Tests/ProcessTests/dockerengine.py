@@ -176,16 +176,19 @@ class Engine:
             self.do("sh", "docker/tree.sh", tree)
         return tree
 
+    def _version_label(self) -> str:
+        return f"--label=org.opencontainers.image.version={self.do('.ci/version.sh').strip()}"
+
     def build(self, tag) -> None:
         """Builds the image as `make image` does."""
-        self.docker("build", "--quiet", "--file", "docker/Dockerfile.local", "--tag", tag, self.tree())
+        self.docker("build", "--quiet", "--file", "docker/Dockerfile.local", "--tag", tag, self._version_label(), self.tree())
 
     def build_compat(self, tag) -> None:
         """Builds the image that runs as root, as `make image` does."""
         tree = self.directory / "compat"
         # Outside of the engine's network, because it may have to download the shells.
         subprocess.run(["sh", "docker/compat.sh", tree], check=True, cwd=ROOT)
-        self.docker("build", "--quiet", "--file", "docker/Dockerfile.compat.local", "--tag", tag, tree)
+        self.docker("build", "--quiet", "--file", "docker/Dockerfile.compat.local", "--tag", tag, self._version_label(), tree)
 
     def build_official(self, tag) -> None:
         """Builds an image of the official etcd 3.5.16, which runs as root."""

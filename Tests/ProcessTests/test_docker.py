@@ -4,7 +4,6 @@ id. Where no engine can run, these tests are skipped with the reason, and `test_
 import json
 import os
 import re
-import subprocess
 import time
 
 import pytest
@@ -303,6 +302,3 @@ def test_both_dockerfiles_make_the_same_image():
     images = [text.split("FROM scratch\n")[1].splitlines() for text in texts]
     assert images[0][0] == "COPY --from=build /image /" and images[1][0] == "COPY . /"
     assert images[0][1:] == images[1][1:]
-    version = subprocess.run([str(paths.OURS), "--version"], capture_output=True, text=True, timeout=60).stdout
-    label = re.search(r'org\.opencontainers\.image\.version="([^"]*)"', texts[0]).group(1)
-    assert f"Server: etcd-swift {label}\n" in version

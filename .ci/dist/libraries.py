@@ -1,0 +1,79 @@
+"""Finds out from the linker's map which libraries are in the executable, and collects their versions and notices from this machine."""
+
+import dataclasses
+import os
+import pathlib
+import re
+import subprocess
+import sys
+
+from checkout import NAME, ROOT, output
+
+LINK_MAP = ROOT / ".build/static/etcd-suite.map"
+# A line of lld's map about a section of an input file: two addresses, size, alignment, and `file:(section)` or `archive(member):(section)`.
+INPUT = re.compile(r"^ *\w+ +\w+ +\w+ +\d+ {9}(/.*?)(?:\([^()/]*\))?:\(", re.M)
+# SwiftPM keeps the objects of each of our modules in a folder of its own.
+OWN_OBJECT = re.compile(r"\.build/[^/]+\.o$")
+SWIFT_RUNTIME = "/lib/swift_static/"
+
+
+@dataclasses.dataclass
+class Library:
+    name: str
+    version: str
+    supplier: str
+    # Its package URL, by which scanners look for known defects.
+    purl: str
+    notice: pathlib.Path
+    files: list[pathlib.Path] = dataclasses.field(default_factory=list)
+
+
+def linked() -> list[Library]:
+    if not LINK_MAP.exists():
+        sys.exit(f"there is no {LINK_MAP}, which says what the linker took: remove .build/static/release/etcd-suite, and run `make dist`")
+    inputs = {os.path.realpath(name) for name in set(INPUT.findall(LINK_MAP.read_text(errors="replace"))) if not OWN_OBJECT.search(name)}
+    if not inputs:
+        sys.exit(f"{LINK_MAP} names no library: it has to be the map of a static link by lld")
+    found: dict[str, Library] = {}
+    for path in sorted(inputs):
+        library = _of_toolchain(path) if SWIFT_RUNTIME in path else _of_debian(path)
+        found.setdefault(library.name, library).files.append(pathlib.Path(path))
+    return [found[name] for name in sorted(found)]
+
+
+def notices(libraries: list[Library]) -> str:
+    parts = [f"The programs of {NAME} are linked statically with the libraries below. These notices are about those libraries only.\n"]
+    texts = {f"{library.name} {library.version}": library.notice.read_text() for library in libraries}
+    # Debian's notices refer to the common licences by their paths.
+    for name in sorted(set(re.findall(r"/usr/share/common-licenses/[\w.-]*\w", "".join(texts.values())))):
+        if os.path.exists(name):
+            texts[name] = pathlib.Path(name).read_text()
+    parts += [f"{'=' * 100}\n{title}\n{'=' * 100}\n\n{text}" for title, text in texts.items()]
+    return "\n".join(parts)
+
+
+def _of_toolchain(path: str) -> Library:
+    toolchain = pathlib.Path(path.split(SWIFT_RUNTIME)[0])
+    printed = subprocess.run([toolchain / "bin/swiftc", "--version"], capture_output=True, text=True).stdout
+    version = re.search(r"Swift version (\S+)", printed)
+    if not version:
+        sys.exit(f"{toolchain}/bin/swiftc does not say its version: build with a toolchain of swift.org")
+    notice = _existing(toolchain / "share/swift/LICENSE.txt", path)
+    return Library("swift", version[1], "The Swift project", f"pkg:generic/swift@{version[1]}", notice)
+
+
+def _of_debian(path: str) -> Library:
+    # /lib leads to /usr/lib, and dpkg knows a file by one of its two names.
+    owners = subprocess.run(["dpkg-query", "--search", path, path.removeprefix("/usr")], capture_output=True, text=True).stdout
+    if not owners:
+        sys.exit(f"the linker took {path}, which is in no Debian package, so its version and notice are unknown: build with Debian's library")
+    fields = "${Package} ${source:Package} ${source:Version}"
+    package, source, version = output("dpkg-query", "--show", f"--showformat={fields}", owners.split(": ")[0]).split()
+    purl = f"pkg:deb/debian/{source}@{version.replace('+', '%2B')}?arch=source"
+    return Library(source, version, "Debian", purl, _existing(pathlib.Path("/usr/share/doc", package, "copyright"), path))
+
+
+def _existing(notice: pathlib.Path, library: str) -> pathlib.Path:
+    if not notice.exists():
+        sys.exit(f"there is no {notice}, the notice of {library}: install that library again, with its documents")
+    return notice

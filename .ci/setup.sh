@@ -172,7 +172,7 @@ debian() {
     mkdir -p "$tree.new/etcd"
     download "$tree.new/etcd" etcd-server etcd-client
     # Its mounts end with the namespace, also after an interruption. Debian's etcd-server needs adduser.
-    unshare --mount mmdebstrap --quiet --variant=apt --include=systemd,adduser --dpkgopt=force-unsafe-io \
+    unshare --mount mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,adduser --dpkgopt=force-unsafe-io \
         "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" "$tree.new/system" "$uri"
     mv "$tree.new" "$tree"
 }

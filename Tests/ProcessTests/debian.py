@@ -30,6 +30,8 @@ mount --bind "$SYSTEM" lower
 mount -t overlay overlay -o lowerdir=lower,upperdir=upper,workdir=work root
 cp -r "$FILES"/. root/root
 echo "$NAME" >root/etc/hostname
+echo "127.0.0.1 localhost" >root/etc/hosts
+: >root/etc/resolv.conf
 ip link set lo up
 ip link add eth0 type veth peer name "$NAME" netns "$SWITCH"
 nsenter --target "$SWITCH" --net ip link set "$NAME" master switch up
@@ -66,6 +68,10 @@ class Machine:
             if pathlib.Path(f"/proc/{child}/comm").read_text() == "systemd\n":
                 self.first = int(child)
         return self.first
+
+    @property
+    def home(self):
+        return pathlib.Path(f"/proc/{self.first}/root/root")
 
     def attempt(self, script):
         """Runs commands as root in root's home, up to the first that fails."""

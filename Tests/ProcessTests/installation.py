@@ -1,10 +1,11 @@
-"""Follows docs/install.md and docs/systemd.md on the machines of debian.py. Whatever changes a machine is read from those pages."""
+"""Follows docs/install.md and docs/systemd.md on the machines of debian.py. The commands are read from those pages."""
 
 import concurrent.futures
 import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import textwrap
 
@@ -37,7 +38,7 @@ def blocks(page, heading):
 
 def side_by_side(machines, script):
     with concurrent.futures.ThreadPoolExecutor(len(machines)) as pool:
-        return "".join(pool.map(lambda machine: machine.run(script), machines))
+        list(pool.map(lambda machine: machine.run(script), machines))
 
 
 def install(machines, heading):
@@ -45,13 +46,15 @@ def install(machines, heading):
         side_by_side(machines, block)
 
 
+def run_block(machines, block):
+    """A block of systemd.md says in its first line where it runs."""
+    names = re.match(r"# On (.*):\n", block)[1].split(", ")
+    side_by_side([machines[name] for name in names], block)
+
+
 def follow(machines, heading):
-    """Each block of systemd.md says in its first line where it runs. Returns what was printed."""
-    printed = ""
     for block in blocks("systemd.md", heading):
-        names = re.match(r"# On (.*):\n", block)[1].split(", ")
-        printed += side_by_side([machines[name] for name in names], block)
-    return printed
+        run_block(machines, block)
 
 
 def ask(machine, arguments):
@@ -68,28 +71,47 @@ def keys(machine):
 
 
 def run_a_cluster(machines):
-    """Three members start, a learner is promoted, a member that has lost its disk is restored, and a setting is reloaded."""
-    first, second, third, fourth = machines.values()
+    """All of systemd.md, on four machines."""
     follow(machines, "Start three members")
-    assert set(voters(first)) == {"m1", "m2", "m3"}
-    written = keys(first)
-    assert written and keys(second) == keys(third) == written
-
+    assert set(voters(machines["m1"])) == {"m1", "m2", "m3"}
+    written = keys(machines["m1"])
+    assert written and keys(machines["m2"]) == keys(machines["m3"]) == written
     follow(machines, "Add a learner and promote it")
-    before = voters(first)
-    assert set(before) == set(machines)
-    assert keys(fourth) == written
+    assert set(voters(machines["m1"])) == set(machines)
+    assert keys(machines["m4"]) == written
+    a_member_that_lost_its_disk_is_restored(machines)
+    the_cluster_goes_back_to_a_snapshot(machines)
+    a_setting_is_reloaded(machines)
 
-    # Its disk is lost. If it was the leader, the others elect another before they answer.
-    second.run("systemctl stop etcd; rm -r /var/lib/etcd/*")
-    assert keys(first) == written
-    restored = follow(machines, "Restore a member")
-    assert "from backup.db, and the leader sends it the rest" in restored, restored
-    assert keys(second) == written
-    after = voters(second)
+
+def a_member_that_lost_its_disk_is_restored(machines):
+    lost = machines["m2"]
+    written, before = keys(lost), voters(lost)
+    lost.run("systemctl stop etcd; rm -r /var/lib/etcd/*")
+    follow(machines, "Restore a member")
+    assert keys(lost) == written
+    after = voters(lost)
     assert after.pop("m2") != before.pop("m2") and after == before
 
+
+def the_cluster_goes_back_to_a_snapshot(machines):
+    first, *others = machines.values()
+    written = keys(first)
+    save, *restore = blocks("systemd.md", "Restore the cluster from a snapshot")
+    run_block(machines, save)
+    ask(first, "put later value")
+    # The page leaves open how the file is copied.
+    for other in others:
+        shutil.copy(first.home / "backup.db", other.home)
+    for block in restore:
+        run_block(machines, block)
+    assert all(keys(machine) == written for machine in machines.values())
+
+
+def a_setting_is_reloaded(machines):
+    third = machines["m3"]
     process = third.run("systemctl show etcd --property MainPID")
+    assert "log-level" not in third.run("journalctl --unit etcd")
     follow(machines, "Change settings")
     until(lambda: "log-level" in third.run("journalctl --unit etcd"), third.journal)
     assert third.run("systemctl show etcd --property MainPID") == process

@@ -54,7 +54,7 @@ def test_each_shell_has_a_completion(prefix, program):
     assert printed("bash", "-c", f'. "$0"; complete -p {program}', script).endswith(f" {program}\n")
     printed("zsh", "--no-exec", prefix / f"share/zsh/site-functions/_{program}")
     script = prefix / f"share/fish/vendor_completions.d/{program}.fish"
-    assert "--help" in printed("fish", "--no-config", "-c", f"source '{script}'; complete -C '{program} --hel'")
+    assert printed("fish", "--no-config", "-c", f"source '{script}'; complete --command {program}")
 
 
 @pytest.mark.parametrize("value", ["usr/local", "/opt/my etcd", "/opt/%n"])

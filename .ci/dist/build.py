@@ -13,7 +13,7 @@ import imagefiles
 import libraries
 import prefix
 import spdx
-from checkout import NAME, ROOT, Release, output
+from checkout import ROOT, Release, output
 
 PACKERS = {"archive": archive.build, "deb": deb.build, "images": imagefiles.build}
 
@@ -26,10 +26,10 @@ def main() -> None:
     target = arguments.folder.absolute()
     if target.exists() and (not target.is_dir() or any(target.iterdir())):
         sys.exit(f"{target} is not an empty folder: remove it, or name another")
-    release, linked = Release.of_checkout(), libraries.linked()
     # A bad one is reported before anything is written.
     deb.maintainer()
-    if output("git", "status", "--porcelain"):
+    release, linked = Release.of_checkout(), libraries.linked()
+    if output("git", "--no-optional-locks", "status", "--porcelain"):
         print(f"dist: the checkout has changes, so these files can't be made again from commit {release.commit[:12]}", file=sys.stderr)
     os.umask(0o022)
     with tempfile.TemporaryDirectory(dir=ROOT / ".build") as temporary:

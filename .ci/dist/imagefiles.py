@@ -62,7 +62,7 @@ def _settings(dockerfile: pathlib.Path) -> dict[str, Any]:
             case "USER":
                 settings["User"] = rest
             case "WORKDIR":
-                settings["WorkingDir"] = rest.rstrip("/")
+                settings["WorkingDir"] = rest
             case "VOLUME":
                 settings["Volumes"] = {path: {} for path in json.loads(rest)}
             case "EXPOSE":

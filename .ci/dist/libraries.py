@@ -1,6 +1,7 @@
 """Finds out from the linker's map which libraries are in the executable, and collects their versions and notices from this machine."""
 
 import dataclasses
+import functools
 import os
 import pathlib
 import re
@@ -36,8 +37,8 @@ def linked() -> list[Library]:
         sys.exit(f"{LINK_MAP} names no library: it has to be the map of a static link by lld")
     found: dict[str, Library] = {}
     for path in sorted(inputs):
-        library = _of_toolchain(path) if SWIFT_RUNTIME in path else _of_debian(path)
-        found.setdefault(library.name, library).files.append(pathlib.Path(path))
+        library = _of_toolchain(pathlib.Path(path.split(SWIFT_RUNTIME)[0])) if SWIFT_RUNTIME in path else _of_debian(path)
+        found.setdefault(library.name, dataclasses.replace(library, files=[])).files.append(pathlib.Path(path))
     return [found[name] for name in sorted(found)]
 
 
@@ -52,13 +53,13 @@ def notices(libraries: list[Library]) -> str:
     return "\n".join(parts)
 
 
-def _of_toolchain(path: str) -> Library:
-    toolchain = pathlib.Path(path.split(SWIFT_RUNTIME)[0])
+@functools.cache
+def _of_toolchain(toolchain: pathlib.Path) -> Library:
     printed = subprocess.run([toolchain / "bin/swiftc", "--version"], capture_output=True, text=True).stdout
     version = re.search(r"Swift version (\S+)", printed)
     if not version:
         sys.exit(f"{toolchain}/bin/swiftc does not say its version: build with a toolchain of swift.org")
-    notice = _existing(toolchain / "share/swift/LICENSE.txt", path)
+    notice = _existing(toolchain / "share/swift/LICENSE.txt", "Swift's runtime")
     return Library("swift", version[1], "The Swift project", f"pkg:generic/swift@{version[1]}", notice)
 
 

@@ -63,7 +63,8 @@ def test_the_loaded_images_are_those_that_docker_builds(release, engine):
     for tag in ("latest", "compat"):
         loaded, built = (image["Config"] for image in json.loads(engine.docker("image", "inspect", f"etcd-swift:{tag}", f"built:{tag}")))
         assert re.fullmatch("[0-9a-f]{40}", loaded["Labels"].pop("org.opencontainers.image.revision"))
-        for key in ("Env", "User", "WorkingDir", "Volumes", "ExposedPorts", "Labels", "Healthcheck", "Cmd"):
+        assert loaded["WorkingDir"].rstrip("/") == built["WorkingDir"].rstrip("/")
+        for key in ("Env", "User", "Volumes", "ExposedPorts", "Labels", "Healthcheck", "Cmd"):
             assert loaded.get(key) == built.get(key), key
         engine.docker("run", "--detach", "--name", tag, f"etcd-swift:{tag}")
         assert until(lambda tag=tag: engine.docker("exec", tag, "etcdctl", "put", "key", "value"), f"{tag} serves") == "OK\n"
@@ -89,7 +90,7 @@ def test_a_copy_of_the_checkout_with_other_dates_and_permissions_gives_the_same_
         (other / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(paths.ROOT / name, other / name)
         (other / name).chmod((other / name).stat().st_mode & 0o700)
-    (other / ".build/shells").symlink_to(paths.BUILD / "shells")
+    shutil.copytree(paths.BUILD / "shells", other / ".build/shells", symlinks=True)
     subprocess.run(["python3", other / ".ci/dist/build.py", tmp_path / "again"], env=os.environ | {"TZ": "UTC-9"}, umask=0o077, check=True)
     assert (tmp_path / "again/SHA256SUMS").read_text() == (release / "SHA256SUMS").read_text()
 

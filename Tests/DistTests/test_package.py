@@ -27,8 +27,8 @@ CHANGES = {
         echo 'DAEMON_ARGS="--listen-client-urls http://127.0.0.1:4001 --advertise-client-urls http://127.0.0.1:4001"' >>/etc/default/etcd
         chmod 600 /etc/default/etcd""", "--endpoints 127.0.0.1:4001"),
     "a whole unit": (
-        "sed 's,^ExecStart=.*,ExecStart=/usr/bin/etcd --wal-dir /var/lib/etcd/log,' /lib/systemd/system/etcd.service >/etc/systemd/system/etcd.service"
-        "\nsystemctl stop etcd; rm -r /var/lib/etcd/default", ""),
+        """systemctl stop etcd; rm -r /var/lib/etcd/default
+        sed 's,^ExecStart=.*,& --wal-dir /var/lib/etcd/log,' /lib/systemd/system/etcd.service >/etc/systemd/system/etcd.service""", ""),
 }
 
 

@@ -8,7 +8,6 @@ PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
 CLUSTER := command -v python3 >/dev/null || .ci/setup.sh packages; python3 .ci/cluster
 PYTEST := $(PYTHON) -m pytest -c Tests/pytest.ini --rootdir Tests
-PACKAGES := .build/packages
 
 help: ## show this text
 	@echo "make TARGET, where TARGET is one of"
@@ -79,7 +78,7 @@ test-proxy: release ## compare ours with the official etcd again, with etcd-prox
 
 test-dist: dist ## install the release in minimal Debian machines and follow the manual; also takeover from Debian's etcd, upgrade, purge, lintian and the images
 	@.ci/setup.sh tests docker lintian
-	PACKAGES=$(PACKAGES) $(PYTEST) --noconftest -o "pythonpath=Support ProcessTests" Tests/ProcessTests/test_release.py Tests/DistTests
+	PACKAGES=.build/packages $(PYTEST) --noconftest -o "pythonpath=Support ProcessTests" Tests/ProcessTests/test_release.py Tests/DistTests
 
 test-helm: ## render the Helm chart, and check it against the schemas of Kubernetes
 	@.ci/setup.sh tests
@@ -123,8 +122,8 @@ release: ## build all executables, static and stripped, into .build/dist
 dist: ## build a release into .build/packages: archive, .deb, both images, SPDX list, notices, checksums (MAINTAINER="Name <address>" for the .deb)
 	@.ci/setup.sh packages
 	@BUILD_FLAGS="-debug-info-format none" .ci/release.sh etcd-suite
-	@rm -rf $(PACKAGES)
-	@python3 .ci/dist/build.py $(PACKAGES)
+	@rm -rf .build/packages
+	@python3 .ci/dist/build.py .build/packages
 
 # Under sudo the toolchain is seldom in PATH: then it installs what `make release` has built.
 install: ## build and install the programs, the unit, manual pages and completions (PREFIX=/usr/local; DESTDIR=folder: below that folder)

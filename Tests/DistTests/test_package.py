@@ -1,4 +1,4 @@
-"""The life of the Debian package on one machine: takeover from Debian's etcd, upgrade, removal and purge."""
+"""The life of the Debian package: takeover from Debian's etcd, upgrade, removal and purge."""
 
 import shutil
 import subprocess
@@ -75,6 +75,20 @@ def test_it_takes_over_from_debians_etcd_whose_purge_then_does_no_harm(machine, 
     assert_ours_serves(machine, flags)
     assert (machine.run("cat /etc/default/etcd"), machine.run(f"etcdctl {flags} member list")) == (settings, members)
     assert unit(machine, "UnitFileState") == "enabled"
+
+
+def test_a_cluster_of_debians_etcd_is_taken_over_one_machine_at_a_time(files):
+    with debian.machines(3, files) as machines:
+        installation.side_by_side(machines.values(), f"{INSTALL_DEBIANS}; systemctl stop etcd; rm -r /var/lib/etcd/*")
+        installation.follow(machines, "Start three members")
+        installation.ask(machines["m1"], "put key value")
+        members = installation.voters(machines["m1"])
+        for machine in machines.values():
+            install(machine)
+            assert_ours_serves(machine)
+            installation.ask(machine, f"put {machine.name} ours")
+            first, second, third = map(installation.keys, machines.values())
+            assert first == second == third and installation.voters(machine) == members
 
 
 def test_a_takeover_that_purges_debians_etcd_at_once_keeps_the_data(machine):

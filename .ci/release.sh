@@ -34,10 +34,13 @@ for name in $shipped; do
     built=$scratch/release/$name
     # SwiftPM does not know of the list.
     [ "$built" -nt "$hot" ] || rm -f "$built"
+    # `make dist` reads from the map which libraries the linker took.
+    map=
+    if [ "$name" = etcd-suite ]; then map="-Xlinker -Map=$scratch/etcd-suite.map"; fi
     # shellcheck disable=SC2086
-    .ci/build.sh "$name" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order ${BUILD_FLAGS:-} --product "$name"
-    # The file is replaced in one step, so that a running member keeps the old one.
-    strip -o "$dist/.$name.new" "$built"
+    .ci/build.sh "$name" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $map ${BUILD_FLAGS:-} --product "$name"
+    # The file is replaced in one step, so that a running member keeps the old one. The two hashes depend on the checkout's path.
+    strip -R .swift_modhash -R .note.gnu.build-id -o "$dist/.$name.new" "$built"
     [ -z "$commit" ] || name_commit "$dist/.$name.new"
     mv "$dist/.$name.new" "$dist/$name"
     linked=$(ldd "$dist/$name" 2>&1 || true)

@@ -190,7 +190,7 @@ import Testing
             let text = "\(error)"
             #expect(text.contains("0000000000000000-0000000000000000.wal, offset \(offset)"))
             #expect(text.contains("crc mismatch"))
-            #expect(text.contains("restore the data directory from a backup"))
+            #expect(text.contains(Advice.replaceMember))
         }
         #expect(try Files.list(path) == ["0000000000000000-0000000000000000.wal"])
     }

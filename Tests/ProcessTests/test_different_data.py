@@ -4,8 +4,6 @@ import hashlib
 import shutil
 
 import pytest
-from test_bad_disk import contents
-from test_proxy_watch import watching
 
 from etcdtest import paths, utl
 from etcdtest.pair import http
@@ -13,6 +11,8 @@ from etcdtest.proxy import Proxy
 from etcdtest.rpc import Client, watch
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE, until
+from test_bad_disk import contents
+from test_proxy_watch import watching
 
 
 def put(server, value, count=1):
@@ -67,6 +67,7 @@ def refusal(server):
 
 @pytest.mark.parametrize("program", [paths.OUR_UTL, paths.ETCDUTL], ids=["our etcdutl", "the official etcdutl"])
 def test_a_member_of_another_snapshot_serves_nothing_until_it_is_restored_alike(clusters, days, program):
+    """etcd 9096."""
     cluster = clusters("ours", "ours", "ours", start=False)
     first, second, odd = cluster.members
     restore(first, days / "tuesday")
@@ -196,6 +197,7 @@ def test_the_database_of_another_member_of_the_same_cluster_belongs_to_the_log(t
 
 
 def test_after_a_takeover_no_file_under_a_name_of_etcd_is_outdated_and_the_way_back_stays(stopped):
+    """etcd 10119."""
     stopped.binary, stopped.flags = paths.REFERENCE, []
     put(stopped.start(), b"before")
     stopped.stop()
@@ -273,6 +275,7 @@ def test_a_snapshot_of_a_release_that_is_not_known_is_not_restored(member, versi
 
 @pytest.mark.parametrize("has_keys", [True, False])
 def test_a_watcher_that_resumes_beyond_the_restored_revision_is_told_to_list_anew(stopped, days, tmp_path, has_keys):
+    """etcd 14303."""
     if not has_keys:
         with Server(paths.OURS) as empty:
             utl.save(empty.start(), tmp_path / "empty")

@@ -9,6 +9,7 @@ from etcdtest.waiting import until
 @pytest.mark.parametrize("flags", [[], SHORT_LOG], ids=["whole log", "log after a snapshot"])
 @pytest.mark.parametrize("joiner", ["ours", "3.5.16"])
 def test_the_disk_of_a_removed_member_founds_a_cluster(clusters, flags, joiner):
+    """etcd 13848."""
     cluster = clusters("ours", "ours", "ours", flags=flags, kind_flags={"ours": ["--max-cluster-version", "3.5"]})
     last = cluster.leader()
     for number in range(80):

@@ -6,7 +6,6 @@ import os
 import shutil
 
 import pytest
-from test_stalled_disk import disk, frozen
 
 from etcdtest import paths, utl
 from etcdtest.cluster import SHORT_LOG
@@ -14,6 +13,7 @@ from etcdtest.pair import http
 from etcdtest.rpc import Client, lease, watch
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE, until
+from test_stalled_disk import disk, frozen
 
 
 def renew(client, lease_id):
@@ -29,7 +29,7 @@ def is_ready(member):
 
 
 def test_a_leader_whose_disk_stalls_hands_over_and_no_lease_is_lost(clusters):
-    """Its log lines go to the same disk."""
+    """etcd 13527 and 15247. Its log lines go to the same disk."""
     cluster = clusters("ours", "ours", "ours", start=False)
     stalled, other = cluster.members[:2]
     folder = stalled.directory / "disk"
@@ -94,6 +94,7 @@ LOSSES = {
 
 @pytest.mark.parametrize("loss", LOSSES)
 def test_a_member_ends_when_no_start_would_find_its_files(member, client, loss):
+    """etcd 13521."""
     client.call("Put", key=b"k")
     LOSSES[loss](member.data)
     assert member.wait_exit() == 1
@@ -127,6 +128,7 @@ def test_the_database_of_a_member_that_lost_its_log_has_every_write(member, clie
 
 
 def test_a_full_pipe_behind_the_log_holds_up_nothing(stopped):
+    """etcd 22214 and 22326."""
     pipe = stopped.directory / "pipe"
     os.mkfifo(pipe)
     reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)

@@ -115,7 +115,7 @@ import Testing
         cluster.tickAll(2)
         let text = cluster.violations.joined()
         #expect(text.contains("it says entry 12 is committed and was acknowledged by this member, whose log ends at 7"))
-        #expect(text.contains("Remove this member from the cluster and add it again"))
+        #expect(text.contains(Advice.replaceMember))
         #expect(member.node.committed <= LogIndex(7))
     }
 

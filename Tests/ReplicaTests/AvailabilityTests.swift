@@ -14,7 +14,7 @@ import Testing
         _ = try cluster.call(member, .put, put("owner", "me", lease: 7), Etcdserverpb.PutResponse.self)
     }
 
-    @Test func `etcd 15247: a leader whose disk stalls hands over within an election timeout, and renewed leases live on`() throws {
+    @Test func `etcd 13527, 15247: a leader whose disk stalls hands over within an election timeout, and renewed leases live on`() throws {
         let cluster = try TestCluster()
         let stalled = cluster.elect()
         let other = cluster.followers[0]

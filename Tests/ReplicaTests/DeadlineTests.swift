@@ -20,7 +20,8 @@ import Testing
         cluster.elect()
         let member = cluster.followers[0]
         cluster.cutOff = [member.id]
-        cluster.advance(.seconds(5))
+        // The leader is lost, but not for so long that requests are rejected at once.
+        cluster.advance(.milliseconds(2100))
         let (method, bytes) = Self.requests[position]
         let sentAt = cluster.now + .milliseconds(37)
         let ticket = member.send(method, bytes, loop: 0, now: sentAt)

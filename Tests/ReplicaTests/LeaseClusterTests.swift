@@ -235,7 +235,8 @@ import Testing
         cluster.elect()
         let member = cluster.followers[0]
         cluster.cutOff = [member.id]
-        cluster.advance(.seconds(5))
+        // The leader is lost, but not for so long that requests are rejected at once.
+        cluster.advance(.milliseconds(2100))
         let bytes = Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = 7 }.encoded()
         let range = ByteRange(offset: Int(bytes.offset), count: bytes.count)
         let requests = (1...210 as ClosedRange<UInt64>).map { Request(ticket: 1_000_000 + $0, method: .leaseKeepAlive, range: range) }

@@ -302,7 +302,8 @@ import Testing
         cluster.elect()
         let member = cluster.followers[0]
         cluster.cutOff = [member.id]
-        cluster.advance(.seconds(5))
+        // The leader is lost, but not for so long that requests are rejected at once.
+        cluster.advance(.milliseconds(2100))
         let tickets = [cluster.send(member, .range, range("a")), cluster.send(member, .range, range("a"))]
         let failed = member.replica?.counters.failedReadIndexes
         #expect(failed == 1)

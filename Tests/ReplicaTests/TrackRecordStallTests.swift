@@ -74,7 +74,10 @@ import Testing
     // After the leader's disk had stood still for 5 s, the backlog continued to grow under a load that was no problem before.
     @Test(arguments: [true, false])
     func `etcd 22450: a backlog of 5 s is worked off within 2 s under the same load`(isOfLeader: Bool) throws {
-        let cluster = try TestCluster()
+        // With a shorter election timeout, the member would hand over and reject requests instead (AvailabilityTests).
+        var configuration = ReplicaConfiguration()
+        configuration.electionTicks = 80
+        let cluster = try TestCluster(3, configuration)
         let leader = cluster.elect()
         let member = isOfLeader ? leader : cluster.followers[0]
         let grant = Etcdserverpb.LeaseGrantRequest.with { ($0.id, $0.ttl) = (7, 60) }

@@ -68,7 +68,9 @@ package struct RejoiningData {
         var bytes = ByteBuffer()
         try FileDescriptor(snapshot).read(BoltOrigin.byteCount, at: BoltOrigin.offset, into: &bytes)
         guard let origin = BoltOrigin.number(in: bytes.span) else { return "it does not say which member it was taken from" }
-        guard directories.knows(origin: origin) else { return "it was taken before the last restore, or from a member that is gone" }
+        guard directories.knows(origin: origin) else {
+            return "it was taken before the last restore, or from a member that is gone or whose directory is not in --data-dirs"
+        }
         // Members of 3.5 agree on the index of the v2 store, which is in no snapshot until a client has used that API.
         guard hasV2Store || membership.version.map({ $0 >= Version(3, 6) }) == true else { return "its cluster has a version below 3.6" }
         return nil

@@ -47,7 +47,7 @@ def install(machines, heading):
 
 
 def run_block(machines, block):
-    """A block of systemd.md says in its first line where it runs."""
+    """A block of docs/systemd.md says in its first line where it runs."""
     names = re.match(r"# On (.*):\n", block)[1].split(", ")
     side_by_side([machines[name] for name in names], block)
 
@@ -71,7 +71,7 @@ def keys(machine):
 
 
 def run_a_cluster(machines):
-    """All of systemd.md, on four machines."""
+    """All of docs/systemd.md, on four machines."""
     follow(machines, "Start three members")
     assert set(voters(machines["m1"])) == {"m1", "m2", "m3"}
     written = keys(machines["m1"])

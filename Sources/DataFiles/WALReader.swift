@@ -49,10 +49,14 @@ package struct WALReader {
     package static func recover(
         _ directory: String, snapshots: SnapFiles, use: Use = .append, limits: WALLimits = WALLimits(), notice: (String) -> Void
     ) throws(WALFileError) -> Recovered {
-        try withoutActuallyEscaping(notice) { (notice) throws(WALFileError) in
+        // The compiler would store the length of this file's path, and builds in two places would differ.
+        #sourceLocation(file:"WALReader",line:1)
+        let recovered = try withoutActuallyEscaping(notice) { (notice) throws(WALFileError) -> Recovered in
             var reader = try WALReader(directory, use: use, limits: limits, notice: notice)
             return try reader.recover(snapshots)
         }
+        #sourceLocation()
+        return recovered
     }
 
     /// Whether the log has every change of the data since the cluster began, so that a database can be made from the log alone.

@@ -40,10 +40,13 @@ package struct HelperThread: ~Copyable {
             first()
             return second()
         }
+        // The compiler would store the length of this file's path, and builds in two places would differ.
+        #sourceLocation(file:"HelperThread",line:1)
         withoutActuallyEscaping(second) { second in
             let helper = HelperThread(second)
             first()
             helper.wait()
         }
+        #sourceLocation()
     }
 }

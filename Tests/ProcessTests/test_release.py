@@ -6,6 +6,7 @@ import pytest
 
 import debian
 import installation
+from etcdtest import paths
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 and "PACKAGES" not in os.environ, reason="only root can start containers")
 
@@ -17,3 +18,11 @@ def test_the_package_runs_a_cluster_by_the_manual(tmp_path):
         assert first.attempt("command -v swift").returncode != 0
         assert first.run("systemctl show etcd --property ActiveState; test ! -e /var/lib/etcd") == "ActiveState=inactive\n"
         installation.run_a_cluster(machines)
+
+
+def test_no_source_makes_the_compiler_store_the_length_of_its_path():
+    """`withoutActuallyEscaping` does, unless the line before it names another place."""
+    for path in (paths.ROOT / "Sources").rglob("*.swift"):
+        lines = path.read_text().splitlines()
+        for before, line in zip(lines, lines[1:], strict=False):
+            assert "withoutActuallyEscaping(" not in line or "#sourceLocation(file:" in before, path

@@ -42,6 +42,8 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     /// A write failed, so nothing more is accepted.
     package internal(set) var hasFailed = false
     private var times: WALSaveTimes?
+    /// The end of the log at the last call of `files`.
+    private var sample: (path: String, offset: Int, bytes: [UInt8])?
 
     /// Continues a log that `WALReader` has read for appending. First the space after its last record is overwritten with zeros,
     /// so that the rest of an interrupted write is never mistaken for records.
@@ -127,9 +129,22 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
         try save(newState, sync: true)
     }
 
-    /// Where the segments are that a start would read.
-    package var files: [(path: String, place: FilePlace)] {
-        segments.map { ($0.file.path, FilePlace(of: $0.file.descriptor, path: $0.file.path)) }
+    /// Where the segments are that a start would read. One that was overwritten in its place counts as replaced.
+    package mutating func files() -> [(path: String, place: FilePlace)] {
+        var files = segments.map { (path: $0.file.path, place: FilePlace(of: $0.file.descriptor, path: $0.file.path)) }
+        let last = files.count - 1
+        if let sample, sample.path == files[last].path, files[last].place == .atItsPath {
+            if let bytes = bytes(before: sample.offset), bytes != sample.bytes { files[last].place = .replaced }
+        }
+        sample = bytes(before: offset).map { (files[last].path, offset, $0) }
+        return files
+    }
+
+    private func bytes(before end: Int) -> [UInt8]? {
+        var buffer = ByteBuffer()
+        let count = min(end, 64)
+        guard (try? segments[segments.count - 1].file.read(count, at: end - count, into: &buffer)) != nil else { return nil }
+        return buffer.span.array
     }
 
     /// Releases the segments that hold only entries up to `index`, so that the purge may remove them.

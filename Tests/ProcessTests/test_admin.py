@@ -10,6 +10,7 @@ import subprocess
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.rpc import watch
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE, until
 
@@ -79,6 +80,10 @@ def test_a_restore_stops_the_members_keeps_their_data_and_can_be_undone(admin, t
     second = kept_name(admin("put-back", kept))
     admin.restart(*three.members)
     assert [(member.get(b"key"), member.get(b"other")) for member in admin.founders] == [(b"later", None)] * 3
+    ahead = watch.WatchRequest(create_request=watch.WatchCreateRequest(key=b"key", start_revision=1 << 40))
+    method = admin.founders[0].client.stream_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest, watch.WatchResponse)
+    call = method(iter([ahead]), timeout=PATIENCE)
+    assert next(call).created and next(call).compact_revision > 0, "a client of the history that is gone lists anew"
     admin("discard", kept)
     assert admin("kept").stdout == f"{second}: m1, m2, m3, m4\n"
     assert second in admin("put-back", kept, code=1).stderr

@@ -158,6 +158,52 @@ def test_a_restored_directory_with_the_old_log_is_refused_and_starts_with_its_ow
     assert get(stopped.start()) == b"monday"
 
 
+def test_the_log_of_an_earlier_restore_is_refused(stopped, days):
+    stopped.flags = ["--wal-dir", str(stopped.directory / "wal")]
+    utl.restore(paths.OUR_UTL, days / "monday", stopped, *stopped.flags)
+    put(stopped.start(), b"old")
+    stopped.stop()
+    shutil.rmtree(stopped.data)
+    utl.restore(paths.OUR_UTL, days / "tuesday", stopped)
+    assert "the restore has written its log to" in refusal(stopped)
+    stopped.flags = []
+    assert get(stopped.start()) == b"tuesday"
+
+
+def test_restored_files_may_take_the_place_of_a_member_s_own(stopped, days):
+    utl.restore(paths.OUR_UTL, days / "monday", stopped)
+    restored = stopped.data.rename(stopped.directory / "restored")
+    put(stopped.start(), b"old")
+    stopped.stop()
+    for name in ("snap", "wal"):
+        shutil.rmtree(stopped.data / "member" / name)
+        (restored / "member" / name).rename(stopped.data / "member" / name)
+    assert get(stopped.start()) == b"monday"
+
+
+def test_a_backup_by_the_official_etcdutl_starts(stopped):
+    with Server(paths.REFERENCE) as official:
+        put(official.start(), b"saved")
+        official.stop()
+        utl.run(paths.ETCDUTL, "backup", "--data-dir", official.data, "--backup-dir", stopped.data, "--with-v3")
+    stopped.flags = ["--force-new-cluster"]
+    assert get(stopped.start()) == b"saved"
+
+
+def test_a_v2_watcher_that_resumes_beyond_the_restored_index_is_told_to_read_anew(clusters, member, tmp_path):
+    form = {"Content-Type": "application/x-www-form-urlencoded"}
+    assert http(member.endpoint + "/v2/keys/a", "PUT", b"value=1", form)[0] == 201
+    cluster = clusters("ours", "ours", start=False)
+    utl.save(member, tmp_path / "saved")
+    for one in cluster.members:
+        restore(one, tmp_path / "saved")
+    cluster.spawn()
+    cluster.check_serving()
+    for one in cluster.members:
+        assert '"value":"1"' in http(one.endpoint + "/v2/keys/a")[2]
+        assert '"errorCode":401' in http(one.endpoint + "/v2/keys/a?wait=true&waitIndex=5000")[2]
+
+
 def test_the_database_of_another_restore_is_refused(stopped, days):
     utl.restore(paths.OUR_UTL, days / "monday", stopped)
     other = stopped.data.rename(stopped.directory / "other")

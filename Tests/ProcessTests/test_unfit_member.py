@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 
+import grpc
 import pytest
 
 from etcdtest import paths, utl
@@ -40,6 +41,9 @@ def test_a_leader_whose_disk_stalls_hands_over_and_no_lease_is_lost(clusters):
         cluster.move_leader(stalled)
         held = other.call("LeaseGrant", TTL=30).ID
         other.put(b"owner", b"me", lease=held)
+        request = watch.WatchRequest(create_request=watch.WatchCreateRequest(key=b"never"))
+        events = stalled.client.stream_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest, watch.WatchResponse)(iter([request]), timeout=PATIENCE)
+        assert next(events).created
         with frozen(folder):
             until(lambda: other.put(b"k", b"1", timeout=2), "a write")
             assert renew(other.client, held) == 30
@@ -50,9 +54,27 @@ def test_a_leader_whose_disk_stalls_hands_over_and_no_lease_is_lost(clusters):
             until(lambda: "disk does not answer" in stalled.answer("Put", key=b"refused").details, "writes are refused")
             until(lambda: stalled.metric("etcd_swift_disk_stalled") == 1, "the metric")
             until(lambda: "write-ahead log stalls" in stalled.log(), "the reason in the log")
+            with pytest.raises(grpc.RpcError, match="disk does not answer"):
+                next(events)
         until(lambda: is_ready(stalled), "the member is ready again")
         assert stalled.get(b"owner") == b"me"
         stalled.kill()
+
+
+def test_a_stalled_disk_under_the_database_alone_is_noticed_too(stopped):
+    folder = stopped.directory / "disk"
+    with disk(folder):
+        stopped.data = folder / "data"
+        stopped.flags = ["--wal-dir", str(stopped.directory / "wal")]
+        client = Client(stopped.start().address)
+        with frozen(folder):
+            client.call("Put", key=b"k")
+            until(lambda: "disk does not answer" in http(stopped.endpoint + "/readyz")[2], "the member is not ready")
+            with pytest.raises(grpc.RpcError, match="disk does not answer"):
+                client.call("Defragment")
+        until(lambda: is_ready(stopped), "the member is ready again")
+        client.close()
+        stopped.kill()
 
 
 def test_a_lease_does_not_end_while_its_only_member_is_paused(member, client):
@@ -99,6 +121,19 @@ def test_a_member_ends_when_no_start_would_find_its_files(member, client, loss):
     LOSSES[loss](member.data)
     assert member.wait_exit() == 1
     assert str(member.data) in member.log_tail() and "No start would find" in member.log_tail()
+
+
+def test_a_member_ends_when_its_log_is_overwritten_in_place(member, client):
+    [segment] = member.data.glob("member/wal/*.wal")
+
+    def overwrite():
+        """Again and again, because the member compares with what it has seen there at its last look."""
+        with segment.open("r+b") as file:
+            file.write(os.urandom(1 << 16))
+        return not member.running()
+
+    until(overwrite, "the member ends", pause=0.2)
+    assert member.wait_exit() == 1 and "No start would find" in member.log_tail()
 
 
 def test_a_member_ends_when_the_file_system_of_its_log_is_unmounted(stopped):

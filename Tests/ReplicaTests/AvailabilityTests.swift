@@ -124,6 +124,16 @@ import Testing
         #expect(cluster[1].failure(cluster.send(cluster[1], .range, range("a", serializable: true)))?.text.contains("other data") == true)
     }
 
+    @Test func `a member that tells no origin makes no majority against one that differs`() throws {
+        let cluster = try TestCluster()
+        cluster.elect()
+        cluster.advance(.seconds(1))
+        tell(cluster[1], own: origin("monday"), others: [2: origin("tuesday")], cluster)
+        #expect(cluster[1].status.isOutvoted)
+        tell(cluster[1], own: origin("monday"), others: [2: origin("tuesday"), 3: origin("monday")], cluster)
+        #expect(!cluster[1].status.isOutvoted)
+    }
+
     @Test func `an empty member ends when it meets a restored one, unless it has had a leader`() throws {
         let cluster = try TestCluster()
         tell(cluster[1], own: origin(nil), others: [3: origin("monday")], cluster)

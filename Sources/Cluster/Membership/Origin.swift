@@ -11,10 +11,10 @@ package struct Origin: Equatable, Sendable {
     /// Over keys, leases, alarms, users and roles; 0 if there were none.
     private let hash: UInt32
     /// When the cluster began with data that may be older than what clients have seen, in seconds since 1970; 0 if it was founded anew. A snapshot may be empty.
-    package let rewoundAt: Int64
+    package var rewoundAt: Int64
 
     /// Reads the whole database. What differs between the snapshots of one state is left out: the position in the log, members, versions.
-    package init(of backend: borrowing Backend, rewoundAt: Int64) {
+    package init(of backend: borrowing Backend, v2Keys: [(path: [UInt8], value: [UInt8])] = [], rewoundAt: Int64) {
         var (hash, last, isEmpty): (UInt32, Int64, Bool) = (0, 0, true)
         func add(_ bytes: RawSpan) {
             hash = CRC32C.checksum(continuing: hash, bytes)
@@ -25,12 +25,16 @@ package struct Origin: Equatable, Sendable {
             last = revision.main
             return true
         }
-        for bucket in [Bucket.lease, .alarm, .authUsers, .authRoles, .v2] {
+        for bucket in [Bucket.lease, .alarm, .authUsers, .authRoles] {
             backend.scan(bucket) { key, value in
                 add(key)
                 add(value)
                 return true
             }
+        }
+        for (path, value) in v2Keys {
+            add(path.rawSpan)
+            add(value.rawSpan)
         }
         // The other rows of this bucket are added by the first start.
         if let enabled = backend.value(.auth, key: Array("authEnabled".utf8)), enabled == [1] { add(enabled.rawSpan) }

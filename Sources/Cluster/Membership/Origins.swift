@@ -45,6 +45,13 @@ package struct Origins: Equatable, Sendable {
         }
     }
 
+    /// How many voters are known to have begun with this member's data, with this member, `me`.
+    package func agreeingVoters(in membership: Membership, me: MemberID) -> Int {
+        membership.sorted.count { member in
+            !member.isLearner && (member.id == me || others[member.id].map { Self.conflict($0, with: own) == nil } == true)
+        }
+    }
+
     package static let advice =
         "Keep all data directories and snapshots, and decide which data is the right one. Then either stop all members and restore the same snapshot "
         + "on each into a new directory, or, if a majority has the right data, remove the others from the cluster and add them again with empty directories"

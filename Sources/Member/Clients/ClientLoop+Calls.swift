@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdCoordination
 import EtcdHTTP
+import EtcdWire
 import Replica
 import Service
 
@@ -34,6 +35,9 @@ extension ClientLoop: GRPCService {
         let method = ServedMethod(rawValue: method)!
         if shared.isLearner, method != .snapshot { return server.finish(stream, code: GRPCCode.failedPrecondition, message: Self.refusedAtLearner) }
         guard method != .healthWatch else { return calls.streams[stream] = .healthWatch }
+        if method == .watch, shared.isLeftBehind {
+            return server.finish(stream, code: GRPCCode.unavailable, message: Etcdserverpb.StatusResponse.diskStalled)
+        }
         if metadata.hasLeader {
             guard shared.hasLeader else { return server.finish(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
             calls.leaderBound.insert(stream)

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
+import EtcdWire
 import Gateway
 import MemberPages
 import Replica
@@ -85,6 +86,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
     /// Once in every turn of the loop: what other threads have for it.
     func turn(now: Instant) {
         if shared.isLeaderless, !calls.leaderBound.isEmpty { endLeaderBound() }
+        if shared.isLeftBehind { endWatches() }
         if commands.hasItems { takeCommands() }
         if answers.hasItems { takeAnswers() }
     }
@@ -126,6 +128,16 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         for stream in calls.leaderBound {
             abandon(stream, calls.streams[stream])
             calls.finish(stream, code: GRPCCode.unavailable, Self.noLeader)
+        }
+        link.send()
+    }
+
+    /// With another text than "no leader", which makes Go's client give a watch up instead of resuming it at another member.
+    private func endWatches() {
+        for (stream, state) in calls.streams {
+            guard case .watch = state else { continue }
+            abandon(stream, state)
+            calls.finish(stream, code: GRPCCode.unavailable, Etcdserverpb.StatusResponse.diskStalled)
         }
         link.send()
     }

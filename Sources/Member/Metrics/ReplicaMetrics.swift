@@ -32,7 +32,7 @@ final class ReplicaMetrics: Sendable {
             ("etcd_server_has_leader", "1 if this member knows a leader, 0 if not.", { $0.leader != .zero }),
             ("etcd_server_is_leader", "1 if this member leads, 0 if not.", { $0.isLeader }),
             ("etcd_server_is_learner", "1 if this member is a learner, 0 if not.", { $0.isLearner }),
-            ("etcd_swift_disk_stalled", "1 while the disk of the write-ahead log does not answer, 0 otherwise.", { $0.isDiskStalled }),
+            ("etcd_swift_disk_stalled", "1 while the disk of the log or the database does not answer, 0 otherwise.", { $0.isDiskStalled }),
         ]
         registry.sampled("etcd_swift_members_of_other_origin", help: "Members that began with other data than this one, and are refused.") { [self] in
             Double(latest.withLock { $0.status.membersOfOtherOrigin })

@@ -6,6 +6,7 @@ import Raft
 import Replica
 import Service
 import Storage
+import StoreV2
 
 /// Whether the files of a data directory belong together, and with which data its cluster began (ARCHITECTURE §6).
 extension Bootstrap {
@@ -40,14 +41,28 @@ extension Bootstrap {
     private func origin(of database: borrowing Backend, _ found: FoundLog, _ directory: DataDirectory, _ walDirectory: String) throws -> Origin? {
         let stored = try storedOrigin(directory)
         guard found.isAtFounding(database.appliedIndex) else { return stored }
-        guard let stored else { return try newOrigin(of: database, isRewound: found.base.index > .zero, directory) }
-        // A compaction that the snapshot has asked for goes on without any entry, and a forced cluster may have begun later than its log.
-        guard database.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) == nil, found.base.index > .zero else { return stored }
-        let present = Origin(of: database, rewoundAt: 0)
-        if let fault = database.fault { throw fault }
+        let isRestored = found.base.index > .zero
+        guard let stored else {
+            // All restores begin their logs alike. This log has had a leader, and this database has never been started on.
+            let own = directory.path + "/member/wal"
+            if isRestored, found.entries.contains(where: { $0.term > Term(1) }), directory.log != own, try WALReader.exists(own) {
+                throw StartError(
+                    "the database in \(directory.snap) and the log in \(walDirectory) do not belong together: the restore has written its log to "
+                        + "\(own). Start without --wal-dir, or restore again with a new --wal-dir; nothing was changed")
+            }
+            return try newOrigin(of: database, isRewound: isRestored, directory)
+        }
+        // A forced cluster may have begun later than its log.
+        guard isRestored else { return stored }
+        // A compaction that the snapshot has asked for goes on without any entry.
+        let isCompacting = database.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) != nil
+        // No log continues that origin: it may be left from the files that the restored ones have replaced.
+        if found.entries.isEmpty, !isCompacting || stored.isEmpty { return try newOrigin(of: database, isRewound: true, directory) }
+        guard !isCompacting else { return stored }
+        let present = try origin(of: database, rewoundAt: 0)
         guard present.differs(from: stored) else { return stored }
         throw StartError(
-            "the log in \(walDirectory) continues \(stored), but the database in \(directory.snap) is one with \(present): they are of different "
+            "the log in \(walDirectory) continues \(stored) (\(directory.originFile)), but the database in \(directory.snap) is one with \(present): they are of different "
                 + "restores. Put the files back that belong together, or restore into a new directory; nothing was changed")
     }
 
@@ -60,10 +75,17 @@ extension Bootstrap {
 
     /// The cluster begins with this database.
     func newOrigin(of database: borrowing Backend, isRewound: Bool, _ directory: DataDirectory) throws -> Origin {
-        let origin = Origin(of: database, rewoundAt: isRewound ? Clock.wallNanoseconds / 1_000_000_000 : 0)
-        if let fault = database.fault { throw fault }
+        let origin = try origin(of: database, rewoundAt: isRewound ? Clock.wallNanoseconds / 1_000_000_000 : 0)
         try directory.write(origin: origin.text)
         if !origin.isEmpty { logger.info("this member begins a cluster with \(origin)") }
+        return origin
+    }
+
+    private func origin(of database: borrowing Backend, rewoundAt: Int64) throws -> Origin {
+        // The rest of that store describes the members, which are no data of clients.
+        let keys = try V2Store(from: database).files(below: "/1").sorted { $0.path.lexicographicallyPrecedes($1.path) }
+        let origin = Origin(of: database, v2Keys: keys, rewoundAt: rewoundAt)
+        if let fault = database.fault { throw fault }
         return origin
     }
 

@@ -108,7 +108,7 @@ struct LogDriver: ~Copyable {
         let now = Clock.now
         if hasWritten { looksAt = now + lookInterval }
         hasWritten = false
-        places.lookIfDue(now: now) { wal.files }
+        places.lookIfDue(now: now) { wal.files() }
         return min(looksAt > now ? looksAt : .distantFuture, space.isLow ? now + SpaceGuard.interval : .distantFuture, places.nextLook)
     }
 

@@ -190,7 +190,7 @@ struct ReplicaDriver: ~Copyable {
         // A script that looks for the leader in the metrics must not find the one before.
         if old.leader != status.leader || old.isDiskStalled != status.isDiskStalled { metrics.update(replica.counters, status) }
         // Who has streams that need a leader has to look.
-        if status.isLeaderless, !wasLeaderless { for loop in loops { loop.waker.wake() } }
+        if status.isLeaderless && !wasLeaderless || status.isLeftBehind && !old.isLeftBehind { for loop in loops { loop.waker.wake() } }
         if status.isReady, !isReady {
             isReady = true
             onReady()

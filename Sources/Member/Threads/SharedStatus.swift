@@ -16,6 +16,7 @@ final class SharedStatus: Sendable {
     private let current = Mutex(ReplicaStatus())
     /// What is asked for with every call, without the lock.
     private let leaderless = Atomic(false)
+    private let leftBehind = Atomic(false)
     private let learner = Atomic(false)
     private let leader = Atomic<UInt64>(0)
     private let leads = Atomic(false)
@@ -25,6 +26,7 @@ final class SharedStatus: Sendable {
 
     /// No leader for so long that streams which need one are to end.
     var isLeaderless: Bool { leaderless.load(ordering: .relaxed) }
+    var isLeftBehind: Bool { leftBehind.load(ordering: .relaxed) }
     var isLearner: Bool { learner.load(ordering: .relaxed) }
     var isLeader: Bool { leads.load(ordering: .relaxed) }
     var leaderID: MemberID { MemberID(leader.load(ordering: .relaxed)) }
@@ -37,6 +39,7 @@ final class SharedStatus: Sendable {
         }
         if old != status.leader { traffic.leaderChanged() }
         leaderless.store(status.isLeaderless, ordering: .relaxed)
+        leftBehind.store(status.isLeftBehind, ordering: .relaxed)
         learner.store(status.isLearner, ordering: .relaxed)
         leads.store(status.isLeader, ordering: .relaxed)
         leader.store(status.leader.rawValue, ordering: .relaxed)

@@ -74,8 +74,8 @@ struct StatusNews {
 
     private static func disk(_ new: ReplicaStatus, _ me: MemberID) -> StatusNews {
         let fields: KeyValuePairs<String, LogValue> = ["local-member-id": .hex(me.rawValue)]
-        guard new.isDiskStalled else { return StatusNews(.info, "the disk of the write-ahead log answers again", fields) }
-        return StatusNews(.warn, "the disk of the write-ahead log stalls: this member is not ready until it answers", fields)
+        guard new.isDiskStalled else { return StatusNews(.info, "the disk answers again", fields) }
+        return StatusNews(.warn, "the disk of the database or the write-ahead log stalls: this member is not ready until it answers", fields)
     }
 
     // MARK: Members

@@ -43,6 +43,11 @@ extension DataReplacement {
                 guard try Files.kind(source) != nil else { return }
                 // The copy begins another history than the original may have had since. So it gets other numbers (`BoltOrigin`).
                 try Self.copyTree(source, to: target, without: ["incarnation", "incarnations"])
+                // Clients have seen later revisions than these.
+                let path = target + "/origin"
+                guard try Files.kind(path) != nil, var origin = Origin(text: try Files.read(path, bytesMax: 256).string) else { return }
+                origin.rewoundAt = Clock.wallNanoseconds / 1_000_000_000
+                try Files.replace(path, with: Bytes(origin.text + "\n"))
             }
         }
     }

@@ -7,7 +7,7 @@ import MVCC
 struct OriginMonitor {
     var known: Origins
     fileprivate(set) var strangers: [(member: ClusterMember, origin: Origin)] = []
-    /// So many voters differ that this member can be in no majority. Whatever it has is not the cluster's data.
+    /// A voter differs, and no majority is known to agree with this member. What it has may not be the cluster's data.
     fileprivate(set) var isOutvoted = false
     /// The version of the membership that those two are from; nil if they are outdated.
     var membershipVersion: UInt64?
@@ -24,8 +24,9 @@ extension Replica {
             let strangers = origins.known.strangers(in: state.membership)
             if strangers.count > origins.strangers.count { origins.nextWarning = now }
             origins.strangers = strangers
-            let voters = state.membership.voters.count
-            origins.isOutvoted = !strangers.isEmpty && (voters - strangers.count { !$0.member.isLearner }) * 2 <= voters
+            // A Go member tells no origin, and follows either side.
+            let agreeing = origins.known.agreeingVoters(in: state.membership, me: configuration.memberID)
+            origins.isOutvoted = strangers.contains { !$0.member.isLearner } && agreeing * 2 <= state.membership.voters.count
         }
         guard !origins.strangers.isEmpty, origins.nextWarning <= now, let own = origins.known.own else { return }
         origins.nextWarning = now + .seconds(30)
@@ -43,8 +44,10 @@ extension Replica {
     private static var rewindSeconds: Int64 { 7 * 86_400 }
 
     /// Whether a watch from this revision may be that of such a client. Otherwise it waits for its revision, as in etcd.
-    func mayBeFromLostHistory(_ revision: Int64) -> Bool {
-        guard revision > state.store.currentRevision + 1, let time = origins.known.own?.rewoundAt, time > 0 else { return false }
+    func mayBeFromLostHistory(_ revision: Int64) -> Bool { revision > state.store.currentRevision + 1 && wasRewoundLately }
+
+    var wasRewoundLately: Bool {
+        guard let time = origins.known.own?.rewoundAt, time > 0 else { return false }
         return monitors.unixSeconds(now) - Self.rewindSeconds < time
     }
 }

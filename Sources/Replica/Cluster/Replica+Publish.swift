@@ -28,8 +28,10 @@ struct StatusSources: Equatable {
     var term: Term
     var isLeaderless: Bool
     var isDiskStalled: Bool
+    var isLeftBehind: Bool
     var hasCaughtUp: Bool
     var membersOfOtherOrigin: Int
+    var isOutvoted: Bool
     var isInitialCheckDue: Bool
     var awaitsAuthentication: Bool
     var membershipVersion: UInt64
@@ -54,8 +56,9 @@ extension Replica {
 
     mutating func publishStatus(into effects: inout Effects) {
         let sources = StatusSources(
-            leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isLeaderless: isLeaderless, isDiskStalled: disk.isStalled,
-            hasCaughtUp: early.hasCaughtUp, membersOfOtherOrigin: origins.strangers.count,
+            leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isLeaderless: isLeaderless,
+            isDiskStalled: disk.isStalled || disk.isDatabaseStalled, isLeftBehind: isLeftBehind,
+            hasCaughtUp: early.hasCaughtUp, membersOfOtherOrigin: origins.strangers.count, isOutvoted: origins.isOutvoted,
             isInitialCheckDue: monitors.corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
             membershipVersion: state.membershipVersion, alarms: state.alarms)
         guard sources != published.sources else { return }
@@ -65,8 +68,8 @@ extension Replica {
         current.isLeader = sources.isLeader
         current.term = sources.term
         current.isLeaderless = sources.isLeaderless
-        current.isDiskStalled = sources.isDiskStalled
-        (current.membersOfOtherOrigin, current.isOutvoted) = (sources.membersOfOtherOrigin, origins.isOutvoted)
+        (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
+        (current.membersOfOtherOrigin, current.isOutvoted) = (sources.membersOfOtherOrigin, sources.isOutvoted)
         current.clusterVersion = state.membership.version
         current.maxClusterVersion = configuration.maxClusterVersion
         current.storageVersion = state.reportedStorageVersion

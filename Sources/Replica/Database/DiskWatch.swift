@@ -12,12 +12,16 @@ struct DiskWatch {
     /// Since when, within that time, entries are committed that this disk does not have.
     private var behindSince: Instant?
     private(set) var isStalled = false
+    /// Since when a commit of the database is awaited, without any that has ended.
+    private var commitAwaitedSince: Instant?
+    /// The database may be on another disk than the log. Writes go on without it, snapshots and defragmentations do not.
+    private(set) var isDatabaseStalled = false
     /// The term in which this member has said that it hands over.
     var handsOverIn = Term.zero
 
     /// At the end of each turn.
     mutating func note(durable: WriteNumber, isWaiting: Bool, isBehind: Bool, now: Instant, electionTimeout: Interval) {
-        if durable != self.durable || !isWaiting { reset() }
+        if durable != self.durable || !isWaiting { (waitingSince, behindSince, isStalled) = (nil, nil, false) }
         self.durable = durable
         guard isWaiting else { return }
         waitingSince = waitingSince ?? now
@@ -27,8 +31,16 @@ struct DiskWatch {
             || hasWaited(for: electionTimeout.scaled(by: 3), now: now)
     }
 
-    /// Also after a pause of the process, which is not the disk's fault.
-    mutating func reset() { (waitingSince, behindSince, isStalled) = (nil, nil, false) }
+    /// At the end of each turn. A commit may have to sync much more than the log does.
+    mutating func note(awaitsCommit: Bool, now: Instant) {
+        commitAwaitedSince = awaitsCommit ? commitAwaitedSince ?? now : nil
+        isDatabaseStalled = commitAwaitedSince.map { now - $0 >= .seconds(10) } ?? false
+    }
+
+    mutating func noteCommit() { commitAwaitedSince = nil }
+
+    /// After a pause of the process, which is not the disk's fault.
+    mutating func reset() { (waitingSince, behindSince, isStalled, commitAwaitedSince) = (nil, nil, false, nil) }
 
     func hasWaited(for time: Interval, now: Instant) -> Bool { waitingSince.map { now - $0 >= time } ?? false }
 
@@ -36,12 +48,16 @@ struct DiskWatch {
 }
 
 extension Replica {
+    /// The cluster has long gone on without this member, whose watchers would wait in silence.
+    var isLeftBehind: Bool { disk.isStalled && disk.hasBeenBehind(for: configuration.patience, now: now) }
+
     /// Part of every turn. A leader that cannot apply what its followers have committed serves nobody, so it lets one of them lead.
     mutating func watchDisk(into effects: inout Effects) {
         // The leader's snapshot takes several syncs, and makes all its entries committed at once.
         let isWaiting = raft.awaitsSync && !snapshots.receiving.hasArrived && !isInstalling
         let isBehind = raft.committed > raft.durable
         disk.note(durable: raft.durableWrite, isWaiting: isWaiting, isBehind: isBehind, now: now, electionTimeout: configuration.electionTimeout)
+        disk.note(awaitsCommit: commits.inFlight > 0 && !isInstalling, now: now)
         #if PLANTED_BUGS
             if PlantedBug.isActive(.stalledLeaderStays) { return }
         #endif

@@ -57,6 +57,7 @@ extension Replica {
     mutating func databaseCommitted(_ id: CommitBatch.ID, into effects: inout Effects) {
         precondition(commits.inFlight > 0, "the database has committed a batch that it was not given")
         commits.inFlight -= 1
+        disk.noteCommit()
         state.store.backend.committed(id)
         if let (snapshot, batch) = snapshots.own.underWay, batch == id {
             snapshots.own.underWay = (snapshot, nil)

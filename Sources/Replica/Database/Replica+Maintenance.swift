@@ -86,7 +86,7 @@ extension Replica {
             (alarm.member == .zero ? "" : "memberID:\(alarm.member) ") + "alarm:\(alarm.name ?? String(alarm.kind)) "
         }
         if raft.leader == .zero { response.errors.append("etcdserver: no leader") }
-        if disk.isStalled { response.errors.append(CallError.diskStalled.text) }
+        if disk.isStalled || disk.isDatabaseStalled { response.errors.append(CallError.diskStalled.text) }
         responses.answer(request.ticket, response)
     }
 

@@ -114,8 +114,10 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var term = Term.zero
     /// No leader has been known for three election timeouts. Streams that require one (`hasleader`) are to be ended.
     package var isLeaderless = false
-    /// The log's disk does not answer (`DiskWatch`).
+    /// The disk of the log or of the database does not answer (`DiskWatch`).
     package var isDiskStalled = false
+    /// Because of that, the member has long lacked entries that the cluster has. Watches are to be ended, so that they go on at another member.
+    package var isLeftBehind = false
     /// How many members began with other data than this one, and are refused.
     package var membersOfOtherOrigin = 0
     /// They are so many that this member serves no clients.

@@ -104,6 +104,7 @@ extension Replica {
 
     /// Requests that the background thread carries out.
     private mutating func admitJob(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) throws(CallError) {
+        if disk.isDatabaseStalled { throw .diskStalled }
         switch request.method {
         case .defragment: startJob(.defragment, for: request, batch.loop, into: &effects)
         case .hash: startJob(.hash, for: request, batch.loop, into: &effects)

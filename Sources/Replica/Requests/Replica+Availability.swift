@@ -85,6 +85,6 @@ extension Replica {
     /// The same for a read barrier. A member is not ready as soon as its disk stalls, although it may still serve reads.
     func checkMayRead(_ method: RequestMethod) throws(CallError) {
         if isLeaderless { throw .noLeader }
-        if disk.isStalled, method == .probeLinearizable || disk.hasBeenBehind(for: configuration.patience, now: now) { throw .diskStalled }
+        if isLeftBehind || method == .probeLinearizable && (disk.isStalled || disk.isDatabaseStalled) { throw .diskStalled }
     }
 }

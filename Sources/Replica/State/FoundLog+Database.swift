@@ -32,10 +32,10 @@ extension FoundLog {
         return entries[Int(index.rawValue - base.index.rawValue) - 1]
     }
 
-    /// The members that the `.snap` file and the entries up to this term name.
-    private func memberIDs(throughTerm term: Term = Term(.max)) -> Set<MemberID> {
+    /// The members that the `.snap` file and the entries up to this index and term name.
+    private func memberIDs(through index: LogIndex = LogIndex(.max), term: Term = Term(.max)) -> Set<MemberID> {
         var ids = Set(((snapshot?.configuration.voters ?? []) + (snapshot?.configuration.learners ?? [])).map { MemberID($0) })
-        for entry in entries where entry.kind != .normal && entry.term <= term {
+        for entry in entries where entry.kind != .normal && entry.index <= index && entry.term <= term {
             let change = try? ConfigurationChange(decoding: entry.data, kind: EntryKind(entry.kind))
             ids.formUnion(change?.changes.map(\.member) ?? [])
         }
@@ -45,7 +45,8 @@ extension FoundLog {
     /// Databases of Go members may have members that are long gone, so one in common is enough.
     private func differenceInMembers(_ backend: borrowing Backend) -> String? {
         guard let stored = try? Membership(clusterID: clusterID, from: backend).sorted.map(\.id), !stored.isEmpty else { return nil }
-        let logged = memberIDs()
+        // The log of an `etcdutl backup` names no member until a cluster is forced on it.
+        let logged = memberIDs(through: backend.appliedIndex)
         guard !logged.isEmpty, logged.isDisjoint(with: stored) else { return nil }
         return "the database has the members \(stored.map(\.hex).joined(separator: ", ")), and the log none of them"
     }
@@ -67,6 +68,6 @@ extension FoundLog {
     /// Whether this member founded its cluster, and a database at this position is still as it was then. The first leader has term 2.
     package func isAtFounding(_ index: LogIndex) -> Bool {
         guard base.term <= Term(1), index == base.index || entry(at: index)?.term == Term(1) else { return false }
-        return memberIDs(throughTerm: Term(1)).contains(memberID)
+        return memberIDs(term: Term(1)).contains(memberID)
     }
 }

@@ -161,6 +161,9 @@ extension Replica {
         if let problem = Self.problem(message.path) { return refuseV2(request.ticket, problem, responses) }
         try checkOutstanding(responses)
         do throws(V2Error) {
+            if message.since > state.v2.index + 1, wasRewoundLately {
+                throw V2Error(.eventIndexCleared, "the cluster was restored [\(state.v2.index)/\(message.since)]", index: state.v2.index)
+            }
             let index = try state.v2.watch(
                 V2Path(message.path), isRecursive: message.isRecursive, isStream: message.isStream, since: message.since,
                 by: V2WatchClient(loop: batch.loop, ticket: request.ticket))

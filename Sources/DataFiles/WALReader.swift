@@ -47,16 +47,10 @@ package struct WALReader {
     /// Reads the log in `directory` from the newest usable .snap file on. `notice` receives a line for each file that is renamed,
     /// skipped or repaired.
     package static func recover(
-        _ directory: String, snapshots: SnapFiles, use: Use = .append, limits: WALLimits = WALLimits(), notice: (String) -> Void
+        _ directory: String, snapshots: SnapFiles, use: Use = .append, limits: WALLimits = WALLimits(), notice: @escaping (String) -> Void
     ) throws(WALFileError) -> Recovered {
-        // The compiler would store the length of this file's path, and builds in two places would differ.
-        #sourceLocation(file:"WALReader",line:1)
-        let recovered = try withoutActuallyEscaping(notice) { (notice) throws(WALFileError) -> Recovered in
-            var reader = try WALReader(directory, use: use, limits: limits, notice: notice)
-            return try reader.recover(snapshots)
-        }
-        #sourceLocation()
-        return recovered
+        var reader = try WALReader(directory, use: use, limits: limits, notice: notice)
+        return try reader.recover(snapshots)
     }
 
     /// Whether the log has every change of the data since the cluster began, so that a database can be made from the log alone.

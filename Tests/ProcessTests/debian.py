@@ -71,7 +71,8 @@ class Machine:
 
     @property
     def home(self):
-        return pathlib.Path(f"/proc/{self.first}/root/root")
+        """The administrator's home in the container, reached through the file system of its first process."""
+        return pathlib.Path(f"/proc/{self.first}/root") / "root"
 
     def attempt(self, script):
         """Runs commands as root in root's home, up to the first that fails."""

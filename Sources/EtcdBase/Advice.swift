@@ -4,6 +4,10 @@ package enum Advice {
     package static let keepData =
         "Keep the old data directory until the new member has caught up: if no other member is healthy, it may hold the last copy of the data"
 
+    package static let replacedBySpare =
+        "this member was silent for longer than --spare-after, so the cluster has removed it and a spare has taken its place. To use this machine "
+        + "again, add it as a learner with an empty data directory; it can be the next spare"
+
     package static let replaceMember =
         "If the other members are healthy without this one (etcdctl endpoint health), remove it from the cluster and add it again with an empty "
         + "data directory; otherwise restore a backup into a new directory. " + keepData

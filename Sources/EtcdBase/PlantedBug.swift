@@ -56,6 +56,20 @@
         /// Members that were restored from different snapshots form one cluster (9096).
         case originIgnored
 
+        // Failover
+        /// A write is proposed again as soon as another member leads, although it may still be committed.
+        case writeProposedTwice
+        /// A leader appends a proposal that a fence has overtaken.
+        case fenceIgnored
+        /// A member that does not have a call's outcome says that the call was not run.
+        case forgottenCallRepeated
+        /// A leader acknowledges renewals without knowing that it still leads.
+        case renewalUnconfirmed
+        /// The deadline that the former leader had replaces that of a later renewal.
+        case renewalOverwritten
+        /// A spare becomes a voter while the dead voter still counts for the quorum.
+        case spareCostsQuorum
+
         // Keys and watches
         /// Watchers miss the changes that a snapshot brought.
         case watchGapAfterSnapshot

@@ -7,7 +7,8 @@ import EtcdBase
 /// those of etcd's lessor (limits.tsv, "lease").
 ///
 /// Every member has all leases, but only the leader (`isPrimary`) has their deadlines and lets them expire. After a restart or an
-/// election the whole TTL starts again, or what a checkpoint has left of it. So neither of them shortens a lease.
+/// election the whole TTL starts again, or what a checkpoint has left of it. So neither of them shortens a lease. After a planned change of the
+/// leader, the new one takes over the deadlines of the former (`Lessor+Handover.swift`).
 package struct Lessor: ~Copyable {
     /// Seconds. A grant with a lower TTL gets this one.
     package let minimumTTL: Int64
@@ -18,10 +19,12 @@ package struct Lessor: ~Copyable {
     private var freeSlots: [UInt32] = []
     var slots: [LeaseID: UInt32] = [:]
     /// On the primary: leases by the time when `expired` has to name them next.
-    private var due = SlotHeap()
+    var due = SlotHeap()
     private var keys = AttachedKeys()
     /// On the primary: leases by the time of their next checkpoint. Only leases that outlive a checkpoint interval have one.
     private var checkpoints = SlotHeap()
+    /// By slot: the deadlines when this member stopped being the primary. `distantFuture` where that lease has ended since.
+    var formerDeadlines: [Instant] = []
     /// Nil: there are no checkpoints (the default).
     private let checkpointInterval: Interval?
 
@@ -49,6 +52,8 @@ package struct Lessor: ~Copyable {
 
         /// Has a meaning on the primary only.
         var successor: Successor
+        /// On the primary: the deadline is the one that `promote` has set. No renewal has come since.
+        var isPresumed = false
 
         init(_ row: LeaseRow) {
             (id, ttl, remainingTTL, deadline) = (row.id, row.ttl, row.remainingTTL, .distantFuture)
@@ -111,6 +116,7 @@ package struct Lessor: ~Copyable {
         due.remove(slot)
         checkpoints.remove(slot)
         leases[Int(slot)] = Lease(LeaseRow(id: .zero, ttl: 0))
+        if slot < formerDeadlines.count { formerDeadlines[Int(slot)] = .distantFuture }
         freeSlots.append(slot)
         return attached
     }
@@ -185,6 +191,7 @@ package struct Lessor: ~Copyable {
         guard isPrimary, let slot = slots[id], leases[Int(slot)].deadline > now else { return }
         let deadline = Swift.max(leases[Int(slot)].deadline, now + .seconds(leases[Int(slot)].ttl))
         leases[Int(slot)].deadline = deadline
+        leases[Int(slot)].isPresumed = false
         due.set(slot, rank: deadline.nanoseconds)
     }
 
@@ -263,14 +270,16 @@ package struct Lessor: ~Copyable {
         return records
     }
 
-    /// This member now leads and has applied everything that its predecessors committed: every TTL starts again, `extension` (an
-    /// election timeout) longer because clients may have to find the new leader first. Of a thousand leases or more, no more than
-    /// about 750 then run out in any one second.
+    /// This member now leads and has applied everything that its predecessors committed: every TTL starts again, `extension` longer
+    /// because a predecessor may go on answering renewals for that long. Of a thousand leases or more, no more than about 750 then run out in
+    /// any one second.
     package mutating func promote(extension: Interval, now: Instant) {
         isPrimary = true
+        formerDeadlines = []
         for slot in leases.indices where leases[slot].id != .zero {
             leases[slot].successor = Successor(after: leases[slot].remainingTTL)
             refresh(UInt32(slot), now: now, extension: `extension`)
+            leases[slot].isPresumed = true
         }
         #if PLANTED_BUGS
             if PlantedBug.isActive(.leaseEndsEarly) { for slot in leases.indices where leases[slot].id != .zero { endSoon(UInt32(slot), now: now) } }
@@ -282,6 +291,7 @@ package struct Lessor: ~Copyable {
     /// This member no longer leads: no lease expires here.
     package mutating func demote() {
         isPrimary = false
+        formerDeadlines = leases.map(\.deadline)
         due.removeAll()
         checkpoints.removeAll()
         for slot in leases.indices { leases[slot].deadline = .distantFuture }
@@ -320,6 +330,7 @@ package struct Lessor: ~Copyable {
     private mutating func refresh(_ slot: UInt32, now: Instant, extension: Interval) {
         let deadline = now + `extension` + .seconds(leases[Int(slot)].term)
         leases[Int(slot)].deadline = deadline
+        leases[Int(slot)].isPresumed = false
         due.set(slot, rank: deadline.nanoseconds)
         scheduleCheckpoint(slot, now: now)
     }

@@ -101,7 +101,21 @@ extension EtcdConfiguration {
         warningUnaryRequestDuration = EtcdConfiguration.nonZero(flags.duration("warning-unary-request-duration"), or: .milliseconds(300))
     }
 
+    private mutating func setFailover(_ flags: FlagSettings) throws(UsageError) {
+        servesAsLearner = flags.bool("learner-serves-clients")
+        handsOverWhenSlow = flags.bool("slow-leader-handover")
+        leaderPriority = UInt64(clamping: flags.uint("leader-priority"))
+        guard leaderPriority <= 1000 else { throw UsageError("\(flags.describe("leader-priority")): must be from 0 to 1000") }
+        spareAfter = flags.duration("spare-after")
+        guard spareAfter == .zero || spareAfter.milliseconds / 2 >= electionTimeout.milliseconds else {
+            throw UsageError(
+                "\(flags.describe("spare-after")): must be at least two election timeouts (--election-timeout is \(electionTimeout.milliseconds) ms), or 0 "
+                    + "for no spare. Choose more than a restart of a machine takes, such as 5m")
+        }
+    }
+
     private mutating func setClusterChecks(_ flags: FlagSettings) throws(UsageError) {
+        try setFailover(flags)
         guard flags.duration("learner-auto-promote-after") >= .zero else {
             throw UsageError("\(flags.describe("learner-auto-promote-after")): must not be negative")
         }

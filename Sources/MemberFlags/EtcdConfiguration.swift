@@ -66,6 +66,11 @@ package struct EtcdConfiguration: Sendable {
     package var disarmsSpaceAlarm = true
     /// Nil: learners are promoted only on request.
     package var learnerAutoPromotion: Interval?
+    package var servesAsLearner = false
+    /// Zero: the member is no spare.
+    package var spareAfter = Interval.zero
+    package var leaderPriority: UInt64 = 0
+    package var handsOverWhenSlow = false
     /// As major.minor; nil: the highest version that all members support.
     package var maxClusterVersion: String?
     package var downgradeCheckInterval = Interval.seconds(5)

@@ -60,6 +60,16 @@ package enum EtcdFlags {
             "The leader promotes a learner that has kept up for learner-auto-promote-after; ours alone."),
         .init("learner-auto-promote-after", .duration, "30s", "Cluster", "How long a learner must have kept up to be promoted by itself."),
         .init(
+            "learner-serves-clients", .bool, "false", "Cluster",
+            "As a learner, serve all calls: watches, linearizable reads, and writes, which go on to the leader; ours alone."),
+        .init(
+            "spare-after", .duration, "0s", "Cluster",
+            "As a learner, take the place of a voter that has been silent for this long; 0: never. At least two election timeouts; ours alone."),
+        .init("leader-priority", .uint, "0", "Cluster", "A leader hands over to a healthy voter with a higher priority, from 0 to 1000; ours alone."),
+        .init(
+            "slow-leader-handover", .bool, "false", "Cluster",
+            "As the leader, hand over when the log's disk is much slower than those of the other voters for some seconds; ours alone."),
+        .init(
             "max-cluster-version", .string, "", "Cluster",
             "Keep the cluster at this version, such as 3.5, so that members of that release may join; ours alone. Give it to all members."),
         .init("downgrade-check-time", .duration, "5s", "Cluster", "How often the leader looks whether a downgrade is complete."),

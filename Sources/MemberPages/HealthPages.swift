@@ -92,7 +92,7 @@ extension HealthPages {
         // Where the linearizable read decides, the local one has been made with it.
         case .serializableRead: list.read == .probeSerializable ? readFailure : nil
         case .linearizableRead: readFailure
-        case .nonLearner: replica.status.isLearner ? "not supported for learner" : nil
+        case .nonLearner: replica.status.isMereLearner ? "not supported for learner" : nil
         }
     }
 

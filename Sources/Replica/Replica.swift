@@ -22,6 +22,12 @@ package struct Replica: ~Copyable {
     var state: ReplicatedState
     /// Requests on their way into the log, and the clients that wait for them.
     var proposals: ProposalQueue
+    /// What shows that proposals are lost.
+    var fences: FenceTracking
+    /// What became of the proxies' calls, the buffer in which a response is made for that, and the proxies that wait to be told.
+    var outcomes: CallOutcomes
+    var outcomeResponse = ByteBuffer()
+    var inquiries: [Inquiry] = []
     /// What was known to be committed when the member started. It may have to be applied again.
     let committedAtStart: LogIndex
     /// Linearizable reads that wait until enough is applied.
@@ -36,6 +42,8 @@ package struct Replica: ~Copyable {
     var turn: TurnBudget
     /// Calls about leases that wait for the leader, or for this leader to catch up.
     var leaseCalls = ForwardedLeaseCalls()
+    /// Whether this leader may answer renewals, and the deadlines that it takes over.
+    var leaseLeadership = LeaseLeadership()
     /// Requests that wait for a computation with a password.
     var passwords = PasswordQueue()
     /// With a root password: what waits until authentication is enabled.
@@ -55,6 +63,9 @@ package struct Replica: ~Copyable {
 
     /// Who leads, since when, and what this member has to do about it.
     var leadership: Leadership
+    var leaderWatch = LeaderWatch()
+    /// What the leader does about spares, priorities and slow disks.
+    var supervision = Supervision()
     /// Messages to followers that wait a moment for the next entries.
     var commitNews: CommitNews
     /// Membership changes, versions and comparisons of the data.
@@ -84,6 +95,8 @@ package struct Replica: ~Copyable {
         self.state = state
         committedAtStart = self.raft.committed
         proposals = ProposalQueue(firstID: requestIDSeed &+ 1, bytesMax: configuration.maxRequestBytes)
+        fences = FenceTracking(last: self.state.applied)
+        outcomes = CallOutcomes(configuration, completeAfter: max(self.state.applied, self.state.consistentIndex))
         reads = ReadQueue()
         turn = TurnBudget(bytesMax: configuration.answerBytesAtOnce)
         let stamp = ResponseStamp(clusterID: configuration.clusterID, memberID: configuration.memberID, raftTerm: self.raft.term)
@@ -98,6 +111,7 @@ package struct Replica: ~Copyable {
         self.now = now
         nextTick = now + configuration.tick
         random = RandomSource(seed: requestIDSeed)
+        self.raft.report = MemberReport(priority: configuration.leaderPriority, spareAfter: configuration.spareAfter)
         // An alarm that is there already may be of either kind. Where there is room, an operator has raised it.
         monitors.isAlarmByHand = self.state.fits(roomToDisarm)
     }
@@ -123,6 +137,8 @@ package struct Replica: ~Copyable {
         case unreachable(MemberID)
         /// Whether the other member is connected, so that something can be read from it.
         case link(MemberID, isUp: Bool)
+        /// The member's connections have closed, and its address takes no new one.
+        case ended(MemberID)
         /// The member's appends come by a new connection from now on. Some may have gone astray before.
         case appendsBegin(from: MemberID)
         /// More is known about the data with which the members began.
@@ -142,7 +158,7 @@ package struct Replica: ~Copyable {
             case .requests(let batch): batch.weight
             case .persisted(_, let entries): entries.count
             case .peer(let messages): Self.weight(of: messages)
-            case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .appendsBegin, .snapshotSent,
+            case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
                 .origins, .callAnswered, .passwordDone, .diskSpace, .tick:
                 nil
             }
@@ -159,7 +175,7 @@ package struct Replica: ~Copyable {
             case .persisted: true
             // Index 0: the sender knows of a later term.
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero }
-            case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .appendsBegin, .snapshotSent,
+            case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
                 .origins, .callAnswered, .passwordDone, .diskSpace, .tick:
                 false
             }
@@ -184,7 +200,10 @@ package struct Replica: ~Copyable {
             receive(messages, isConfirmed: true, into: &effects)
         case .posted(let messages): receive(messages, isConfirmed: false, into: &effects)
         case .snapshotReceived(let message, let file): receive(message, file, into: &effects)
-        case .unreachable(let member): raft.reportUnreachable(member)
+        case .unreachable(let member):
+            raft.reportUnreachable(member)
+            doubtProposals(to: member)
+        case .ended(let member): memberEnded(member)
         case .link(let member, let isUp):
             monitors.link(member, isUp: isUp, now: self.now)
             advanceFirstElection()
@@ -221,6 +240,8 @@ package struct Replica: ~Copyable {
         consider(passwords.nextDeadline)
         consider(leaseCalls.nextDeadline)
         consider(leadership.nextDeadline)
+        consider(leaderWatch.nextDeadline)
+        if raft.isLeader { consider(leaseLeadership.nextDeadline(now: now)) }
         consider(commitNews.deadline)
         consider(monitors.nextDeadline(after: now))
         consider(compactions.nextDeadline)
@@ -255,7 +276,8 @@ package struct Replica: ~Copyable {
 
 extension Replica {
     private mutating func runPhases(into effects: inout Effects) {
-        tickIfDue()
+        tickIfDue(into: &effects)
+        watchLeader()
         effects.lateHeartbeat = lateHeartbeat.take()
         proposeLogins(into: &effects)
         exchangeWithRaft(into: &effects)
@@ -301,19 +323,23 @@ extension Replica {
         lateHeartbeat = time - due
     }
 
-    private mutating func tickIfDue() {
+    private mutating func tickIfDue(into effects: inout Effects) {
         // After a pause one tick is made up for. The rest of the lost time must not count against the leader.
         guard nextTick <= now else { return }
         raft.tick()
         reads.repeatConfirmation(with: &raft)
+        answerInquiries(into: &effects)
+        outcomes.dropOld(now: now)
+        fences.age(now: now, requestTimeout: configuration.requestTimeout)
+        superviseMembers(into: &effects)
         nextTick = max(nextTick + configuration.tick, now)
     }
 
     /// Gives Raft the turn's reads and proposals, and carries out what it wants until it wants nothing more.
     private mutating func exchangeWithRaft(into effects: inout Effects) {
-        let deadline = now + configuration.requestTimeout
-        reads.requestIndex(from: &raft, deadline: deadline)
-        proposals.propose(to: &raft, now: now, holdingUntil: deadline)
+        reads.requestIndex(from: &raft, deadline: now + configuration.requestTimeout)
+        if leaseLeadership.isConfirmationWanted { leaseLeadership.confirm(with: &raft, now: now) }
+        proposeToRaft(into: &effects)
         while true {
             raft.takeOutput(into: &output)
             if output.isEmpty { return }
@@ -322,9 +348,12 @@ extension Replica {
             }
             handOverMessages(into: &effects)
             handOverEntries(into: &effects)
-            for state in output.readStates { reads.found(state.index, context: state.context) }
+            for state in output.readStates {
+                if LeaseLeadership.owns(state.context) { leaseLeadership.confirmed(state.context, raft) } else { reads.found(state.index, context: state.context) }
+            }
             apply(into: &effects)
             guard !state.store.backend.isDamaged else { return }
+            if fences.isNew { passFence(into: &effects) }
             finishReads(into: &effects)
             leadershipChanged()
             // A member that starts may have all of its log to apply. What a turn changes stays in memory until its end.
@@ -363,6 +392,9 @@ extension Replica {
     /// What is due without a request: elections, leases that have run out, compactions, and what the cluster needs.
     private mutating func proposeByItself(into effects: inout Effects) {
         campaignIfAlone()
+        requestFence()
+        inheritLeases(into: &effects)
+        beginTransfers(into: &effects)
         expireLeases()
         expireV2Keys()
         compactByItself()

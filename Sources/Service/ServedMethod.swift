@@ -26,6 +26,16 @@ package enum ServedMethod: UInt8, CaseIterable, Sendable {
         }
     }
 
+    /// Whether a proxy may send it as a `TrackedCall`.
+    package var isTrackable: Bool {
+        switch self {
+        case .put, .deleteRange, .txn, .compact, .leaseGrant, .leaseRevoke, .alarm, .authEnable, .authDisable, .userAdd, .userDelete,
+            .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleDelete, .roleGrantPermission, .roleRevokePermission:
+            true
+        default: false
+        }
+    }
+
     package var service: String { String(path.dropFirst().prefix { $0 != "/" }) }
 
     /// Without its service, such as `Put`.

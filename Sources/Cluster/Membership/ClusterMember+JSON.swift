@@ -4,7 +4,8 @@ import EtcdWire
 /// The JSON forms of a member: configuration-change contexts, rows of the bucket `members`, v2 attributes (formats.md §2.7,
 /// §4.2, §8). Each founding member writes these bytes by itself, and they must be equal: the order of the fields is part of the format.
 extension ClusterMember {
-    /// `{"id":N,"peerURLs":[…],"isLearner":true?,"name":"…"?,"clientURLs":[…]?,"endsOnV2":true?}`; etcd does not know the last one.
+    /// `{"id":N,"peerURLs":[…],"isLearner":true?,"name":"…"?,"clientURLs":[…]?,"endsOnV2":true?,"replaces":N?}`; etcd does not know the
+    /// last two.
     package var json: String {
         var json = JSONText()
         json.raw("{\"id\":\(id),\"peerURLs\":")
@@ -19,6 +20,7 @@ extension ClusterMember {
             json.strings(clientURLs)
         }
         if endsOnV2 { json.raw(",\"endsOnV2\":true") }
+        if let replaces { json.raw(",\"replaces\":\(replaces)") }
         json.raw("}")
         return json.text
     }
@@ -53,6 +55,7 @@ package struct MemberDescription: Sendable, Equatable {
     /// Set in a configuration change that makes a learner a voter.
     package var isPromotion = false
     package var endsOnV2 = false
+    package var replaces: UInt64?
 
     package init() {}
 
@@ -66,7 +69,7 @@ package struct MemberDescription: Sendable, Equatable {
     package init(reading reader: inout JSONReader) throws(JSONError) {
         try reader.open()
         var seen: UInt64 = 0
-        while let field = try reader.next("id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2", &seen) {
+        while let field = try reader.next("id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces", &seen) {
             switch field {
             case 0: if let value = try reader.uint64() { id = value }
             case 1: try reader.read(list: &peerURLs)
@@ -74,7 +77,8 @@ package struct MemberDescription: Sendable, Equatable {
             case 3: try reader.read(list: &clientURLs)
             case 4: if let value = try reader.bool() { isLearner = value }
             case 5: if let value = try reader.bool() { isPromotion = value }
-            default: if let value = try reader.bool() { endsOnV2 = value }
+            case 6: if let value = try reader.bool() { endsOnV2 = value }
+            default: replaces = try reader.uint64()
             }
         }
     }
@@ -86,6 +90,7 @@ extension ClusterMember {
             id: MemberID(description.id), name: description.name, peerURLs: description.peerURLs,
             clientURLs: description.clientURLs, isLearner: description.isLearner)
         endsOnV2 = description.endsOnV2
+        replaces = description.replaces.map { MemberID($0) }
     }
 
     /// The member whose v2 attributes have this path (`/0/members/hex(id)/attributes`); nil for any other path.

@@ -11,6 +11,8 @@ package struct ClusterMember: Equatable, Sendable {
     package var isLearner: Bool
     /// It is a Go member of 3.6 or later, which ends when it finds a request of the v2 API in the log. The member's own announcement tells.
     package var endsOnV2 = false
+    /// The voter that was removed so that this member, a spare, takes its place.
+    package var replaces: MemberID?
 
     package init(id: MemberID, name: String, peerURLs: [String], clientURLs: [String] = [], isLearner: Bool = false) {
         self.id = id

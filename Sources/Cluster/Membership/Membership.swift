@@ -39,6 +39,8 @@ package struct Membership: Sendable, Equatable {
 
     package mutating func promote(_ id: MemberID) { members[id]?.isLearner = false }
 
+    package mutating func setReplaced(_ voter: MemberID?, by spare: MemberID) { members[spare]?.replaces = voter }
+
     package mutating func update(_ id: MemberID, peerURLs: [String], isLearner: Bool) {
         members[id]?.peerURLs = peerURLs
         members[id]?.isLearner = isLearner

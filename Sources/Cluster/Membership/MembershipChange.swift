@@ -8,13 +8,15 @@ package enum MembershipChange: Sendable, Equatable {
     case add(ClusterMember)
     case promote(MemberID)
     case remove(MemberID)
+    /// A removal that names the spare which takes the place. etcd ignores the context of a removal.
+    case replace(MemberID, by: MemberID)
     /// `isLearner` is the member's present state. Without it, a learner would become a voter, as in etcd.
     case update(MemberID, peerURLs: [String], isLearner: Bool)
 
     package var member: MemberID {
         switch self {
         case .add(let member): member.id
-        case .promote(let id), .remove(let id), .update(let id, _, _): id
+        case .promote(let id), .remove(let id), .replace(let id, _), .update(let id, _, _): id
         }
     }
 
@@ -24,6 +26,7 @@ package enum MembershipChange: Sendable, Equatable {
         case .add(let member): return member.json
         case .promote(let id): return "{\"id\":\(id),\"peerURLs\":null,\"isPromote\":true}"
         case .remove: return nil
+        case .replace(let id, let spare): return "{\"id\":\(spare),\"replaces\":\(id)}"
         case .update(let id, let peerURLs, let isLearner):
             // Go writes an empty list as null.
             guard !peerURLs.isEmpty else { return "{\"id\":\(id),\"peerURLs\":null\(isLearner ? ",\"isLearner\":true" : "")}" }

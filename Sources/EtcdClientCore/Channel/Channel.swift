@@ -22,6 +22,8 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     package var onAttemptFailed: ((Int, GRPCStatus) -> Void)?
     /// Is called when a connection changes, with words for people.
     package var onConnection: ((Endpoint, String) -> Void)?
+    /// Is called when a member takes calls, before any goes to it.
+    package var onReady: ((Endpoint) -> Void)?
     /// Is called when there may be better members for long calls than theirs.
     package var onLeftOut: (() -> Void)?
 
@@ -83,6 +85,20 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         return links.first { $0.endpoint == endpoint }?.usable?.start(call) ?? false
     }
 
+    /// The connection that `start` would choose, other than these, for a caller whose message depends on the member.
+    package func nextMember(except others: [GRPCClientConnection] = []) -> (connection: GRPCClientConnection, callIndex: UInt64)? {
+        connect()
+        guard let link = rotate(except: others), let connection = link.usable else { return nil }
+        return (connection, link.callIndex)
+    }
+
+    /// What a member has said that tracked calls to it are to name (`TrackedCall.after`).
+    package func note(callIndex: UInt64, of endpoint: Endpoint) { for link in links where link.endpoint == endpoint { link.callIndex = callIndex } }
+
+    package func note(callIndex: UInt64, on connection: GRPCClientConnection) {
+        for link in links where link.isOver(connection) { link.callIndex = callIndex }
+    }
+
     /// Begins to connect to all members, if that has not been done.
     private func connect() {
         guard !isStarted, !isClosed else { return }
@@ -93,7 +109,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
 
     private func startNow(_ call: GRPCClientCall) -> Bool {
         // A connection that refuses a call is not offered again.
-        while let connection = rotate() { if connection.start(call) { return true } }
+        while let connection = rotate(except: [])?.usable { if connection.start(call) { return true } }
         return false
     }
 
@@ -210,18 +226,24 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         (links.filter(\.isLeftOut) + retired).contains { $0.isOver(connection) } && links.contains { !$0.isLeftOut && $0.usable != nil }
     }
 
-    /// The next connection in turn that takes calls. One to a learner only when there is no other, and then one to a member that is left
-    /// out.
-    private func rotate() -> GRPCClientConnection? {
-        let now = Clock.now
-        return next { !$0.isLeftOut && $0.learnerUntil <= now } ?? next { !$0.isLeftOut } ?? next { _ in true }
+    /// The same without members that are no longer listed, where calls may finish.
+    package func isLeftOut(_ connection: GRPCClientConnection?) -> Bool {
+        links.contains { $0.isLeftOut && $0.isOver(connection) } && links.contains { !$0.isLeftOut && $0.usable != nil }
     }
 
-    private func next(where isWanted: (EndpointLink) -> Bool) -> GRPCClientConnection? {
+    /// The next connection in turn that takes calls. One to a learner only when there is no other, and then one to a member that is left
+    /// out.
+    private func rotate(except others: [GRPCClientConnection]) -> EndpointLink? {
+        let now = Clock.now
+        return next(except: others) { !$0.isLeftOut && $0.learnerUntil <= now } ?? next(except: others) { !$0.isLeftOut }
+            ?? next(except: others) { _ in true }
+    }
+
+    private func next(except others: [GRPCClientConnection], where isWanted: (EndpointLink) -> Bool) -> EndpointLink? {
         for _ in links {
             let link = links[nextLink]
             nextLink = (nextLink + 1) % links.count
-            if isWanted(link), let connection = link.usable { return connection }
+            if isWanted(link), link.usable != nil, !others.contains(where: link.isOver) { return link }
         }
         return nil
     }

@@ -14,6 +14,8 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
     var learnerUntil = Instant(nanoseconds: .min)
     /// Other members are better.
     var isLeftOut = false
+    /// Zero if the member tracks no calls.
+    var callIndex: UInt64 = 0
     /// The member is no longer listed.
     private var isRetired = false
 
@@ -114,6 +116,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
         suspectAddresses = []
         lastError = ""
         channel.onConnection?(endpoint, "connected to \(connection.address)")
+        channel.onReady?(endpoint)
         channel.linkIsReady()
     }
 

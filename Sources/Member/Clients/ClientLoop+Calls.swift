@@ -14,32 +14,32 @@ extension ClientLoop: GRPCService {
     func unary(_ stream: StreamHandle, method: UInt8, message: RawSpan, _ metadata: borrowing CallMetadata) {
         let handler = ServedMethod(rawValue: method)!.handler
         guard case .replica(let method) = handler else { return serve(stream, handler, message, metadata) }
-        if metadata.hasLeader, !shared.hasLeader { return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
+        if metadata.hasLeader, !shared.expectsLeader { return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
         link.add(stream, method, message, token: metadata.tokenBytes)
     }
 
     /// Calls that do not go to the replica as they are.
     private func serve(_ stream: StreamHandle, _ handler: MethodHandler, _ message: RawSpan, _ metadata: borrowing CallMetadata) {
-        if shared.isLearner { return server.fail(stream, code: GRPCCode.failedPrecondition, message: Self.refusedAtLearner) }
+        if shared.isMereLearner { return server.fail(stream, code: GRPCCode.failedPrecondition, message: Self.refusedAtLearner) }
         guard case .coordination(let method) = handler else {
             do throws(GRPCStatus) {
                 let answer = handler == .health(.healthList) ? HealthService.servingList : try HealthService.check(message)
                 return server.respond(stream, message: answer)
             } catch { return server.fail(stream, code: error.code, message: error.message) }
         }
-        if metadata.hasLeader, !shared.hasLeader { return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
+        if metadata.hasLeader, !shared.expectsLeader { return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
         coordinated.begin(stream, method, message, token: Bytes(copying: metadata.tokenBytes))
     }
 
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
         let method = ServedMethod(rawValue: method)!
-        if shared.isLearner, method != .snapshot { return server.finish(stream, code: GRPCCode.failedPrecondition, message: Self.refusedAtLearner) }
+        if shared.isMereLearner, method != .snapshot { return server.finish(stream, code: GRPCCode.failedPrecondition, message: Self.refusedAtLearner) }
         guard method != .healthWatch else { return calls.streams[stream] = .healthWatch }
         if method == .watch, shared.isLeftBehind {
             return server.finish(stream, code: GRPCCode.unavailable, message: Etcdserverpb.StatusResponse.diskStalled)
         }
         if metadata.hasLeader {
-            guard shared.hasLeader else { return server.finish(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
+            guard shared.expectsLeader else { return server.finish(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
             calls.leaderBound.insert(stream)
         }
         if !metadata.tokenBytes.isEmpty { calls.tokens[stream] = Bytes(copying: metadata.tokenBytes) }

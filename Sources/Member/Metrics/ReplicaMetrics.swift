@@ -146,6 +146,10 @@ final class ReplicaMetrics: Sendable {
         Row(name: "etcd_server_proposals_failed_total", help: "Writes on which the cluster has not agreed in time.", isCounter: true) {
             Double($0.failedProposals)
         },
+        Row(
+            name: "etcd_swift_proposals_repeated_total", help: "Writes that were lost with a leader or a connection, and so were proposed again.",
+            isCounter: true
+        ) { Double($0.repeatedProposals) },
         Row(name: "etcd_server_read_indexes_failed_total", help: "Rounds of linearizable reads that could not begin.", isCounter: true) {
             Double($0.failedReadIndexes)
         },

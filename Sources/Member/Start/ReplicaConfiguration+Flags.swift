@@ -50,6 +50,10 @@ extension ReplicaConfiguration {
         maxLearners = flags.maxLearners
         maxClusterVersion = flags.maxClusterVersion.flatMap { Version($0 + ".0") }
         autoPromotionDelay = flags.learnerAutoPromotion
+        servesAsLearner = flags.servesAsLearner
+        spareAfter = flags.spareAfter
+        leaderPriority = flags.leaderPriority
+        handsOverWhenSlow = flags.handsOverWhenSlow
         downgradeCheckInterval = flags.downgradeCheckInterval
         initialCorruptCheck = flags.featureGates[.initialCorruptCheck]
         corruptCheckInterval = flags.corruptCheckInterval

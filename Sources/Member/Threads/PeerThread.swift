@@ -199,6 +199,14 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     func link(_ id: MemberID, isUp: Bool) { replica.post(.input(.link(id, isUp: isUp))) }
 
+    func ended(_ id: MemberID) {
+        // Its last messages must not be taken for a sign of life.
+        handOver()
+        replica.post(.input(.ended(id)))
+    }
+
+    func spare(replacing id: MemberID) -> MemberID? { shared.value.members.first { $0.replaces == id }?.id }
+
     func appendsBegin(from id: MemberID) {
         handOver()
         replica.post(.input(.appendsBegin(from: id)))

@@ -41,6 +41,8 @@ struct ReplicaDriver: ~Copyable {
     private var isBusy = false
     private var nextCount = Instant(nanoseconds: 0)
     private var nextLook = Instant(nanoseconds: 0)
+    /// The log's syncs as of the last look.
+    private var syncs: (count: UInt64, seconds: Double) = (0, 0)
     private var departure: Departure
     private var slowLog: SlowLog
     private var isReady = false
@@ -96,10 +98,17 @@ struct ReplicaDriver: ~Copyable {
         if nextLook <= now {
             metrics.replica.update(watchers: replica.busiestWatchers(max: 10))
             replica.setUnixTime(Clock.wallNanoseconds, at: Clock.now)
+            noteSyncTime()
             nextLook = now + .seconds(1)
         }
         _ = inbox.alarm.set(nextDeadline, looksUntil: replica.earlyDeadlinesUntil)
         return true
+    }
+
+    private mutating func noteSyncTime() {
+        let before = exchange(&syncs, with: (metrics.disk.logSync.bucketCounts.reduce(0, +), metrics.disk.logSync.sum))
+        guard syncs.count > before.count else { return }
+        replica.noteSyncTime(.nanoseconds(max(1, Int64((syncs.seconds - before.seconds) / Double(syncs.count - before.count) * 1e9))))
     }
 
     private static var busyInterval: Interval { .milliseconds(1) }

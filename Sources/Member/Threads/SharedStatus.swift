@@ -16,6 +16,7 @@ final class SharedStatus: Sendable {
     private let current = Mutex(ReplicaStatus())
     /// What is asked for with every call, without the lock.
     private let leaderless = Atomic(false)
+    private let electing = Atomic(false)
     private let leftBehind = Atomic(false)
     private let learner = Atomic(false)
     private let leader = Atomic<UInt64>(0)
@@ -27,10 +28,12 @@ final class SharedStatus: Sendable {
     /// No leader for so long that streams which need one are to end.
     var isLeaderless: Bool { leaderless.load(ordering: .relaxed) }
     var isLeftBehind: Bool { leftBehind.load(ordering: .relaxed) }
-    var isLearner: Bool { learner.load(ordering: .relaxed) }
+    var isMereLearner: Bool { learner.load(ordering: .relaxed) }
     var isLeader: Bool { leads.load(ordering: .relaxed) }
     var leaderID: MemberID { MemberID(leader.load(ordering: .relaxed)) }
     var hasLeader: Bool { leader.load(ordering: .relaxed) != 0 }
+    /// Whether calls that require a leader are accepted.
+    var expectsLeader: Bool { hasLeader || electing.load(ordering: .relaxed) }
 
     func update(_ status: ReplicaStatus) {
         let old = current.withLock { current in
@@ -40,7 +43,8 @@ final class SharedStatus: Sendable {
         if old != status.leader { traffic.leaderChanged() }
         leaderless.store(status.isLeaderless, ordering: .relaxed)
         leftBehind.store(status.isLeftBehind, ordering: .relaxed)
-        learner.store(status.isLearner, ordering: .relaxed)
+        electing.store(status.isElecting, ordering: .relaxed)
+        learner.store(status.isMereLearner, ordering: .relaxed)
         leads.store(status.isLeader, ordering: .relaxed)
         leader.store(status.leader.rawValue, ordering: .relaxed)
     }

@@ -23,6 +23,9 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
     private(set) var isUp = false
     /// Where the peer is, as long as the stream is up.
     var peerAddress: String? { isUp ? connection?.serverAddress : nil }
+    private var upSince = Instant(nanoseconds: 0)
+    /// The present dial follows the loss of a stream at once, and so shows whether the peer's process has ended.
+    private var isProbing = false
     private var lastWarning = ""
 
     init(_ link: PeerLink, _ kind: StreamKind) {
@@ -72,6 +75,14 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         delay = afterFailure ? min(delay + delay, limits.redialDelayMax) : limits.redialDelay
     }
 
+    /// A peer that closes each stream as soon as it is open is not dialled faster for that.
+    private func redialAfterLoss() {
+        guard !isStopped, transport.loop.now - upSince >= transport.limits.redialDelay else { return redial(afterFailure: false) }
+        connection = nil
+        isProbing = true
+        timer = transport.loop.schedule(transport.loop.now + .milliseconds(1), self)
+    }
+
     private func setDown() {
         guard isUp else { return }
         isUp = false
@@ -90,6 +101,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
 
     func responseBegan(_ connection: HTTP1ClientConnection, _ response: HTTP1ClientResponse) {
         self.response = response
+        isProbing = false
         guard response.status == 200 else { return }
         guard PeerHeaders.supportsStreams(response.header("x-server-version"), transport.identity) else {
             let version = response.header("x-server-version") ?? "unknown"
@@ -101,6 +113,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         delay = transport.limits.redialDelay
         lastWarning = ""
         isUp = true
+        upSince = transport.loop.now
         heardAt = transport.loop.now
         link.readerChanged(isUp: true)
         if kind == .append { transport.delegate.appendsBegin(from: link.id) }
@@ -147,17 +160,18 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
             return refused(connection)
         }
         lost("EOF")
-        redial(afterFailure: false)
+        redialAfterLoss()
     }
 
     func failed(_ connection: HTTP1ClientConnection, _ failure: HTTP1ClientFailure) {
         if isReading {
             lost(failure.reason)
             if failure.kind != .closed { link.deactivate("read", on: kind.name, failure.reason) }
-            redial(afterFailure: false)
+            redialAfterLoss()
         } else if response != nil {
             refused(connection)
         } else {
+            if exchange(&isProbing, with: false) { link.redialFailed() }
             dialFailed(connection, failure.reason)
         }
     }
@@ -193,7 +207,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         _ = transport.isAnswerOf(link.id, header: { response?.header($0) }, refusal: text)
         switch status {
         case 410:
-            transport.removed(toldBy: link.id)
+            transport.removed(toldBy: link.id, spare: response?.header(PeerHeaders.spareName.lowercased()).flatMap(PeerHeaders.member))
             dialFailed(connection, "the member has been permanently removed from the cluster")
         case 404: dialFailed(connection, "peer \(link.id.hex) failed to find local node \(transport.identity.memberID.hex)")
         case 412 where text == "incompatible version":

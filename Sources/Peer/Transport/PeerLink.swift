@@ -124,6 +124,11 @@ final class PeerLink {
         if before == 0 || readersUp == 0 { transport.delegate.link(id, isUp: readersUp > 0) }
     }
 
+    /// A stream was lost, and no new connection could be made.
+    func redialFailed() {
+        if readersUp == 0, !transport.isClosed { transport.delegate.ended(id) }
+    }
+
     /// Whether the connection from `present` has to stay although the peer seems to dial again, from `address`. The present one comes from where this
     /// member reaches the peer, and the other does not: otherwise anybody could cut the peer off. If the peer has moved, this member's own streams
     /// end before long.

@@ -17,6 +17,7 @@ struct PeerRoute {
         PeerRoute(question: .peerLeaseKeepAlive, verb: "POST", path: "/leases", contentType: "application/protobuf", namesCluster: false),
         PeerRoute(
             question: .peerLeaseTimeToLive, verb: "POST", path: "/leases/internal", contentType: "application/protobuf", namesCluster: false),
+        PeerRoute(question: .peerLeaseDeadlines, verb: "POST", path: "/leases/deadlines", contentType: "application/octet-stream"),
         PeerRoute(question: .peerPromote, verb: "POST", path: "/members/promote/", contentType: "application/json"),
         PeerRoute(question: .peerHashKV, verb: "GET", path: "/members/hashkv", contentType: "application/json"),
         PeerRoute(question: .peerDowngradeEnabled, verb: "GET", path: "/downgrade/enabled", contentType: "text/plain"),

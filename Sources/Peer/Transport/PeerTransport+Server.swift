@@ -94,7 +94,8 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
             if mayLog("rejected \(from.hex)") {
                 logger.warn("rejected stream from remote peer because it was removed", ["remote-peer-id": "\(from.hex)"])
             }
-            return refuse(stream, 410, "removed member", headers)
+            let spare = delegate.spare(replacing: from).map { [(PeerHeaders.spareName, $0.hex)] } ?? []
+            return refuse(stream, 410, "removed member", headers + spare)
         }
         guard let peer = link(to: from) else {
             inquire(request)

@@ -283,8 +283,11 @@ package final class PeerTransport: TimerHandler {
     }
 
     /// A peer reports that this member was removed from the cluster.
-    func removed(toldBy id: MemberID) {
+    func removed(toldBy id: MemberID, spare: MemberID? = nil) {
         guard link(to: id)?.isConfirmed != false else { return }
+        if let spare, mayLog("replaced") {
+            logger.error(Advice.replacedBySpare, ["local-member-id": "\(identity.memberID.hex)", "spare-id": "\(spare.hex)"])
+        }
         if mayLog("removed by \(id.hex)") {
             logger.error(
                 "the member has been permanently removed from the cluster",

@@ -33,6 +33,10 @@ package protocol PeerTransportDelegate: AnyObject {
     func measured(_ id: MemberID, roundTrip: Interval?)
     /// The first of the two streams that this member reads from the other is up, or the last one is lost.
     func link(_ id: MemberID, isUp: Bool)
+    /// Both streams from the member have closed, and its address takes no new connection.
+    func ended(_ id: MemberID)
+    /// The spare that has taken the place of a removed member, if one has.
+    func spare(replacing id: MemberID) -> MemberID?
     /// The member's appends come by a new connection from now on. Some may have gone astray before.
     func appendsBegin(from id: MemberID)
     /// Why a member with this data directory is refused, if it is. `isConfirmed`: the member's own address has named the directory, and not a request
@@ -59,6 +63,8 @@ extension PeerTransportDelegate {
     package func activityChanged(of id: MemberID, isActive: Bool) {}
     package func measured(_ id: MemberID, roundTrip: Interval?) {}
     package func link(_ id: MemberID, isUp: Bool) {}
+    package func ended(_ id: MemberID) {}
+    package func spare(replacing id: MemberID) -> MemberID? { nil }
     package func appendsBegin(from id: MemberID) {}
     package func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? { nil }
     package func told(_ origin: Origin?, by id: MemberID) {}

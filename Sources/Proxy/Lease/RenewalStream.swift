@@ -85,6 +85,12 @@ final class RenewalStream: GRPCClientCallHandler, TimerHandler {
 
     // MARK: The member
 
+    func leaveIfLeftOut() {
+        guard relay.channel.isLeftOut(call?.connection) else { return }
+        call.take()?.cancel()
+        if needsMember { open() }
+    }
+
     private func open() {
         let call = GRPCClientCall(caller.head(method), self)
         self.call = call

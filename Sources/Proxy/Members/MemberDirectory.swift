@@ -70,6 +70,7 @@ final class MemberDirectory: TimerHandler {
     }
 
     func start() {
+        channel.onReady = { [weak self] endpoint in if self?.asked.insert(endpoint).inserted == true { self?.ask(endpoint, Clock.now) } }
         timerFired(0, now: Clock.now)
         guard let records = source.records else { return }
         // Records that cannot be read are no reason to forget the members.
@@ -100,10 +101,13 @@ final class MemberDirectory: TimerHandler {
     // MARK: How the members are
 
     private func ask(_ endpoint: Endpoint, _ now: Instant) {
-        let question = StatusQuestion { [weak self] in self?.answered(endpoint, $0) }
-        // With authentication on, members give their status only to users. That they have no leader they say to all who want one.
+        let question = StatusQuestion { [weak self] state, callIndex in
+            if let callIndex { self?.channel.note(callIndex: callIndex, of: endpoint) }
+            self?.answered(endpoint, state)
+        }
+        // With authentication on, etcd gives its status only to users. That it has no leader it says to all who want one.
         let call = GRPCClientCall(GRPCMethod.status.path, metadata: ["hasleader": "true"], deadline: now + Self.pulse, question)
-        call.send(Etcdserverpb.StatusRequest().encoded())
+        call.send(TrackedCall.statusRequest)
         call.closeSend()
         guard !channel.start(call, at: endpoint) else { return }
         // The proxy has just started, or the member is new.
@@ -229,22 +233,27 @@ final class MemberDirectory: TimerHandler {
 
 /// One question to one member about its status.
 private final class StatusQuestion: GRPCClientCallHandler {
-    private let done: (MemberDirectory.State) -> Void
+    /// With the index for tracked calls, if the member has answered.
+    private let done: (MemberDirectory.State, UInt64?) -> Void
     private var response: Bytes?
 
-    init(_ done: @escaping (MemberDirectory.State) -> Void) { self.done = done }
+    init(_ done: @escaping (MemberDirectory.State, UInt64?) -> Void) { self.done = done }
 
     func received(_ message: Bytes, on call: GRPCClientCall) { response = message }
 
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         guard status.isOK, let response, let answer = try? Etcdserverpb.StatusResponse(decoding: response) else {
-            if status.message == GRPCError.noLeader.text { return done(.leaderless) }
+            if status.message == GRPCError.noLeader.text { return done(.leaderless, nil) }
             let isAway = [GRPCCode.unavailable, GRPCCode.deadlineExceeded, GRPCCode.cancelled].contains(status.code)
-            return done(isAway ? .away : .unknown)
+            return isAway ? done(.away, nil) : done(.unknown, 0)
         }
-        if answer.isLearner { return done(.learner) }
-        if answer.leader == 0 { return done(.leaderless) }
-        if answer.errors.contains(Etcdserverpb.StatusResponse.diskStalled) { return done(.stalled) }
-        done(answer.leader == answer.header?.memberID ? .leads : .follows)
+        done(Self.state(answer), TrackedCall.index(inStatusResponse: response.span))
+    }
+
+    private static func state(_ answer: Etcdserverpb.StatusResponse) -> MemberDirectory.State {
+        if answer.isLearner { return .learner }
+        if answer.leader == 0 { return .leaderless }
+        if answer.errors.contains(Etcdserverpb.StatusResponse.diskStalled) { return .stalled }
+        return answer.leader == answer.header?.memberID ? .leads : .follows
     }
 }

@@ -7,7 +7,8 @@ import EtcdWire
 /// A unary call on its way to a member, over as many attempts as are safe.
 ///
 /// Decides whether another member gets the request after a failure: if the first has certainly not processed it, or if it only reads.
-/// A write that may have run is never sent again. Its owner, the relay, gets the outcome. Loop's thread.
+/// A write that may have run is sent again only when a member has said that it has not and never will (`CallInquiry`). Its owner, the relay, gets
+/// the outcome. Loop's thread.
 final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
     /// Who waits for the answer.
     enum Reader {
@@ -25,6 +26,11 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
     /// Of a shared read: the newest revision that any client had seen when it was sent.
     var revisionBefore: Int64 = 0
     private var call: GRPCClientCall?
+    /// Under which the present attempt was sent, if its member tracks calls.
+    private var tracked: TrackedCall?
+    /// False once a member could not read the request in that form.
+    private var mayTrack = true
+    private var inquiry: CallInquiry?
     private var answer: Bytes?
     /// How the answer that comes in parts reaches its client; nil before the first part.
     private var passage: Passage?
@@ -60,9 +66,19 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         let call = GRPCClientCall(caller.head(method), deadline: deadline, self)
         self.call = call
         call.partsAboveBytes = Self.wholeBytesMax
-        call.send(request)
+        let member = method.isTrackable && mayTrack ? relay.channel.nextMember() : nil
+        tracked = member.flatMap { $0.callIndex == 0 ? nil : TrackedCall(id: relay.nextCallID(), after: $0.callIndex) }
+        call.send(tracked?.message(toRun: request) ?? request)
         call.closeSend()
-        relay.channel.start(call)
+        if member?.connection.start(call) != true { relay.channel.start(call) }
+    }
+
+    /// Gives up a member that does not answer, has no leader or whose disk stalls, if another can take over without an error for the client.
+    func leaveIfLeftOut() {
+        guard let call = inquiry?.call ?? call, !isPartlyAnswered, relay.channel.isLeftOut(call.connection) else { return }
+        let request = request
+        guard tracked != nil || ReadOnlyCalls.permits(method.path, request.span) else { return }
+        call.end(GRPCStatus(code: GRPCCode.unavailable, message: "the member does not answer, or has no leader"))
     }
 
     /// Nobody waits for the answer any more.
@@ -70,6 +86,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         relay.channel.loop.cancel(timer)
         call?.cancel()
         call = nil
+        inquiry.take()?.cancel()
     }
 
     /// The client has taken most of what it had got of a long answer.
@@ -145,9 +162,42 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         let now = relay.channel.loop.now
         let limit = retriesUntil ?? now + Self.patience
         retriesUntil = limit
-        guard now < min(limit, deadline), mayRepeat(status, connection) else { return relay.failed(self, status) }
+        if tracked != nil, let index = TrackedCall.index(inRefusal: status.code, status.message) { return sendAnew(after: index, on: connection) }
+        if tracked != nil, status.code == GRPCCode.internal, status.message.hasPrefix("grpc: error unmarshalling request") {
+            mayTrack = false
+            return start()
+        }
+        guard now < min(limit, deadline) else { return relay.failed(self, status) }
+        guard mayRepeat(status, connection) else { return inquire(after: status, on: connection, until: min(limit, deadline)) }
         // The next attempt goes to another member if there is one, and that may need a moment.
         timer = relay.channel.loop.schedule(now + .milliseconds(10), self)
+    }
+
+    /// It is certain that the last attempt was not run.
+    private func sendAnew(after index: UInt64, on connection: GRPCClientConnection) {
+        relay.channel.note(callIndex: index, on: connection)
+        let now = relay.channel.loop.now
+        guard now < retriesUntil ?? .distantFuture else {
+            return relay.failed(self, GRPCStatus(code: GRPCCode.unavailable, message: GRPCError.timeout.text))
+        }
+        timer = relay.channel.loop.schedule(now + .milliseconds(1), self)
+    }
+
+    private func inquire(after status: GRPCStatus, on connection: GRPCClientConnection, until limit: Instant) {
+        // A member that says this has waited for the cluster already.
+        let hasWaited = status.message.hasPrefix(GRPCError.timeout.text) || status.message == GRPCError.noLeader.text
+        guard let tracked, status.code == GRPCCode.unavailable, !hasWaited else { return relay.failed(self, status) }
+        inquiry = CallInquiry(relay.channel, caller.head(method), about: tracked, lostOn: connection, deadline: limit) { [self] outcome, connection in
+            inquiry = nil
+            if outcome != .unknown { relay.metrics.recoveredCalls.add() }
+            switch (outcome, connection) {
+            case (.answered(let response), _): relay.answered(self, response, trailers: [:])
+            case (.failed(let code, let text), _): relay.failed(self, GRPCStatus(code: code, message: text))
+            case (.notRun(let index), let connection?): sendAnew(after: index, on: connection)
+            case (.notRun, nil), (.unknown, _): relay.failed(self, status)
+            }
+        }
+        inquiry?.start()
     }
 
     private func mayRepeat(_ status: GRPCStatus, _ connection: GRPCClientConnection) -> Bool {

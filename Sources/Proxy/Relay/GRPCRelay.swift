@@ -27,7 +27,16 @@ final class GRPCRelay: GRPCService, TimerHandler {
     private let watchMetrics: WatchMetrics
     let namespace: Namespace?
     /// Set once, right after `init`: the server needs its services.
-    var server: HTTPServer! { didSet { watches = makeWatches() } }
+    var server: HTTPServer! {
+        didSet {
+            watches = makeWatches()
+            let moveWatches = channel.onLeftOut
+            channel.onLeftOut = { [unowned self] in
+                moveWatches?()
+                leaveMembers()
+            }
+        }
+    }
     private var watches: WatchRelay!
     private let table = ServiceTable()
     private let methods = RelayedMethod.all()
@@ -42,6 +51,8 @@ final class GRPCRelay: GRPCService, TimerHandler {
 
     /// Nil without `--resolver-prefix`.
     private let registration: ProxyRegistration?
+
+    private var lastCallID = TrackedCall.ID(proxy: Entropy.number(), number: 0)
 
     // Of the reads.
     var reads = SharedReads()
@@ -82,6 +93,23 @@ final class GRPCRelay: GRPCService, TimerHandler {
             [unowned self] stream, revision in
             note(revision, seenBy: ClientTable.host(of: stream, server))
         }
+    }
+
+    /// Calls do not wait for a member that is left out.
+    private func leaveMembers() {
+        for call in open.values {
+            switch call {
+            case .forwarded(let call): call.leaveIfLeftOut()
+            case .read(let read): reads[read]?.call?.leaveIfLeftOut()
+            case .stream, .renewals, .watch: break
+            }
+        }
+        for renewals in renewalStreams.values { renewals.leaveIfLeftOut() }
+    }
+
+    func nextCallID() -> TrackedCall.ID {
+        lastCallID.number += 1
+        return lastCallID
     }
 
     // MARK: Calls
@@ -178,6 +206,8 @@ final class GRPCRelay: GRPCService, TimerHandler {
             server.fail(stream, code: GRPCCode.permissionDenied, message: "this proxy lets only reads pass, and \(name) is none here")
             return nil
         }
+        // A proxy in front of this one gets the ordinary status, and so tracks no calls: this one does.
+        if method.number == ServedMethod.status.rawValue, TrackedCall.isStatusRequest(message) { return Bytes() }
         guard let namespace, let kind = method.request else { return Bytes(copying: message) }
         do throws(WireError) { return try namespace.translated(message, as: kind, .request) } catch {
             server.fail(stream, code: GRPCCode.internal, message: "grpc: error unmarshalling request: \(error)")

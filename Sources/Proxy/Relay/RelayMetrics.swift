@@ -5,10 +5,13 @@ struct RelayMetrics {
     let cacheKeys: Gauge
     let cacheHits: Gauge
     let cacheMisses: Gauge
+    let recoveredCalls: Counter
 
     init(_ registry: MetricsRegistry) {
         cacheKeys = registry.gauge("etcd_grpc_proxy_cache_keys_total", help: "Answers to serializable reads that are kept now.")
         cacheHits = registry.gauge("etcd_grpc_proxy_cache_hits_total", help: "Serializable reads that were answered from memory.")
         cacheMisses = registry.gauge("etcd_grpc_proxy_cache_misses_total", help: "Serializable reads for which a member had to be asked.")
+        recoveredCalls = registry.counter(
+            "etcd_swift_proxy_calls_recovered_total", help: "Writes whose member was lost, and whose outcome another member has told.")
     }
 }

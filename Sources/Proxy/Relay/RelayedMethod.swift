@@ -19,12 +19,15 @@ final class RelayedMethod: Sendable {
     /// How the messages hold keys; nil: not at all, or as the cluster sees them.
     let request: KeyedMessage?
     let response: KeyedMessage?
+    /// Members can tell its outcome (`TrackedCall`): it becomes one entry of the log.
+    let isTrackable: Bool
 
     private init(number: UInt8, path: String) {
         self.number = number
         self.path = path
         handling = Self.handling(path)
         (request, response) = Self.keys(path)
+        isTrackable = ServedMethod(rawValue: number)?.isTrackable ?? false
     }
 
     /// By number; nil where there is no such method.

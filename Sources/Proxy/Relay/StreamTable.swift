@@ -4,6 +4,8 @@ import EtcdHTTP
 struct StreamTable<Value> {
     private var entries: [(stream: StreamHandle, value: Value)?] = []
 
+    var values: [Value] { entries.compactMap { $0?.value } }
+
     subscript(stream: StreamHandle) -> Value? {
         get {
             guard stream.slot < entries.count, let entry = entries[stream.slot], entry.stream == stream else { return nil }

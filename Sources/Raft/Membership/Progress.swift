@@ -43,6 +43,10 @@ struct Progress: Sendable {
     var inflight: InflightWindow
     /// A message arrived from this member since the last quorum check.
     var isRecentlyActive = false
+    /// Ticks since its last answer, or since this member became leader.
+    var silentTicks = 0
+    /// What it has last said to this leader.
+    var report = MemberReport()
     /// The last read round that this member confirmed.
     var readAcknowledged: UInt64 = 0
     /// The commit index last sent in an append.
@@ -67,6 +71,11 @@ struct Progress: Sendable {
         case .replicate: inflight.isFull
         case .snapshot: true
         }
+    }
+
+    mutating func noteAnswer() {
+        isRecentlyActive = true
+        silentTicks = 0
     }
 
     private mutating func enter(_ state: State) {
@@ -151,6 +160,8 @@ struct Progress: Sendable {
     /// A new leader does not know the followers' logs yet (Raft §5.3).
     mutating func reset(next: LogIndex) {
         precondition(next > .zero)
+        silentTicks = 0
+        report = MemberReport()
         enter(.probe)
         match = .zero
         confirmedMatch = .zero

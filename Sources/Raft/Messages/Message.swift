@@ -23,14 +23,14 @@ package enum MessageKind: UInt8, Sendable, CaseIterable {
 ///
 /// | kind | fields |
 /// | --- | --- |
-/// | proposal | entries (term and index unset); term is zero |
+/// | proposal | entries (term and index unset); term is zero, unless it is fenced (`RaftNode+Fences.swift`) |
 /// | append | logTerm and index: the entry before `entries`; commit |
 /// | appendResponse | index: last entry known to match, or with `reject` the refused index, rejectHint and logTerm: where to look next |
 /// | vote, preVote | index and logTerm of the candidate's last entry; context: `CampaignTransfer` if the leader requested the election |
 /// | voteResponse, preVoteResponse | reject; index (= commit) and logTerm: the voter's last committed entry (zero from etcd) |
 /// | snapshot | snapshot |
-/// | heartbeat | commit; context: of a read round, to be echoed |
-/// | heartbeatResponse | context |
+/// | heartbeat | commit; context: of a read round, to be echoed; index: the last fence (zero from etcd) |
+/// | heartbeatResponse | context; index, commit and rejectHint: a `MemberReport` (zero from etcd) |
 /// | transferLeader | from: the future leader |
 /// | readIndex | entries[0].data: the request's context; term is zero |
 /// | readIndexResponse | index: read at this applied index or later; entries[0].data |
@@ -38,7 +38,7 @@ package struct Message: Sendable, Equatable {
     package var kind: MessageKind
     package var from: MemberID
     package var to: MemberID
-    /// Zero in proposal and readIndex, which are not bound to a term.
+    /// Zero in readIndex and in ordinary proposals, which are not bound to a term.
     package var term: Term
     package var logTerm: Term
     package var index: LogIndex

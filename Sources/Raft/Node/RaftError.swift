@@ -14,6 +14,8 @@ package enum RaftError: Error, Equatable, Sendable {
     case invalidConfigurationChange(String)
     case malformedConfigurationChange(String)
     case tooManyReads(max: Int)
+    /// A fenced proposal names an index before this fence.
+    case fenceNotApplied(at: LogIndex)
 
     // The recovered state contradicts itself.
     case recoveredEntriesNotConsecutive(expected: LogIndex, found: LogIndex)
@@ -39,6 +41,7 @@ extension RaftError: CustomStringConvertible {
         case .invalidConfigurationChange(let why): "the membership change is not possible: \(why)"
         case .malformedConfigurationChange(let why): "a membership change could not be decoded: \(why)"
         case .tooManyReads(let max): "\(max) linearizable reads are already waiting; try again"
+        case .fenceNotApplied(let index): "the fence at log index \(index) is not yet applied; try again after it"
         case .recoveredEntriesNotConsecutive(let expected, let found):
             "the log has entry \(found) where \(expected) should be; restore this member from its peers or from a backup"
         case .recoveredTermsDescend(let index):

@@ -23,10 +23,12 @@ extension RaftNode {
         startElection(configuration.preVote ? .preElection : .election)
     }
 
+    /// Votes are counted in the applied configuration, so every committed change must be applied first (thesis §4).
+    var mayCampaign: Bool { role != .leader && isPromotable && !log.hasConfigurationChange(after: log.applied, through: log.committed) }
+
     mutating func startElection(_ campaign: Campaign) {
-        guard role != .leader, isPromotable else { return }
-        // Votes are counted in the applied configuration, so every committed change must be applied first (thesis §4).
-        guard !log.hasConfigurationChange(after: log.applied, through: log.committed) else { return }
+        guard mayCampaign else { return }
+        campaignedByTransfer = campaign == .transfer
         switch campaign {
         case .preElection: becomePreCandidate()
         case .election, .transfer: becomeCandidate()
@@ -38,10 +40,11 @@ extension RaftNode {
         }
     }
 
-    private mutating func requestVotes(_ campaign: Campaign) {
+    /// Asks the voters that have not answered.
+    mutating func requestVotes(_ campaign: Campaign) {
         let isPre = campaign == .preElection
         let last = log.last
-        for position in membership.members.indices where membership[position].isElectable && membership[position].id != id {
+        for position in membership.members.indices where membership[position].isElectable && membership[position].ballot == .missing {
             send(
                 Message(
                     isPre ? .preVote : .vote, to: membership[position].id, term: isPre ? term.next : term, logTerm: last.term,
@@ -68,7 +71,7 @@ extension RaftNode {
         case .won: electionWon()
         // Stays in the term with a new random timeout, because another candidate may still win the term.
         case .lost: becomeFollower(term: term, leader: .zero)
-        case .pending: break
+        case .pending: repeatSplitElection()
         }
     }
 
@@ -79,6 +82,7 @@ extension RaftNode {
         let isFree = vote == message.from || (vote == .zero && leader == .zero) || (isPre && message.term > term)
         let candidate = LogPosition(index: message.index, term: message.logTerm)
         let granted = isFree && log.isUpToDate(candidate: candidate) && candidate.isUpToDate(with: retained?.last ?? .zero)
+        if isPre, !answersPreVote(of: Succession.Candidate(id: message.from, last: candidate), isGranted: granted) { return }
         if granted && !isPre {
             electionElapsed = 0
             vote = message.from
@@ -116,6 +120,9 @@ extension RaftNode {
             send(Message(.transferLeader, from: target, to: leader, term: term))
         }
     }
+
+    /// Ends a transfer to `target`, which cannot take over, so that proposals are accepted again.
+    package mutating func cancelTransfer(to target: MemberID) { if transferee == target { transferee = .zero } }
 
     mutating func beginTransfer(to target: MemberID) {
         precondition(role == .leader)

@@ -79,6 +79,7 @@ extension RaftNode {
 
     mutating func handleHeartbeat(_ message: borrowing Message) {
         precondition(role == .follower)
+        if isStepConfirmed, message.index != .zero { lastFencedTerm = term }
         #if PLANTED_BUGS
             if PlantedBug.isActive(.commitBeyondLogBelieved), message.commit > log.lastIndex { _ = log.commit(to: log.lastIndex) }
         #endif
@@ -91,7 +92,13 @@ extension RaftNode {
             return refuse(message, .commitBeyondLog(commit: message.commit, last: log.lastIndex))
         }
         _ = log.commit(to: message.commit)
-        send(Message(.heartbeatResponse, to: message.from, term: term, context: message.context))
+        answerHeartbeat(of: message.from, context: message.context)
+    }
+
+    private mutating func answerHeartbeat(of leader: MemberID, context: Bytes) {
+        var response = Message(.heartbeatResponse, to: leader, term: term, context: context)
+        if lastFencedTerm == term { report.write(toHeartbeatResponse: &response) }
+        send(response)
     }
 
     mutating func handleSnapshot(_ message: borrowing Message) {
@@ -140,7 +147,7 @@ extension RaftNode {
         guard isValid(snapshot, message) else { return }
         if log.term(at: snapshot.metadata.index) != snapshot.metadata.term { offered = (snapshot, 4 * configuration.electionTicks) }
         // An acknowledgement of this member's own log would make the leader send a snapshot again.
-        send(Message(.heartbeatResponse, to: message.from, term: term))
+        answerHeartbeat(of: message.from, context: Bytes())
     }
 
     /// The position of the snapshot that waits for its leader's confirmation.

@@ -5,7 +5,7 @@ extension RaftNode {
     mutating func handleAppendResponse(_ message: borrowing Message) {
         precondition(role == .leader)
         guard let position = membership.position(of: message.from) else { return }
-        membership[position].isRecentlyActive = true
+        membership[position].noteAnswer()
         if message.reject { return handleRejection(message, position) }
         guard message.index <= log.lastIndex else {
             return refuse(message, .acknowledgesBeyondLog(index: message.index, last: log.lastIndex))
@@ -40,7 +40,8 @@ extension RaftNode {
     mutating func handleHeartbeatResponse(_ message: borrowing Message) {
         precondition(role == .leader)
         guard let position = membership.position(of: message.from) else { return }
-        membership[position].isRecentlyActive = true
+        membership[position].noteAnswer()
+        if isStepConfirmed { membership[position].report = MemberReport(heartbeatResponse: message) }
         membership[position].isProbeSent = false
         // The answers may have been lost. Freeing one slot allows another message, whose answer shows how far the follower is.
         if membership[position].inflight.isFull { membership[position].inflight.removeFirst() }
@@ -69,7 +70,7 @@ extension RaftNode {
         for position in membership.members.indices where membership[position].id != id {
             // Limited to what the follower itself has acknowledged (Raft §5.3), because a heartbeat doesn't check that the logs agree.
             let commit = Swift.min(membership[position].confirmedMatch, log.committed)
-            send(Message(.heartbeat, to: membership[position].id, term: term, commit: commit, context: context))
+            send(Message(.heartbeat, to: membership[position].id, term: term, index: lastFence, commit: commit, context: context))
         }
     }
 

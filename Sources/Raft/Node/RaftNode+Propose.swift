@@ -77,7 +77,8 @@ extension RaftNode {
         if !isJoint && change.changes.isEmpty { throw .configurationIsNotJoint }
     }
 
-    private mutating func forward(_ entries: [Entry]) throws(RaftError) -> Proposed {
+    /// `index`: makes it a fenced proposal.
+    mutating func forward(_ entries: [Entry], after index: LogIndex? = nil) throws(RaftError) -> Proposed {
         guard leader != .zero else { throw .noLeader }
         precondition(leader != id)
         var start = 0
@@ -88,14 +89,17 @@ extension RaftNode {
                 bytes += entries[end].data.count + Entry.overheadBytes
                 end += 1
             }
-            send(Message(.proposal, to: leader, entries: Array(entries[start..<end])))
+            var message = Message(.proposal, to: leader, entries: Array(entries[start..<end]))
+            if let index { message.fence(after: index, in: term) }
+            send(message)
             start = end
         }
         return .forwarded(to: leader)
     }
 
-    /// Handles a proposal from another member. It is held while no leader accepts it. If it is lost, its proposer times out.
+    /// Handles a proposal from another member. It is held while no leader accepts it. A fenced one is never passed on.
     mutating func handleProposal(_ message: borrowing Message) {
+        if message.isFencedProposal, !isWithinFence(message) { return }
         switch role {
         case .follower: if leader == .zero { held.add(message, ticks: heldTicks) } else { relay(message) }
         case .preCandidate, .candidate: held.add(message, ticks: heldTicks)

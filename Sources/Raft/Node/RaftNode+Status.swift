@@ -19,6 +19,9 @@ package struct MemberStatus: Sendable, Equatable {
     /// A message arrived from this member since the last quorum check.
     package var isRecentlyActive: Bool
     package var inflightMessages: Int
+    /// Ticks since its last answer, or since this member became leader.
+    package var silentTicks: Int
+    package var report: MemberReport
 
     init(_ progress: Progress) {
         id = progress.id
@@ -34,6 +37,8 @@ package struct MemberStatus: Sendable, Equatable {
             }
         isRecentlyActive = progress.isRecentlyActive
         inflightMessages = progress.inflight.count
+        silentTicks = progress.silentTicks
+        report = progress.report
     }
 }
 
@@ -66,6 +71,9 @@ extension RaftNode {
             }
         }
     }
+
+    /// Leader: a membership change may be in the log and not applied.
+    package var hasPendingChange: Bool { pendingChange > log.applied }
 
     /// What the log takes in memory.
     package var logBytes: Int { log.bytes }

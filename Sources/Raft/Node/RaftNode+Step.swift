@@ -34,7 +34,7 @@ extension RaftNode {
             refuse(message, .outOfRange)
             return false
         }
-        guard message.logTerm <= message.term else {
+        guard message.logTerm <= message.term || message.isFencedProposal else {
             refuse(message, .logTermAfterTerm)
             return false
         }
@@ -178,6 +178,8 @@ extension RaftNode {
             leader = message.from
             electionElapsed = 0
         }
+        leaderMessages &+= 1
+        succession = nil
         switch message.kind {
         case .append: handleAppend(message)
         case .heartbeat: handleHeartbeat(message)

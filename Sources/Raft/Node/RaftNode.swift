@@ -41,6 +41,18 @@ package struct RaftNode: ~Copyable {
     /// Leader: no other membership change is accepted before this entry is applied. May be later than the last change.
     var pendingChange = LogIndex.zero
 
+    /// Leader: its last entry without data.
+    var lastFence = LogIndex.zero
+    /// The last term whose leader, another member, has said that it keeps fences.
+    package internal(set) var lastFencedTerm = Term.zero
+    /// Counts the messages of leaders, so that the caller can tell how long there has been none.
+    package internal(set) var leaderMessages: UInt64 = 0
+    var succession: Succession?
+    /// Whether the leader before asked for this member's last election.
+    package internal(set) var campaignedByTransfer = false
+    /// What this member tells its leader.
+    package var report = MemberReport()
+
     var reads: ReadBarriers
     var held = HeldProposals()
 
@@ -93,6 +105,8 @@ package struct RaftNode: ~Copyable {
     package var isLeader: Bool { role == .leader }
     /// Its store is lost, and no snapshot has come yet.
     package var needsSnapshot: Bool { retained != nil }
+    /// No other member has a vote.
+    package var isOnlyVoter: Bool { membership.isAlone(id) }
     package var confState: ConfState { membership.confState }
     package var hardState: HardState { HardState(term: term, vote: vote, commit: log.committed) }
     var softState: SoftState { SoftState(leader: leader, role: role, term: term) }
@@ -118,6 +132,7 @@ package struct RaftNode: ~Copyable {
         retryReads()
         held.tick()
         tickOffered()
+        tickSuccession()
         switch role {
         case .leader: tickLeader()
         case .follower, .preCandidate, .candidate:
@@ -134,6 +149,7 @@ package struct RaftNode: ~Copyable {
     }
 
     private mutating func tickLeader() {
+        for position in membership.members.indices where membership[position].id != id { membership[position].silentTicks += 1 }
         if electionElapsed >= configuration.electionTicks {
             electionElapsed = 0
             if configuration.checkQuorum && !membership.takeQuorumActive(id) {
@@ -159,6 +175,7 @@ package struct RaftNode: ~Copyable {
         if newTerm > term {
             term = newTerm
             vote = .zero
+            succession?.preferred = nil
         }
         leader = .zero
         electionElapsed = 0
@@ -198,17 +215,21 @@ package struct RaftNode: ~Copyable {
         reset(term: term)
         role = .leader
         leader = id
+        succession = nil
         for position in membership.members.indices { membership[position].reset(next: log.lastIndex.next) }
         // One of the entries not yet applied may be a membership change; searching for it is not worth the cost.
         pendingChange = log.lastIndex
         noteOwnProgress()
         // Raft §8: a new leader learns what is committed by committing an entry of its own term.
         append(kind: .normal, data: Bytes())
+        // The followers learn that this leader keeps fences before they forward anything.
+        broadcastHeartbeat()
     }
 
     mutating func append(kind: EntryKind, data: Bytes) {
         precondition(role == .leader)
         log.append(Entry(term: term, index: log.lastIndex.next, kind: kind, data: data))
+        if kind == .normal, data.isEmpty { lastFence = log.lastIndex }
     }
 
     /// The leader counts its own entries only when they are durable, as it does for other members.

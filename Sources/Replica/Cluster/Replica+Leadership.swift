@@ -10,12 +10,14 @@ import Storage
 struct Leadership {
     /// The last known leader.
     var last = MemberID.zero
+    /// The one before that.
+    var previous = MemberID.zero
     /// When this member learnt of that leader.
     var knownSince: Instant?
     /// Since when no leader is known. Nil while there is one.
     var lostAt: Instant?
     /// Clients that wait until a member leads.
-    var transfers: [(waiter: WaitingClient, target: MemberID)] = []
+    var transfers: [(waiter: WaitingClient, target: MemberID, hasBegun: Bool)] = []
     /// Whether the cluster knows this member's name and client URLs.
     var isAnnounced = false
     let startedAt: Instant
@@ -47,10 +49,10 @@ extension Replica {
     mutating func leadershipChanged() {
         if let state = output.softState { note(state) }
         if !raft.isLeader {
-            if state.lessor.isPrimary { state.lessor.demote() }
+            if state.lessor.isPrimary { giveUpLeases() }
         } else if !state.lessor.isPrimary, state.appliedTerm == raft.term {
             // Not earlier: entries of former leaders may change how long a lease lasts.
-            state.lessor.promote(extension: configuration.electionTimeout, now: now)
+            takeOverLeases()
         }
         precondition(raft.isLeader || !state.lessor.isPrimary, "only the leader keeps the deadlines of leases")
     }
@@ -62,7 +64,12 @@ extension Replica {
         }
         leadership.lostAt = nil
         guard state.leader != leadership.last else { return }
-        leadership.last = state.leader
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.writeProposedTwice) { _ = proposals.holdLost(fence: .zero, of: raft.term) { _ in false } }
+        #endif
+        leaseCalls.askAgain(now: now)
+        monitors.promotions.askAgain(now: now)
+        (leadership.previous, leadership.last) = (leadership.last, state.leader)
         leadership.knownSince = now
         counted.leaderChanges += 1
     }
@@ -81,17 +88,26 @@ extension Replica {
         guard raft.isLeader else { throw .notLeader }
         let target = MemberID(message.targetID)
         guard let member = state.membership[target], !member.isLearner else { throw .badLeaderTransferee }
-        let waiter = client(of: request, batch.loop)
-        if target != configuration.memberID {
-            do throws(RaftError) { try raft.transferLeadership(to: target) } catch { throw .badLeaderTransferee }
+        leadership.transfers.append((client(of: request, batch.loop), target, hasBegun: target == configuration.memberID))
+    }
+
+    /// Part of every turn.
+    mutating func beginTransfers(into effects: inout Effects) {
+        guard !leadership.transfers.isEmpty, !isInheritingLeases else { return }
+        for (waiter, target, hasBegun) in exchange(&leadership.transfers, with: []) {
+            do throws(RaftError) {
+                if !hasBegun { try raft.transferLeadership(to: target) }
+                leadership.transfers.append((waiter, target, hasBegun: true))
+            } catch {
+                effects.responses[Int(waiter.loop)].fail(waiter.ticket, error == .noLeader ? .notLeader : .badLeaderTransferee)
+            }
         }
-        leadership.transfers.append((waiter, target))
     }
 
     /// Answers the clients whose transfer is complete or took too long.
     mutating func finishTransfers(into effects: inout Effects) {
         guard !leadership.transfers.isEmpty else { return }
-        for (waiter, target) in leadership.transfers {
+        for (waiter, target, _) in leadership.transfers {
             let responses = effects.responses[Int(waiter.loop)]
             if raft.leader == target {
                 // etcd answers without a header.
@@ -109,7 +125,7 @@ extension Replica {
     package mutating func handOver() -> Bool {
         guard raft.isLeader else { return false }
         let candidates = raft.memberStatuses.filter { $0.id != configuration.memberID && !$0.isLearner && $0.isRecentlyActive }
-        guard let best = candidates.max(by: { $0.match < $1.match }) else { return false }
+        guard let best = candidates.max(by: { ($0.match, $0.report.priority) < ($1.match, $1.report.priority) }) else { return false }
         do throws(RaftError) { try raft.transferLeadership(to: best.id) } catch { return false }
         return true
     }
@@ -120,6 +136,7 @@ extension Replica {
             state.membership.removed.contains(configuration.memberID)
         {
             leadership.stopsAt = now + configuration.tick.scaled(by: 10)
+            if state.membership.sorted.contains(where: { $0.replaces == configuration.memberID }) { effects.errors.append(Advice.replacedBySpare) }
         }
         guard let time = leadership.stopsAt, time <= now else { return }
         leadership.stopsAt = .distantFuture

@@ -31,6 +31,7 @@ extension Replica {
         if refusal != nil { applyNothing(id: change.id, entry, into: &effects) }
         if refusal == nil, let logged { state.apply(logged, at: entry.index) }
         guard !state.isReplayed(entry.index) else { return }
+        if refusal == nil, let logged { state.noteSpares(after: logged, context: change.context) }
         if raft.confState != before { state.storeConfiguration(raft.confState) }
         if refusal == nil, case .remove(let id)? = logged { monitors.link(id, isUp: false, now: now) }
         guard let waiter = proposals.take(change.id) else { return }

@@ -138,7 +138,7 @@ extension MembershipChange {
         switch self {
         case .add(let member): .init(member.isLearner ? .addLearner : .addVoter, member.id)
         case .promote(let id): .init(.addVoter, id)
-        case .remove(let id): .init(.removeMember, id)
+        case .remove(let id), .replace(let id, _): .init(.removeMember, id)
         case .update(let id, _, _): .init(.updateMember, id)
         }
     }
@@ -166,7 +166,7 @@ extension ResponseBuilder {
 extension RequestMethod {
     var isFromPeer: Bool {
         switch self {
-        case .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerPromote, .peerHashKV, .peerDowngradeEnabled, .peerVersion: true
+        case .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV, .peerDowngradeEnabled, .peerVersion: true
         default: false
         }
     }

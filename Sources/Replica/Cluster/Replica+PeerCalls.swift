@@ -12,6 +12,8 @@ enum PeerCallPurpose {
     case v2(round: UInt64)
     /// The number of a `ForwardedLeaseCall`.
     case lease(UInt64)
+    /// The term whose deadlines are asked for.
+    case leaseDeadlines(Term)
     /// The number of the leader's `VersionMonitor.Round`.
     case version(round: UInt64)
     /// The number of a pending promotion.
@@ -50,6 +52,7 @@ extension Replica {
     private mutating func peerAnswered(_ purpose: PeerCallPurpose, from member: MemberID, _ answer: PeerAnswer, into effects: inout Effects) {
         switch purpose {
         case .lease(let question): leaseAnswered(question, answer, into: &effects)
+        case .leaseDeadlines(let term): leaseDeadlinesAnswered(of: term, answer)
         case .v2(let round): v2Answered(round, from: member, answer, into: &effects)
         case .version(let round): versionAnswered(round, from: member, answer)
         case .promotion(let promotion): promotionAnswered(promotion, answer, into: &effects)

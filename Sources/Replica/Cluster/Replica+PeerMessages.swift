@@ -28,7 +28,8 @@ extension Replica {
         accepted.entries.removeAll()
         for entry in message.entries {
             do throws(CallError) {
-                try check(forwarded: entry, from: message.from)
+                let isFence = message.isFencedProposal && entry.kind == .normal && entry.data.isEmpty
+                if !isFence { try check(forwarded: entry, from: message.from) }
                 accepted.entries.append(entry)
             } catch {
                 warnOfPeer("refused a proposal in the name of member \(message.from.hex): \(error.text)", into: &effects)

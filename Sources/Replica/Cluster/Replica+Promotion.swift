@@ -25,7 +25,8 @@ extension Replica {
     }
 
     private mutating func beginPromotion(of id: MemberID, _ waiter: WaitingClient, token: Bytes = Bytes()) {
-        monitors.promotions.underWay[monitors.promotions.next] = .init(member: id, waiter: waiter, token: token, nextAttempt: now)
+        let isLearner = state.membership[id]?.isLearner == true
+        monitors.promotions.underWay[monitors.promotions.next] = .init(member: id, waiter: waiter, token: token, wasLearner: isLearner, nextAttempt: now)
         monitors.promotions.next += 1
     }
 
@@ -33,10 +34,13 @@ extension Replica {
     mutating func continuePromotions(into effects: inout Effects) {
         guard !monitors.promotions.underWay.isEmpty else { return }
         for (number, promotion) in monitors.promotions.underWay.sorted(by: { $0.key < $1.key }) {
-            if promotion.waiter.deadline <= now {
+            if promotion.mayBeDone, promotion.wasLearner, state.membership[promotion.member]?.isLearner == false {
+                monitors.promotions.underWay[number] = nil
+                answerChange(promotion.waiter, added: nil, into: &effects)
+            } else if promotion.waiter.deadline <= now {
                 monitors.promotions.underWay[number] = nil
                 effects.responses[Int(promotion.waiter.loop)].fail(promotion.waiter.ticket, promotion.waiter.method, .timeout)
-            } else if let attempt = promotion.nextAttempt, attempt <= now {
+            } else if let attempt = promotion.nextAttempt, attempt <= now, !promotion.mayBeDone || state.appliedTerm == raft.term {
                 attemptPromotion(number, promotion, into: &effects)
             }
         }
@@ -66,6 +70,7 @@ extension Replica {
                 monitors.promotions.underWay[number]?.nextAttempt = now + PendingPromotions.retry
             }
         case .unreachable:
+            monitors.promotions.underWay[number]?.mayBeDone = true
             monitors.promotions.underWay[number]?.nextAttempt = now + PendingPromotions.retry
         }
     }
@@ -111,7 +116,7 @@ extension Replica {
             return
         }
         let learners = state.membership.learners.compactMap { member -> AutoPromotion.Sighting? in
-            guard let status = raft.memberStatus(of: member.id) else { return nil }
+            guard let status = raft.memberStatus(of: member.id), status.report.spareAfter == .zero else { return nil }
             // Raft resets its notion of activity with every check of the quorum.
             let isActive = monitors.connectedSince[member.id] != nil || status.isRecentlyActive
             return .init(
@@ -155,6 +160,10 @@ struct PendingPromotions {
         var waiter: WaitingClient
         /// The client's.
         var token: Bytes
+        /// When the client asked.
+        var wasLearner: Bool
+        /// A leader was asked, and its answer is lost.
+        var mayBeDone = false
         /// When the leader is asked next. Nil while its answer is awaited.
         var nextAttempt: Instant?
     }
@@ -163,4 +172,14 @@ struct PendingPromotions {
     var next: UInt64 = 1
 
     static let retry = Interval.milliseconds(500)
+
+    /// Another member leads. As `ForwardedLeaseCalls.askAgain`.
+    mutating func askAgain(now: Instant) {
+        for (_, var promotion) in exchange(&underWay, with: [:]).sorted(by: { $0.key < $1.key }) {
+            if promotion.nextAttempt == nil { promotion.mayBeDone = true }
+            promotion.nextAttempt = now
+            underWay[next] = promotion
+            next += 1
+        }
+    }
 }

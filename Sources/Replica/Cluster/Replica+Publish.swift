@@ -26,6 +26,7 @@ struct StatusSources: Equatable {
     var leader: MemberID
     var isLeader: Bool
     var term: Term
+    var isElecting: Bool
     var isLeaderless: Bool
     var isDiskStalled: Bool
     var isLeftBehind: Bool
@@ -56,7 +57,7 @@ extension Replica {
 
     mutating func publishStatus(into effects: inout Effects) {
         let sources = StatusSources(
-            leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isLeaderless: isLeaderless,
+            leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isElecting: isElecting, isLeaderless: isLeaderless,
             isDiskStalled: disk.isStalled || disk.isDatabaseStalled, isLeftBehind: isLeftBehind,
             hasCaughtUp: early.hasCaughtUp, membersOfOtherOrigin: origins.strangers.count, isOutvoted: origins.isOutvoted,
             isInitialCheckDue: monitors.corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
@@ -67,7 +68,7 @@ extension Replica {
         current.leader = sources.leader
         current.isLeader = sources.isLeader
         current.term = sources.term
-        current.isLeaderless = sources.isLeaderless
+        (current.isElecting, current.isLeaderless) = (sources.isElecting, sources.isLeaderless)
         (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
         (current.membersOfOtherOrigin, current.isOutvoted) = (sources.membersOfOtherOrigin, sources.isOutvoted)
         current.clusterVersion = state.membership.version
@@ -79,6 +80,7 @@ extension Replica {
         current.removedMembers = published.status.removedMembers
         if state.membership.removed.count != current.removedMembers.count { current.removedMembers = state.membership.removed.sorted() }
         current.isLearner = state.isLearner
+        current.isMereLearner = state.isLearner && !configuration.servesAsLearner
         current.isReady = !monitors.corruption.isInitialDue && raft.leader != .zero && state.membership[configuration.memberID]?.isStarted == true
         if sources.awaitsAuthentication || !sources.hasCaughtUp { current.isReady = false }
         guard current != published.status else { return }

@@ -279,6 +279,7 @@ extension Replica {
             guard !state.store.backend.isDamaged, let newer = database.take() else { return }
             let hadV2Keys = state.v2.hasClientData
             replace(by: newer, snapshot)
+            forgetFences(into: &effects)
             if hadV2Keys, !state.v2.hasClientData {
                 effects.warnings.append(
                     "the leader's snapshot has no keys of the v2 API, and this member has lost its own: a Go etcd of 3.6 or later leads. Replace this "

@@ -35,6 +35,8 @@ package enum CallError: Error, Equatable, Sendable {
     case otherOrigin
     /// This member has a root password, and the cluster has yet to enable authentication.
     case authenticationPending
+    /// A `TrackedCall` was not run, and never will be. `after`: the index for the next one.
+    case notRun(after: UInt64)
     /// The call exists, and not with these options.
     case unsupported(String)
     /// etcd has no fixed text for this failure.
@@ -83,6 +85,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .tooLargeToSend, .transactionTooCostly, .answerTooLarge: 8
         case .deadlineExceeded: 4
         case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .authenticationPending: GRPCError.stopped.code
+        case .notRun: TrackedCall.refusalCode
         case .unsupported: 12
         case .earlyToken: GRPCError.invalidAuthToken.code
         case .other: 2
@@ -105,6 +108,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .otherOrigin: "etcdserver: this member began with other data than the other members; its log says what to do"
         case .authenticationPending: "etcdserver: this member has a root password and waits until authentication is enabled; try again"
         case .earlyToken: GRPCError.invalidAuthToken.text
+        case .notRun(let index): TrackedCall.refusalText(after: index)
         case .unsupported(let text), .other(let text): text
         }
     }

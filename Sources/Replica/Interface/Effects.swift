@@ -112,6 +112,8 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var leader = MemberID.zero
     package var isLeader = false
     package var term = Term.zero
+    /// The leader was lost moments ago. Calls that require one (`hasleader`) are still accepted.
+    package var isElecting = false
     /// No leader has been known for three election timeouts. Streams that require one (`hasleader`) are to be ended.
     package var isLeaderless = false
     /// The disk of the log or of the database does not answer (`DiskWatch`).
@@ -122,8 +124,9 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var membersOfOtherOrigin = 0
     /// They are so many that this member serves no clients.
     package var isOutvoted = false
-    /// This member is a learner. It serves serializable ranges, status and snapshots only.
     package var isLearner = false
+    /// As a learner without `--learner-serves-clients`, it serves serializable ranges, status and snapshots only.
+    package var isMereLearner = false
     /// Members that were removed. Their requests are refused.
     package var removedMembers: [MemberID] = []
     package var clusterVersion: Version?

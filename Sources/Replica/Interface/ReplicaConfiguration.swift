@@ -76,6 +76,16 @@ package struct ReplicaConfiguration: Sendable {
     package var maxLearners = 1
     /// The leader promotes a learner that has kept up for this long (`--learner-auto-promote`); nil: it does not.
     package var autoPromotionDelay: Interval?
+    /// As a learner, this member serves all calls (`--learner-serves-clients`).
+    package var servesAsLearner = false
+    /// As a learner, this member takes the place of a voter that has been silent for so long (`--spare-after`); zero: it does not.
+    package var spareAfter = Interval.zero
+    /// A leader hands over to a healthy voter with a higher one (`--leader-priority`).
+    package var leaderPriority: UInt64 = 0
+    /// As the leader, this member hands over when its disk is much slower than the others' (`--slow-leader-handover`).
+    package var handsOverWhenSlow = false
+    /// Memory for the outcomes of the proxies' calls.
+    package var outcomeBytesMax = 8 << 20
     /// How often the leader checks whether a downgrade is complete (`--downgrade-check-time`).
     package var downgradeCheckInterval = Interval.seconds(5)
     /// Compare the data with the other members' before serving (`--experimental-initial-corrupt-check`).

@@ -14,6 +14,8 @@ package struct ReplicaCounters: Sendable {
     package var committedIndex: UInt64 = 0
     package var pendingProposals = 0
     package var failedProposals: UInt64 = 0
+    /// Proposals that were certain to be lost, and so were made again or handed back to their proxy.
+    package var repeatedProposals: UInt64 = 0
     /// Rounds of linearizable reads that Raft refused.
     package var failedReadIndexes: UInt64 = 0
     /// Rounds whose read index came too late or not at all.

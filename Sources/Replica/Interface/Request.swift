@@ -34,6 +34,8 @@ package enum RequestMethod: UInt8, Sendable, CaseIterable {
     case peerLeaseKeepAlive
     /// leasepb.LeaseInternalRequest and its response
     case peerLeaseTimeToLive
+    /// A term in decimal; answered with the deadlines that the leases had under this member in that term (`Lessor.appendFormerDeadlines`)
+    case peerLeaseDeadlines
     /// The member's id in decimal; answered with the members as JSON
     case peerPromote
     /// `{"revision":N}`, answered with JSON
@@ -55,6 +57,8 @@ package struct Request: Sendable {
     /// The stream that waits for the answer, as the client loop numbers them.
     package var ticket: UInt64
     package var method: RequestMethod
+    /// Set by the replica if the request came as a `TrackedCall`. Its prefix lies just before `range`.
+    var tracking: TrackedCall.Purpose?
     /// Position in `RequestBatch.callers`, counted from 1. 0 means that nothing is known about the client.
     package var caller: UInt16
     /// The request's protobuf bytes in the batch's block.
@@ -134,6 +138,7 @@ struct WaitingRequest {
     func alone() -> WaitingRequest {
         var copy = self
         var bytes = ByteBuffer()
+        _ = move(request.prefixRange, to: &bytes)
         copy.request.range = move(request.range, to: &bytes)
         copy.caller.address = move(caller.address, to: &bytes)
         copy.caller.certificateName = move(caller.certificateName, to: &bytes)

@@ -19,6 +19,7 @@ struct ForwardedLeaseCall {
     var revision: Int64
     /// What was committed then. It is applied before the call is answered here.
     var committed: LogIndex
+    var arrival: Instant
     var deadline: Instant
     var nextTry: Instant
     /// The leader was asked and has not answered yet.
@@ -63,6 +64,11 @@ struct ForwardedLeaseCalls {
     }
 
     mutating func remove(_ number: UInt64) { waiting[number] = nil }
+
+    /// Another member leads. The former leader may never answer, and if it does, there is no call of that number any more.
+    mutating func askAgain(now: Instant) {
+        for (_, call) in exchange(&waiting, with: [:]).sorted(by: { $0.key < $1.key }) { _ = add(call.tried(isAsked: false, nextTry: now)) }
+    }
 
     /// When a call is to be repeated or given up.
     var nextDeadline: Instant? { waiting.isEmpty ? nil : nextLook }
@@ -115,7 +121,7 @@ extension Replica {
     ) throws(CallError) {
         var call = ForwardedLeaseCall(
             origin: WaitingRequest(request, of: batch), lease: lease, withKeys: withKeys, revision: state.store.currentRevision,
-            committed: raft.committed, deadline: now, nextTry: now)
+            committed: raft.committed, arrival: now, deadline: now, nextTry: now)
         call.deadline = now + (call.isFromPeer ? Self.peerPatience : configuration.requestTimeout)
         if state.auth.isEnabled, !call.isFromPeer { try state.requireUser(try user(call.origin.caller, in: call.origin.block)) }
         if answerHere(call, into: effects) { return }
@@ -138,6 +144,9 @@ extension Replica {
         let pause = now - self.now
         guard pause > configuration.tick.scaled(by: 2) else { return }
         disk.reset()
+        leaderWatch.postpone(by: pause)
+        // It may have been a jump of the clock, which would shorten them.
+        state.lessor.forgetFormerDeadlines()
         guard raft.isLeader else { return }
         if pause >= configuration.electionTimeout { reads.confirmLeadership(with: &raft) }
         #if PLANTED_BUGS
@@ -150,7 +159,7 @@ extension Replica {
 
     /// False if the call must wait, or the leader must answer it.
     private mutating func answerHere(_ call: ForwardedLeaseCall, into effects: borrowing Effects) -> Bool {
-        guard knowsLeases(through: call.committed) else {
+        guard knowsLeases(through: call.committed), mayAnswer(call) else {
             if call.isRenewal, state.lessor.isPrimary, (try? checkKeys(of: call, .write)) != nil { state.lessor.keep(call.lease, now: now) }
             guard call.isFromPeer, !raft.isLeader else { return false }
             let status = call.isRenewal ? 400 : 500
@@ -158,6 +167,11 @@ extension Replica {
             return true
         }
         return call.isRenewal ? renewHere(call, effects) : tellTimeToLive(call, effects)
+    }
+
+    private mutating func mayAnswer(_ call: ForwardedLeaseCall) -> Bool {
+        guard call.isRenewal else { return !isInheritingLeases }
+        return raft.isOnlyVoter || leaseLeadership.mayRenew(arrival: call.arrival, tick: configuration.tick)
     }
 
     /// Who renews a lease keeps its keys alive, and needs permission to write them. Another member has checked that for its clients.
@@ -302,7 +316,9 @@ extension Replica {
 
     /// Part of every turn. Answers, repeats or gives up the calls that wait.
     mutating func continueForwardedLeaseCalls(into effects: inout Effects) {
-        guard !leaseCalls.waiting.isEmpty, knowsLeases(through: raft.committed) || leaseCalls.nextLook <= now else { return }
+        guard !leaseCalls.waiting.isEmpty else { return }
+        let mayHaveChanged = exchange(&leaseLeadership.hasNews, with: false) || !leaseLeadership.isBeingConfirmed
+        guard mayHaveChanged && knowsLeases(through: raft.committed) || leaseCalls.nextLook <= now else { return }
         for (number, call) in leaseCalls.waiting.sorted(by: { $0.key < $1.key }) {
             if !call.isAsked, answerHere(call, into: effects) {
                 leaseCalls.remove(number)

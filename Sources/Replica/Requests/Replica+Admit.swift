@@ -16,11 +16,17 @@ extension Replica {
         responses.deliveredBytes = batch.deliveredBytes
         responses.queuedBytes = batch.queuedBytes
         let (demandsLogin, isRestricted) = (demandsLogin, isRestricted)
-        for request in batch.requests {
-            if responses.audit != nil { audit(request, batch, responses) }
+        let isMereLearner = state.isLearner && !configuration.servesAsLearner
+        for var request in batch.requests {
+            request.separateTracking(in: batch.block.span)
+            if responses.audit != nil, request.tracking != .inquire { audit(request, batch, responses) }
             do throws(CallError) {
                 if isRestricted, try !mayServe(request, batch) { continue }
-                if state.isLearner { try checkLearner(request, batch) }
+                if request.tracking == .inquire {
+                    try inquire(request, batch, responses)
+                    continue
+                }
+                if isMereLearner { try checkLearner(request, batch) }
                 if demandsLogin { try checkLogin(of: request, batch) }
                 if state.auth.isEnabled { try checkCaller(of: request, batch) }
                 switch request.method {
@@ -41,6 +47,7 @@ extension Replica {
                     let isAllowed = try watch(request, batch, responses)
                     responses.audit?.end(request.ticket, code: isAllowed ? 0 : GRPCError.permissionDenied.code)
                 case .alarm: try admitAlarm(request, batch)
+                case .status where Self.isFromProxy(status: request, batch): tellProxy(request, responses)
                 case .status: statusCall(request, responses)
                 case .defragment, .hash, .hashKV, .snapshot, .peerHashKV:
                     guard !isInstalling else {
@@ -61,6 +68,7 @@ extension Replica {
                     try admitUserCall(request, batch, into: &effects)
                 case .peerLeaseKeepAlive: peerKeepAlive(request, batch, into: &effects)
                 case .peerLeaseTimeToLive: peerTimeToLive(request, batch, into: &effects)
+                case .peerLeaseDeadlines: tellLeaseDeadlines(request, batch, responses)
                 case .peerPromote: peerPromote(request, batch, responses)
                 case .peerDowngradeEnabled: try gather(request, batch)
                 case .peerVersion: preconditionFailure("the peer transport answers this question itself")
@@ -85,7 +93,7 @@ extension Replica {
     /// A learner serves what needs no quorum and no vote (etcd's isRPCSupportedForLearner), and the questions of other members.
     private func checkLearner(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         switch request.method {
-        case .status, .snapshot, .watchClients, .probeLinearizable, .probeSerializable, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerPromote,
+        case .status, .snapshot, .watchClients, .probeLinearizable, .probeSerializable, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote,
             .peerHashKV, .peerDowngradeEnabled, .peerVersion, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
         case .range:

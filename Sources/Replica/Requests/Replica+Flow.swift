@@ -8,6 +8,7 @@ extension Replica {
         switch signal.kind {
         case .partTaken: longAnswers.wantsMore(ClientStream(loop: loop, ticket: ticket))
         case .answerDropped:
+            if proposals.waitingClients > 0 { fences.noteCancelled(ClientStream(loop: loop, ticket: ticket)) }
             early.drop(ticket, loop: loop)
             if longAnswers.end(ClientStream(loop: loop, ticket: ticket)) { responses.audit?.end(ticket, code: 1) }
         case .watchDrained(let bytes): watches.hub.drained(WatchStreamID(loop: loop, rawValue: ticket), bytes: bytes)

@@ -51,10 +51,11 @@ extension Replica {
         try checkMayPropose()
         var client = client(of: request, loop)
         client.connection = caller.connection
+        let call = request.tracking == nil ? nil : try idToPropose(request, in: block)
         guard let user = try user(caller, in: block) else {
-            return try proposals.add(message, field: field, by: RawSpan(), authRevision: 0, for: client)
+            return try proposals.add(message, field: field, by: RawSpan(), authRevision: 0, call: call, for: client)
         }
-        try proposals.add(message, field: field, by: user.name.span, authRevision: user.authRevision, for: client)
+        try proposals.add(message, field: field, by: user.name.span, authRevision: user.authRevision, call: call, for: client)
     }
 
     /// A proposal of the replica itself.

@@ -24,8 +24,7 @@ struct WaitingClient {
 /// The clients that wait for their proposals to be applied, by request id.
 ///
 /// Request ids are consecutive (formats.md §9), so that a ring indexed by the id minus the oldest id finds a client without hashing.
-/// A proposal that is lost with its leader stays until its deadline. The ring is in the order
-/// of the deadlines too.
+/// The ring is in the order of the deadlines too.
 struct WaitingClients {
     /// Id of the client at `head`. The ring holds the ids `firstID ..< firstID + count`.
     private var firstID: UInt64
@@ -53,6 +52,11 @@ struct WaitingClients {
     }
 
     func isWaiting(_ id: UInt64) -> Bool { slot(of: id).map { ring[$0].isWaiting } ?? false }
+
+    subscript(id: UInt64) -> WaitingClient? { slot(of: id).flatMap { ring[$0].isWaiting ? ring[$0] : nil } }
+
+    /// Whether no client with this id or an earlier one waits.
+    func areAnswered(through id: UInt64) -> Bool { slot(of: id) == nil }
 
     /// Removes the client of `id`. Nil if no client waits for it, or not any more.
     mutating func take(_ id: UInt64) -> WaitingClient? {

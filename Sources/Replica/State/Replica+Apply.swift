@@ -36,7 +36,7 @@ extension Replica {
     }
 
     private mutating func applyRequest(_ entry: Entry, into effects: inout Effects) {
-        guard !entry.data.isEmpty else { return }
+        guard !entry.data.isEmpty else { return applyFence(entry) }
         let data = entry.data.span
         // An entry that the database holds already must not be applied twice (formats.md §4.4).
         guard !state.isReplayed(entry.index) else {
@@ -45,7 +45,9 @@ extension Replica {
         }
         guard let request = CommittedRequest(decoding: data) else { return applyV2(data, into: &effects) }
         if request.kind == .v2 { return applyV2(data.subscripted(request.body), into: &effects) }
+        let call = CallOutcomes.id(in: data)
         guard let waiter = proposals.take(request.id), waiter.ticket != 0 else {
+            if let call { return applyForOutcome(request, call, entry, into: &effects) }
             var discarded = ByteBuffer()
             let applied = state.apply(request, in: data, now: now, stamp: stamp, budget: .none, into: &discarded)
             noteApplied(request, entry, applied.result, answerBytes: 0, into: &effects)
@@ -66,10 +68,12 @@ extension Replica {
         }
         react(to: applied.notices)
         if let gaps = state.store.takeGaps() {
+            if let call { outcomes.add(call, .unknown, at: entry.index, now: now) }
             let outline = AnswerOutline(&responses.bytes, from: start, gaps)
             let client = ClientConnection(loop: waiter.loop, number: waiter.connection)
             return beginLongAnswer(outline, to: ClientStream(loop: waiter.loop, ticket: waiter.ticket), waiter.method, of: client, isApplied: true)
         }
+        if let call { outcomes.add(call, applied.result, response: responses.bytes, from: start, at: entry.index, now: now) }
         switch applied.result {
         case .answered where waiter.method == .authenticate: loginApplied(request.id, waiter, from: start, into: &effects)
         case .answered: responses.finishMessage(waiter.ticket, from: start)

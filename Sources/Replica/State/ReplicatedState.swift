@@ -224,6 +224,24 @@ struct ReplicatedState: ~Copyable {
         }
     }
 
+    /// To be called after a change has had its effect. A removal may name the spare that takes the place. A spare no longer waits for its promotion
+    /// once another voter has come.
+    mutating func noteSpares(after change: LoggedChange, context: Bytes) {
+        switch change {
+        case .remove(let id):
+            guard let spare = try? MemberDescription(json: context.span), spare.replaces == id.rawValue else { return }
+            if membership[MemberID(spare.id)]?.isLearner == true { setReplaced(id, by: MemberID(spare.id)) }
+        case .addVoter: for spare in membership.learners where spare.replaces != nil { setReplaced(nil, by: spare.id) }
+        case .addLearner, .update: break
+        }
+    }
+
+    private mutating func setReplaced(_ voter: MemberID?, by spare: MemberID) {
+        membership.setReplaced(voter, by: spare)
+        membershipVersion += 1
+        storeMember(spare)
+    }
+
     private mutating func storeMember(_ id: MemberID) {
         guard let member = membership[id] else { return }
         store.backend.put(.members, key: Bytes(id.hex).span, value: Bytes(member.json).span)

@@ -32,7 +32,7 @@ package struct LeaseCheck: Sendable {
         earliestEnds[id] = now + clocks.shortest(.seconds(ttl))
     }
 
-    /// A renewal that was requested at `invoked` was acknowledged, and only one member led meanwhile.
+    /// A renewal that was requested at `invoked` was acknowledged.
     package mutating func renewed(_ id: Int64, ttl: Int64, invoked: Instant) {
         guard let end = earliestEnds[id] else { return }
         earliestEnds[id] = max(end, invoked + clocks.shortest(.seconds(ttl)))

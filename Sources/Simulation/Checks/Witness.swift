@@ -36,8 +36,6 @@ package final class Witness: WorldObserver {
     }
     private var hashes: [HashKey: (hash: UInt32, slot: Int)] = [:]
     private var members: [Int: MemberID] = [:]
-    private var leading: Set<Int> = []
-    private var leadershipChanged = Instant(nanoseconds: .min)
 
     package init(minimumLeaseTTL: Int64 = 1, tokenLifetime: Interval = .seconds(300), clocks: ClockRules = ClockRules()) {
         model = Model(minimumTTL: minimumLeaseTTL)
@@ -60,16 +58,10 @@ package final class Witness: WorldObserver {
         logins.forgotten(slot, at: now)
     }
 
-    package func stopped(_ slot: Int, at now: Instant) {
-        if leading.remove(slot) != nil { leadershipChanged = now }
-    }
-
     package func stoodStill(from start: Instant, for time: Interval) { leases.stoodStill(from: start, for: time) }
 
     package func status(_ slot: Int, isLeader: Bool, term: Term, at now: Instant) {
-        guard isLeader else { return stopped(slot, at: now) }
-        if leading.insert(slot).inserted { leadershipChanged = now }
-        guard let id = members[slot] else { return }
+        guard isLeader, let id = members[slot] else { return }
         guarding { () throws(Violation) in try raft.led(id, term: term, at: now) }
     }
 
@@ -159,7 +151,7 @@ package final class Witness: WorldObserver {
                 case .leaseTimeToLive(let response): try judge(operation, response)
                 case .hashKV(let response): try judge(operation, response)
                 case .leaseKeepAlive(let response):
-                    guard response.ttl > 0, leading.count == 1, leadershipChanged < operation.invoked else { return }
+                    guard response.ttl > 0 else { return }
                     leases.renewed(response.id, ttl: response.ttl, invoked: operation.invoked)
                 case .authenticate:
                     if case .authenticate(let request) = operation.request { try judgeLogin(operation, request, succeeded: true) }
@@ -309,7 +301,7 @@ package final class Witness: WorldObserver {
         guard known.hash == response.hash else { throw Wrong(.hash, "member \(known.slot) has \(known.hash) there") }
     }
 
-    private func isReadOnly(_ txn: Etcdserverpb.TxnRequest) -> Bool {
+    func isReadOnly(_ txn: Etcdserverpb.TxnRequest) -> Bool {
         (txn.success + txn.failure).allSatisfy { operation in
             switch operation.request {
             case .requestRange: true

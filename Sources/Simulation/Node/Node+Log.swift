@@ -176,7 +176,11 @@ extension Node {
     /// Notes that `state` is durable.
     private func note(_ state: HardState) { durableState = state }
 
-    private func diskTime() -> Interval { dice.interval(world.profile.syncTime).scaled(by: disk.slowness) }
+    private func diskTime() -> Interval {
+        let time = dice.interval(world.profile.syncTime).scaled(by: disk.slowness)
+        syncTime = time
+        return time
+    }
 
     // MARK: Snapshots
 

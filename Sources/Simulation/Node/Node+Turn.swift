@@ -80,6 +80,10 @@ extension Node {
         let now = localTime
         takeInbox(now)
         replica?.flush(now: now, into: &effects)
+        if nextSyncReport <= world.now, let time = syncTime.take() {
+            replica?.noteSyncTime(time)
+            nextSyncReport = world.now + .seconds(1)
+        }
         world.applied(self)
         world.checkCommitment(self)
         do throws(Stop) { try carryOut() } catch { return handle(error) }

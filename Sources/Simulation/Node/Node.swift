@@ -62,6 +62,9 @@ final class Node {
     var deliveredBytes = [0, 0]
     var isTurnDue = false
     var wakeAt: Instant?
+    /// The last sync of the log that the replica has not been told of, and when it is told next.
+    var syncTime: Interval?
+    var nextSyncReport = Instant(nanoseconds: 0)
     var status = ReplicaStatus()
     var peers = PeerList()
     var knownPeers: Set<MemberID> = []
@@ -170,6 +173,8 @@ final class Node {
         if power {
             disk.losePower(&dice)
             database.losePower(&dice)
+        } else {
+            world.portClosed(self)
         }
         world.ended(self)
     }

@@ -31,6 +31,7 @@ package final class Workload: WorldLoad {
         case stream(Int)
         case audit(Int)
         case administrator
+        case proxy
         /// The answer is ignored.
         case ignored
     }
@@ -55,6 +56,7 @@ package final class Workload: WorldLoad {
     /// By client. Empty in a run without users.
     var sessions: [Session] = []
     var administrator = Actor(due: .distantFuture, waiting: nil)
+    var proxy = SimulatedProxy()
     var tickets: [UInt64: Ticket] = [:]
     var nextTicket: UInt64 = 1
     var outgoing: [Submission] = []
@@ -121,9 +123,10 @@ package final class Workload: WorldLoad {
         guard let ticket = tickets[answer.ticket] else { return }
         switch ticket.owner {
         case .ignored: tickets[answer.ticket] = nil
+        case .proxy: noteIndex(in: answer)
         case .stream(let place): streamAnswered(place, answer, now)
         case .client(let place):
-            guard clients[place].waiting?.ticket == answer.ticket else { return }
+            guard clients[place].waiting?.ticket == answer.ticket, let answer = relayed(answer, to: place, now) else { return }
             if let outcome = finish(&clients[place], answer, now) { noteLogin(place, outcome) }
             clients[place].due = later(now, mean: nextPause())
         case .holder(let place): holderAnswered(place, answer, now)
@@ -133,7 +136,7 @@ package final class Workload: WorldLoad {
     }
 
     package func connectionsLost(_ slot: Int, now: Instant) {
-        for place in clients.indices where clients[place].waiting?.slot == slot {
+        for place in clients.indices where clients[place].waiting?.slot == slot && !inquire(for: place, now) {
             abandon(&clients[place], now)
             clients[place].due = later(now, mean: mix.pause)
         }
@@ -208,6 +211,7 @@ package final class Workload: WorldLoad {
 
     private func clientIsDue(_ place: Int, _ now: Instant) {
         if clients[place].waiting != nil {
+            if inquire(for: place, now) { return }
             abandon(&clients[place], now)
             clients[place].due = now
         }
@@ -220,7 +224,7 @@ package final class Workload: WorldLoad {
             clients[place].due = later(now, mean: mix.pause)
             return
         }
-        clients[place] = ask(request, by: user(place, request), slot: slot, owner: .client(place), client: place, now)
+        begin(request, by: user(place, request), slot: slot, client: place, now)
     }
 
     private func doMaintenance() {

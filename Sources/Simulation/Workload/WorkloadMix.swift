@@ -25,6 +25,8 @@ package struct WorkloadMix: Sendable {
     package var leasedPuts = 15
     /// Authentication is on for most of the run, and the clients are users with permissions.
     package var hasUsers = false
+    /// Plain clients write through a proxy.
+    package var usesProxy = false
 
     package init(_ dice: inout Dice) {
         clients = dice.within(2...8)
@@ -44,5 +46,6 @@ package struct WorkloadMix: Sendable {
         default: break
         }
         hasUsers = dice.happens(1, in: 3)
+        usesProxy = dice.happens(1, in: 2)
     }
 }

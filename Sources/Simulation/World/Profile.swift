@@ -21,6 +21,8 @@ package struct Profile: Sendable {
         case hostile
         /// A node outside of the membership sends messages, while the network and processes fail.
         case intruder
+        /// Learners serve clients and are spares, and leaders hand over by themselves, while processes, links and disks fail.
+        case spares
     }
 
     package var kind: Kind
@@ -73,6 +75,12 @@ package struct Profile: Sendable {
             addDisks(&dice)
             addClocks(&dice)
             addMembership(&dice)
+        case .spares:
+            addCrashes(&dice)
+            if dice.happens(1, in: 2) { addNetwork(&dice) }
+            add(.memberAdded, every: 5...20, &dice)
+            add(.slowDisk, every: 20...100, &dice)
+            add(.leaderMoved, every: 5...60, &dice)
         case .intruder:
             addNetwork(&dice)
             addCrashes(&dice)
@@ -179,5 +187,14 @@ struct RunLimits: Sendable {
         replica.answerBytesAtOnce = dice.pick([100, 1000, 4 << 20])
         replica.answerPartBytes = dice.skewed(20...2000)
         replica.tokenLifetime = .seconds(dice.pick([5, 30, 300]))
+        replica.outcomeBytesMax = dice.pick([32, 3200, 8 << 20])
+    }
+
+    mutating func addSpares(_ dice: inout Dice) {
+        founders = dice.pick([3, 3, 4, 5])
+        membersMax = founders + 1
+        replica.spareAfter = replica.electionTimeout.scaled(by: dice.within(2...6).asInt64)
+        replica.servesAsLearner = true
+        replica.handsOverWhenSlow = true
     }
 }

@@ -54,7 +54,8 @@ extension World {
             return true
         case .memberAdded, .memberPromoted, .memberRemoved, .memberReplaced, .leaderMoved: return operate(kind)
         case .intrusion: return intrude()
-        case .messageDropped, .messageDuplicated, .messageDelayed, .snapshotTransferFailed, .callFailed, .crashAtSite, .mismatchedRestore:
+        case .messageDropped, .messageDuplicated, .messageDelayed, .snapshotTransferFailed, .callFailed, .crashAtSite, .mismatchedRestore,
+            .portClosed, .spareUsed:
             return false
         }
     }
@@ -120,6 +121,7 @@ extension World {
         }
         guard !pairs.isEmpty else { return false }
         note("cuts \(pairs.map { "\(nodes[$0.0].name)→\(nodes[$0.1].name)" }.joined(separator: " "))")
+        if faultDice.happens(1, in: 3) { rejectPackets(pairs) }
         for (a, b) in pairs { links[a, b].cuts += 1 }
         refreshLinks()
         let longest = limits.replica.electionTimeout.scaled(by: faultDice.happens(1, in: 4) ? 60 : 6)

@@ -17,7 +17,9 @@ struct OperatorState {
 extension World {
     /// Notes the membership after the entry at `index`, which a member has applied.
     func membersChanged(_ members: [ClusterMember], at index: LogIndex) {
-        if !members.isEmpty, index >= operations.membership.index { operations.membership = (index, members) }
+        guard !members.isEmpty, index >= operations.membership.index else { return }
+        if profile.kind == .spares { checkSpares(from: operations.membership.members, to: members) }
+        operations.membership = (index, members)
     }
 
     /// The machines of voting members, running or not.
@@ -92,7 +94,7 @@ extension World {
         operations.isBusy = true
         let node = addNode()
         node.condition = .removed
-        let isLearner = operatorDice.happens(2, in: 3)
+        let isLearner = operatorDice.happens(2, in: 3) || profile.kind == .spares
         let request = Etcdserverpb.MemberAddRequest.with {
             $0.peerURLs = [node.peerURL]
             $0.isLearner = isLearner
@@ -179,7 +181,7 @@ extension World {
     /// Errors of the checks before the proposal.
     private static let refusals: Set = [
         "etcdserver: unhealthy cluster", "etcdserver: re-configuration failed due to not enough started members",
-        "etcdserver: rpc not supported for learner",
+        "etcdserver: rpc not supported for learner", "etcdserver: too many learner members in cluster",
     ]
 
     private func listMembers(linearizable: Bool, _ completion: @escaping (Etcdserverpb.MemberListResponse?) -> Void) {

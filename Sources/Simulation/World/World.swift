@@ -97,9 +97,11 @@ package final class World {
         var drawn = Profile.draw(&setup)
         // Its own dice decide about the intruder, so that the other runs do not depend on it.
         if intruder.dice.happens(1, in: 12) { drawn = Profile(.intruder, &intruder.dice) }
+        if intruder.dice.happens(1, in: 12) { drawn = Profile(.spares, &intruder.dice) }
         if let kind = options.profile { drawn = Profile(kind, &setup) }
         profile = drawn
         var limits = RunLimits(&setup)
+        if profile.kind == .spares { limits.addSpares(&setup) }
         if let founders = options.founders { limits.founders = founders }
         if let count = options.snapshotEvery {
             limits.replica.snapshotCount = count
@@ -123,7 +125,7 @@ package final class World {
 
     package var members: [MemberView] {
         nodes.filter { $0.condition != .removed }.map { node in
-            MemberView(slot: node.slot, id: node.memberID, isUp: node.condition == .up, isLearner: node.status.isLearner)
+            MemberView(slot: node.slot, id: node.memberID, isUp: node.condition == .up, isLearner: node.status.isMereLearner)
         }
     }
 
@@ -223,6 +225,7 @@ package final class World {
         let slot = nodes.count
         let node = Node(
             self, slot: slot, name: "m\(slot + 1)", configuration: limits.replica, limits: limits.log, seed: seeds.number())
+        if profile.kind == .spares { node.configuration.leaderPriority = UInt64(node.dice.pick([0, 0, 1, 2])) }
         nodes.append(node)
         links.grow(to: nodes.count)
         clients.grow(to: nodes.count)
@@ -238,7 +241,6 @@ package final class World {
 
     /// The process has ended. It starts again unless its machine is out of use.
     func ended(_ node: Node) {
-        observer?.stopped(node.slot, at: now)
         connectionsLost(node)
         refreshLinks()
         guard node.condition == .down else { return }

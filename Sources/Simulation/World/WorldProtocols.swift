@@ -7,8 +7,6 @@ import Replica
 package protocol WorldObserver: AnyObject {
     /// A member's process begins.
     func started(_ slot: Int, id: MemberID, at now: Instant)
-    /// A member's process has ended.
-    func stopped(_ slot: Int, at now: Instant)
     /// A message leaves its member: after the write that had to be durable, and before the network may lose it.
     func sent(_ message: borrowing Message, at now: Instant)
     /// A member has adopted a database as of `index`.

@@ -1,0 +1,50 @@
+import EtcdBase
+
+/// Proposals whose fate becomes certain (ARCHITECTURE §5.11).
+///
+/// A *fence* is an entry without data. Every term begins with one, and any member can ask for another. A *fenced proposal* names a log index, and is
+/// appended only by the leader of its term, and only if no fence follows that index. So a member that applies a later fence, and has not applied
+/// the proposal, knows that it will never be committed.
+///
+/// A leader says in its heartbeats that it keeps this rule. Members of etcd and of earlier releases do not, and get ordinary proposals.
+extension RaftNode {
+    /// Whether the leader of the present term keeps the rule.
+    package var leaderKeepsFences: Bool { role == .leader || lastFencedTerm == term }
+
+    /// As `propose(batch:)`, with no fence between `index` and the entries. Requires `leaderKeepsFences`.
+    package mutating func propose(batch: [Bytes], after index: LogIndex) throws(RaftError) -> Proposed {
+        precondition(leaderKeepsFences)
+        guard role == .leader else { return try forward(batch.map { Entry(term: .zero, index: .zero, data: $0) }, after: index) }
+        guard lastFence <= index else { throw .fenceNotApplied(at: lastFence) }
+        return try propose(batch: batch)
+    }
+
+    /// Sees to it that a fence follows `index`. The request may be lost.
+    package mutating func proposeFence(after index: LogIndex) {
+        guard leaderKeepsFences else { return }
+        if role != .leader {
+            _ = try? forward([Entry(term: .zero, index: .zero, data: Bytes())], after: index)
+        } else if lastFence <= index {
+            _ = try? propose(Bytes())
+        }
+    }
+
+    /// Whether this member may append a fenced proposal.
+    func isWithinFence(_ message: borrowing Message) -> Bool {
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.fenceIgnored) { return role == .leader }
+        #endif
+        return role == .leader && message.term == term && lastFence <= message.index
+    }
+}
+
+extension Message {
+    /// A leader that is killed may start again as another program, and then get the proposal. etcd ignores it because of its term. Earlier releases do
+    /// not look at that, but refuse a message whose `logTerm` is later than its `term`.
+    mutating func fence(after index: LogIndex, in term: Term) {
+        precondition(kind == .proposal)
+        (self.term, logTerm, self.index) = (term, term.next, index)
+    }
+
+    package var isFencedProposal: Bool { kind == .proposal && term != .zero && logTerm.rawValue &- 1 == term.rawValue }
+}

@@ -1,0 +1,138 @@
+import EtcdBase
+import Lease
+import Raft
+
+/// What keeps leases right across a change of the leader.
+///
+/// A leader answers a renewal only if a majority has confirmed it in a round of heartbeats that began at most half a tick before the renewal came.
+/// Its successor is elected after that round, and so need not lengthen leases by more than a tick.
+struct LeaseLeadership {
+    /// The deadlines that a new leader asks its predecessor for.
+    struct Inheritance {
+        var from: MemberID
+        var term: Term
+        var givesUpAt: Instant
+        /// Nil while the answer is awaited.
+        var asksAt: Instant?
+    }
+
+    /// When the last round began that has confirmed this leader in its present term.
+    private var confirmedAt: Instant?
+    private var round: (context: UInt64, term: Term, beganAt: Instant)?
+    /// Read barriers count from 1.
+    private var nextContext: UInt64 = 1 << 63
+    private(set) var isConfirmationWanted = false
+    /// A round has ended since the calls that wait were last looked at.
+    var hasNews = false
+
+    /// The last term in which this member kept the deadlines, and until when it keeps them for its successor.
+    var ledTerm = Term.zero
+    var keepsDeadlinesUntil = Instant.distantFuture
+    var inheritance: Inheritance?
+
+    static func owns(_ context: UInt64) -> Bool { context >= 1 << 63 }
+
+    var isBeingConfirmed: Bool { round != nil }
+
+    /// For a leader.
+    func nextDeadline(now: Instant) -> Instant? { isConfirmationWanted && round == nil ? now : inheritance?.asksAt }
+
+    /// Whether a renewal that came at `arrival` may be answered. While renewals keep coming, the next round begins before it is needed.
+    mutating func mayRenew(arrival: Instant, tick: Interval) -> Bool {
+        let isFresh = { (time: Instant?, parts: Int64) in time.map { (arrival - $0).scaled(by: parts) <= tick } ?? false }
+        if !isFresh(round?.beganAt ?? confirmedAt, 4) { isConfirmationWanted = true }
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.renewalUnconfirmed) { return true }
+        #endif
+        return isFresh(confirmedAt, 2)
+    }
+
+    mutating func confirm(with raft: inout RaftNode, now: Instant) {
+        guard round == nil else { return }
+        isConfirmationWanted = false
+        guard raft.isLeader else { return }
+        // The calls that wait ask again.
+        do throws(RaftError) { try raft.readIndex(context: nextContext) } catch { return }
+        round = (nextContext, raft.term, now)
+        nextContext += 1
+    }
+
+    mutating func confirmed(_ context: UInt64, _ raft: borrowing RaftNode) {
+        // Raft passes the question of a former leader on to the next one.
+        guard let round, round.context == context, raft.isLeader, raft.term == round.term else { return }
+        (confirmedAt, self.round, hasNews) = (round.beganAt, nil, true)
+    }
+
+    /// This member's time as the leader has begun or ended.
+    mutating func reset() { (confirmedAt, round, isConfirmationWanted, inheritance) = (nil, nil, false, nil) }
+}
+
+extension Replica {
+    /// This member leads, and has applied the first entry of its term.
+    mutating func takeOverLeases() {
+        let previous = fences.previousTerm
+        let wasConfirmed = previous != .zero && (previous == raft.lastFencedTerm || previous == leaseLeadership.ledTerm)
+        state.lessor.promote(extension: wasConfirmed ? configuration.tick : extensionAfterUnconfirmedLeader, now: now)
+        leaseLeadership.reset()
+        leaseLeadership.ledTerm = raft.term
+        guard raft.campaignedByTransfer, previous != .zero, previous == raft.lastFencedTerm, state.lessor.count > 0 else { return }
+        leaseLeadership.inheritance = .init(from: leadership.previous, term: previous, givesUpAt: now + configuration.electionTimeout, asksAt: now)
+    }
+
+    /// A leader of etcd or of an earlier release that is cut off answers renewals for up to two election timeouts.
+    private var extensionAfterUnconfirmedLeader: Interval {
+        guard !raft.campaignedByTransfer, let heardAt = leaderWatch.heardAt else { return configuration.electionTimeout }
+        return max(configuration.electionTimeout, configuration.electionTimeout.scaled(by: 2) - (now - heardAt))
+    }
+
+    mutating func giveUpLeases() {
+        state.lessor.demote()
+        leaseLeadership.reset()
+        leaseLeadership.keepsDeadlinesUntil = now + configuration.electionTimeout.scaled(by: 3)
+    }
+
+    /// The deadlines of leases may still be brought forward. Until then this leader neither tells them nor hands them on.
+    var isInheritingLeases: Bool { raft.isLeader && (state.lessor.isPrimary ? leaseLeadership.inheritance != nil : raft.campaignedByTransfer) }
+
+    /// Part of every turn.
+    mutating func inheritLeases(into effects: inout Effects) {
+        if leaseLeadership.keepsDeadlinesUntil <= now {
+            leaseLeadership.keepsDeadlinesUntil = .distantFuture
+            state.lessor.forgetFormerDeadlines()
+        }
+        guard let inheritance = leaseLeadership.inheritance else { return }
+        guard now < inheritance.givesUpAt else { return leaseLeadership.inheritance = nil }
+        guard let time = inheritance.asksAt, time <= now else { return }
+        leaseLeadership.inheritance?.asksAt = nil
+        ask(inheritance.from, .peerLeaseDeadlines, Bytes("\(inheritance.term)"), for: .leaseDeadlines(inheritance.term), into: &effects)
+    }
+
+    mutating func leaseDeadlinesAnswered(of term: Term, _ answer: PeerAnswer) {
+        guard leaseLeadership.inheritance?.term == term else { return }
+        switch answer {
+        case .status(503, _):
+            leaseLeadership.inheritance?.asksAt = now + .milliseconds(5)
+            return
+        case .body(let body):
+            state.lessor.inherit(deadlines: body.span, now: now)
+            leadership.nextLeaseExpiry = now
+        case .status, .unreachable: break
+        }
+        leaseLeadership.inheritance = nil
+        leaseLeadership.hasNews = true
+    }
+
+    /// POST /leases/deadlines
+    func tellLeaseDeadlines(_ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder) {
+        let term = leaseLeadership.ledTerm
+        guard Bytes(batch.block, request.range).string == "\(term)", state.lessor.isPrimary || state.lessor.hasFormerDeadlines else {
+            return responses.failPeer(request.ticket, status: 404, "this member has no deadlines of that term\n")
+        }
+        guard state.appliedTerm > term, !state.lessor.isPrimary else {
+            return responses.failPeer(request.ticket, status: 503, "this member has not applied an entry of a later term yet\n")
+        }
+        let start = responses.bytes.count
+        state.lessor.appendFormerDeadlines(now: now, to: &responses.bytes)
+        responses.finishMessage(request.ticket, from: start)
+    }
+}

@@ -32,9 +32,9 @@ package enum EtcdctlProgram {
                     etcdctl endpoint status --cluster -w table
                     """, persistentFlags: globalFlags,
                 children: [
-                    AlarmCommand.command, AuthCommand.command, CheckCommand.command, CompactionCommand.command, DefragCommand.command,
-                    DelCommand.command, DowngradeCommand.command, ElectCommand.command, EndpointCommand.command, GetCommand.command,
-                    LeaseCommand.command, LockCommand.command,
+                    AlarmCommand.command, AuthCommand.command, CheckCommand.command, ClusterCommand.command, CompactionCommand.command,
+                    DefragCommand.command, DelCommand.command, DowngradeCommand.command, ElectCommand.command, EndpointCommand.command,
+                    GetCommand.command, LeaseCommand.command, LockCommand.command,
                     MakeMirrorCommand.command, MemberCommand.command,
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,
                     TxnCommand.command,

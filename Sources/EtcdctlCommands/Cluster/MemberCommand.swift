@@ -7,7 +7,9 @@ enum MemberCommand {
     static var command: Command {
         Command(
             "member <subcommand>", "The members of the cluster",
-            children: [MemberAdd.command, MemberRemove.command, MemberUpdate.command, MemberList.command, MemberPromote.command])
+            children: [
+                MemberAdd.command, MemberRemove.command, MemberUpdate.command, MemberList.command, MemberPromote.command, MemberCanStop.command,
+            ])
     }
 
     /// Parses an id, which is written in hexadecimal.

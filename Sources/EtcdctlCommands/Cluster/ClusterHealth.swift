@@ -1,0 +1,125 @@
+import CommandLine
+import EtcdWire
+
+/// What the members have answered, by member id. The ids come from the answers' headers, because an address may lead to any member.
+struct ClusterAnswers {
+    var clusterID: UInt64 = 0
+    var members: [Etcdserverpb.Member] = []
+    var statuses: [UInt64: Etcdserverpb.StatusResponse] = [:]
+    /// Those that have answered anything.
+    var reached: Set<UInt64> = []
+    /// Those that have answered a linearizable read: a quorum follows their leader, and they have applied what was committed before.
+    var confirmed: Set<UInt64> = []
+    /// Why a member has given no status.
+    var failures: [UInt64: String] = [:]
+    /// The commit index in the first answer of a leader. Under load, a later one would make the others look behind.
+    var committed: UInt64?
+}
+
+/// Decides which members are healthy, how many voters may still fail, and whether one may be stopped. Leaves the asking to `ClusterSurvey`.
+///
+/// A member that does not answer may be dead or only out of the caller's reach. Its health is unknown, and it never counts as healthy.
+struct ClusterHealth {
+    enum Role: String { case leader, voter, learner }
+    enum Health: String { case healthy, unhealthy, unknown }
+
+    struct Member {
+        let id: UInt64
+        let name: String
+        let role: Role
+        let isReachable: Bool
+        /// Nil: not known.
+        var isCaughtUp: Bool?
+        var health = Health.unknown
+        var problems: [String] = []
+
+        var votes: Bool { role != .learner }
+        var label: String { name.isEmpty ? GoText.hex(id) : name }
+    }
+
+    struct Verdict: Equatable {
+        let canStop: Bool
+        let reason: String
+    }
+
+    /// For members that have answered no linearizable read, which most learners refuse.
+    static let lagEntriesMax: UInt64 = 1000
+
+    let clusterID: UInt64
+    let members: [Member]
+    /// A quorum has confirmed a read. That can be known although most members are out of reach.
+    let hasQuorum: Bool
+
+    init(_ answers: ClusterAnswers) {
+        clusterID = answers.clusterID
+        hasQuorum = !answers.confirmed.isEmpty
+        let witnesses = answers.statuses.filter { answers.confirmed.contains($0.key) }.values
+        let leader = witnesses.filter { $0.leader != 0 }.max { $0.raftTerm < $1.raftTerm }?.leader
+        members = answers.members.map { Self.judge($0, leads: $0.id == leader, answers) }
+    }
+
+    var voters: [Member] { members.filter(\.votes) }
+    var quorum: Int { voters.count / 2 + 1 }
+    func voters(_ health: Health) -> Int { voters.count { $0.health == health } }
+    /// How many of the healthy voters may fail, so that the rest is still a quorum.
+    var mayFail: Int { hasQuorum ? max(0, voters(.healthy) - quorum) : 0 }
+
+    static let noQuorum = "no member that answers has a quorum"
+
+    /// Whether a healthy quorum is left without `member`.
+    func verdict(onStopping member: Member) -> Verdict {
+        guard hasQuorum else { return Verdict(canStop: false, reason: Self.noQuorum) }
+        guard member.votes else { return Verdict(canStop: true, reason: "it is a learner, and the cluster has a quorum") }
+        let others = voters.filter { $0.id != member.id }
+        let healthy = others.count { $0.health == .healthy }
+        let count = "\(healthy) of \(voters.count) voters would be left healthy, and a quorum needs \(quorum)"
+        guard healthy < quorum else { return Verdict(canStop: true, reason: count) }
+        let faults = others.filter { $0.health != .healthy }.map { "; \($0.label): \($0.problems.joined(separator: ", "))" }
+        let isCertain = others.count { $0.health != .unhealthy } < quorum
+        return Verdict(canStop: false, reason: (isCertain ? "" : "as far as is known, ") + count + faults.joined())
+    }
+
+    /// The members that `text` names: the one with that hexadecimal id, and those with that name.
+    func members(called text: String) -> [Member] {
+        let id = try? GoText.uint(text, radix: 16)
+        return members.filter { $0.id == id || !text.isEmpty && $0.name == text }
+    }
+
+    private static func judge(_ listed: Etcdserverpb.Member, leads: Bool, _ answers: ClusterAnswers) -> Member {
+        let role: Role = listed.isLearner ? .learner : leads ? .leader : .voter
+        var member = Member(id: listed.id, name: listed.name, role: role, isReachable: answers.reached.contains(listed.id))
+        guard let status = answers.statuses[listed.id] else {
+            let hasStarted = member.isReachable || !listed.name.isEmpty || !listed.clientURLs.isEmpty
+            member.health = hasStarted ? .unknown : .unhealthy
+            member.problems = [hasStarted ? answers.failures[listed.id] ?? "no answer" : "was added and has not started"]
+            return member
+        }
+        member.problems = status.errors.map(problem)
+        if status.leader == 0, !member.problems.contains("no leader") { member.problems.append("no leader") }
+        let lag = answers.committed.map { $0 - min($0, status.raftAppliedIndex) }
+        if answers.confirmed.contains(listed.id) {
+            member.isCaughtUp = true
+        } else if let lag, lag > lagEntriesMax {
+            member.isCaughtUp = false
+            member.problems.append("\(lag) entries behind")
+        } else if member.votes {
+            if member.problems.isEmpty { member.problems = ["answers no linearizable read"] }
+        } else if lag != nil, status.leader != 0 {
+            member.isCaughtUp = true
+        }
+        guard member.problems.isEmpty else {
+            member.health = .unhealthy
+            return member
+        }
+        if member.isCaughtUp == nil { member.problems = ["no leader to compare it with"] } else { member.health = .healthy }
+        return member
+    }
+
+    /// An error of a status, for people. An alarm comes as "memberID:10276657743932975437 alarm:NOSPACE ".
+    private static func problem(_ error: String) -> String {
+        let words = error.split(separator: " ")
+        func value(_ name: String) -> Substring? { words.first { $0.hasPrefix(name) }?.dropFirst(name.count) }
+        guard let alarm = value("alarm:") else { return String(error.trimmingPrefix("etcdserver: ")) }
+        return "alarm \(alarm)" + (value("memberID:").flatMap { UInt64($0) }.map { " of \(GoText.hex($0))" } ?? "")
+    }
+}

@@ -1,0 +1,109 @@
+import CommandLine
+import EtcdWire
+
+enum ClusterStatus {
+    static var command: Command {
+        Command(
+            "status", "Show the health of each member, and how many voters may still fail",
+            text: """
+                Asks the endpoints and the client URLs of all members, and waits 2s for each answer, or --command-timeout if that is given.
+                A voter is healthy if it answers a linearizable read and reports no alarm and no stalled disk. The health of a member that
+                does not answer is unknown, and it does not count. Without a quorum the exit status is 1.
+                """,
+            examples: """
+                etcdctl cluster status
+                etcdctl cluster status -w json --hex
+                """
+        ) { invocation throws(ExitError) in
+            let context = CommandContext(invocation)
+            guard context.arguments.isEmpty else { throw .arguments("cluster status takes no arguments") }
+            let health = try ClusterSurvey.health(context)
+            if context.output.format == .simple || context.output.format == .table {
+                Terminal.print(table(health).text + summary(health) + "\n")
+            } else {
+                try context.output.print(simple: { "" }, fields: { fields(health) }, table: { table(health) }, json: { json(health) })
+            }
+            try StandardStreams.checkOutput()
+            guard health.hasQuorum else { throw ExitError(ExitError.Status.error, ClusterHealth.noQuorum) }
+        }
+    }
+
+    static func summary(_ health: ClusterHealth) -> String {
+        let count = "\(health.voters(.healthy)) of \(health.voters.count) voters are healthy, and a quorum needs \(health.quorum)"
+        let unknown = health.voters(.unknown)
+        let doubt = unknown == 0 ? "" : " Not counted: \(unknown) of unknown health, down or out of reach from here."
+        guard health.hasQuorum else { return "No quorum: \(count).\(doubt)" }
+        return "\(count): \(health.mayFail == 0 ? "none" : String(health.mayFail)) may fail.\(doubt)"
+    }
+
+    private static func table(_ health: ClusterHealth) -> TextTable {
+        func word(_ answer: Bool?) -> String { answer.map { $0 ? "yes" : "no" } ?? "unknown" }
+        let rows = health.members.map {
+            [
+                GoText.hex($0.id), $0.name, $0.role.rawValue, $0.health.rawValue, word($0.isReachable), word($0.isCaughtUp),
+                $0.problems.joined(separator: ", "),
+            ]
+        }
+        return Output.table(["ID", "name", "role", "health", "reachable", "caught up", "problems"], rows)
+    }
+
+    private static func fields(_ health: ClusterHealth) -> String {
+        let members = health.members.map {
+            """
+
+            "ID" : \($0.id)
+            "Name" : \(GoText.quote($0.name))
+            "Role" : \(GoText.quote($0.role.rawValue))
+            "Health" : \(GoText.quote($0.health.rawValue))
+            "Reachable" : \($0.isReachable)
+            "CaughtUp" : \($0.isCaughtUp.map { "\($0)" } ?? "null")
+            "Problems" : [\($0.problems.map { GoText.quote($0) }.joined(separator: " "))]
+
+            """
+        }
+        return """
+            "ClusterID" : \(health.clusterID)
+            "HasQuorum" : \(health.hasQuorum)
+            "Voters" : \(health.voters.count)
+            "Quorum" : \(health.quorum)
+            "HealthyVoters" : \(health.voters(.healthy))
+            "UnknownVoters" : \(health.voters(.unknown))
+            "MayFail" : \(health.mayFail)
+
+            """ + members.joined()
+    }
+
+    private static func json(_ health: ClusterHealth) -> [UInt8] {
+        Output.json { json in
+            json.open()
+            json.field("cluster_id", always: health.clusterID)
+            json.field("has_quorum", always: health.hasQuorum)
+            json.field("voters", always: Int64(health.voters.count))
+            json.field("quorum", always: Int64(health.quorum))
+            json.field("healthy_voters", always: Int64(health.voters(.healthy)))
+            json.field("unknown_voters", always: Int64(health.voters(.unknown)))
+            json.field("may_fail", always: Int64(health.mayFail))
+            json.name("members")
+            json.openList()
+            for member in health.members { write(member, &json) }
+            json.closeList()
+            json.close()
+        }
+    }
+
+    private static func write(_ member: ClusterHealth.Member, _ json: inout JSONWriter) {
+        json.open()
+        json.field("id", always: member.id)
+        json.field("name", always: member.name)
+        json.field("role", always: member.role.rawValue)
+        json.field("health", always: member.health.rawValue)
+        json.field("reachable", always: member.isReachable)
+        json.name("caught_up")
+        json.literal(member.isCaughtUp.map { "\($0)" } ?? "null")
+        json.name("problems")
+        json.openList()
+        for problem in member.problems { json.value(problem) }
+        json.closeList()
+        json.close()
+    }
+}

@@ -1,0 +1,67 @@
+import CommandLine
+import EtcdWire
+
+enum MemberCanStop {
+    static var command: Command {
+        Command(
+            "can-stop <memberID or name>", "Ask whether a member may be stopped now",
+            text: """
+                The exit status is 0 if a quorum of healthy voters is left without the member, as `etcdctl cluster status` judges them. It is 1
+                if not, or if that cannot be established. Nothing is reserved: ask, stop and start one member at a time.
+                """,
+            examples: "etcdctl member can-stop 8211f1d0f64f3269 && systemctl restart etcd"
+        ) { invocation throws(ExitError) in
+            let context = CommandContext(invocation)
+            guard context.arguments.count == 1, !context.arguments[0].isEmpty else {
+                throw .arguments("member can-stop needs one argument: a member's hexadecimal ID or its name")
+            }
+            let health: ClusterHealth
+            do throws(ExitError) { health = try ClusterSurvey.health(context) } catch {
+                throw error.status == ExitError.Status.badConnection ? ExitError(ExitError.Status.error, error.message) : error
+            }
+            let member = try member(context.arguments[0], health)
+            let verdict = health.verdict(onStopping: member)
+            try print(verdict, member, context.output)
+            if !verdict.canStop { throw .status(ExitError.Status.error) }
+        }
+    }
+
+    private static func member(_ text: String, _ health: ClusterHealth) throws(ExitError) -> ClusterHealth.Member {
+        func list(_ members: [ClusterHealth.Member]) -> String { members.map(title).joined(separator: ", ") }
+        let found = health.members(called: text)
+        guard let member = found.first else {
+            throw .arguments("no member has the ID or name \(GoText.quote(text)); the members are \(list(health.members))")
+        }
+        guard found.count == 1 else { throw .arguments("\(GoText.quote(text)) fits several members: \(list(found)); give the ID") }
+        return member
+    }
+
+    private static func title(_ member: ClusterHealth.Member) -> String { GoText.hex(member.id) + (member.name.isEmpty ? "" : " (\(member.name))") }
+
+    private static func print(_ verdict: ClusterHealth.Verdict, _ member: ClusterHealth.Member, _ output: Output) throws(ExitError) {
+        try output.print(
+            simple: { "Member \(title(member)) \(verdict.canStop ? "can" : "must not") be stopped now: \(verdict.reason)\n" },
+            fields: {
+                """
+                "ID" : \(member.id)
+                "Name" : \(GoText.quote(member.name))
+                "CanStop" : \(verdict.canStop)
+                "Reason" : \(GoText.quote(verdict.reason))
+
+                """
+            },
+            table: {
+                Output.table(["ID", "name", "can stop", "reason"], [[GoText.hex(member.id), member.name, "\(verdict.canStop)", verdict.reason]])
+            },
+            json: {
+                Output.json { json in
+                    json.open()
+                    json.field("id", always: member.id)
+                    json.field("name", always: member.name)
+                    json.field("can_stop", always: verdict.canStop)
+                    json.field("reason", always: verdict.reason)
+                    json.close()
+                }
+            })
+    }
+}

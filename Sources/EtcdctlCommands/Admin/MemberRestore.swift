@@ -38,7 +38,9 @@ struct MemberRestore {
         var data = try offline { () throws(ToolError) in try RejoiningData(replacement, name: member.name) }
         let (list, witness) = try findMajority()
         let source = try load(into: &data, list, witness)
-        let isLearner = list.find(member)?.isLearner ?? !admin.founders.contains { $0.name == member.name }
+        // A founder whose place another member has taken, such as a spare, would be one voter too many.
+        let hasPlace = admin.founders.contains { $0.name == member.name } && list.members.count { !$0.isLearner } < admin.founders.count
+        let isLearner = list.find(member)?.isLearner ?? !hasPlace
         try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
         let id = try renew(asLearner: isLearner)
         let kept = try offline { () throws(ToolError) in
@@ -46,6 +48,7 @@ struct MemberRestore {
             return try replacement.commit()
         }
         Terminal.print("Restored \(member.name) as member \(GoText.hex(id)); \(source)\nIts earlier data is kept as \(kept)\n")
+        if isLearner, list.find(member) == nil { Terminal.print("It is a learner: `promote \(member.name)` gives it a vote\n") }
     }
 
     /// The members, and another one that answers. The others have to be a majority, since this member is stopped first.

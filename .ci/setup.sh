@@ -21,7 +21,7 @@ build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev 
 # systemd-analyze reads the unit, dnsmasq serves names, curl sends the README's requests, cfssl and easyrsa make certificates as
 # Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, xz unpacks the stored formats,
 # mmdebstrap makes a minimal Debian, systemd-nspawn boots it, and groff reads the manual pages.
-test_packages="python3-venv openssl iproute2 nghttp2-client mount util-linux e2fsprogs zsh fish systemd dnsmasq-base curl
+test_packages="python3-venv openssl strace iproute2 nghttp2-client mount util-linux e2fsprogs zsh fish systemd dnsmasq-base curl
     golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base"
 
 say() { echo "setup: $*"; }

@@ -16,7 +16,6 @@ enum ClusterStatus {
                 """
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
-            guard context.arguments.isEmpty else { throw .arguments("cluster status takes no arguments") }
             let health = try ClusterSurvey.health(context)
             if context.output.format == .simple || context.output.format == .table {
                 Terminal.print(table(health).text + summary(health) + "\n")

@@ -10,12 +10,17 @@ import EtcdWire
 final class ClusterSurvey {
     /// What is known of one address.
     private struct Address {
-        var openCalls = 0
+        /// The paths of the calls that have not ended.
+        var openCalls: [String] = []
+        /// A learner of etcd 3.5 refuses the member list as "unavailable", so the client would try until the time is up.
+        var refusesAsLearner = false
         var failure: ClientError?
         /// A proxy with --advertise-client-url answers for the member list itself, without a header.
         var listsProxies = false
         /// The header of its last answer.
         var header: Etcdserverpb.ResponseHeader?
+
+        var isAwaited: Bool { refusesAsLearner ? openCalls.contains(GRPCMethod.status.path) : !openCalls.isEmpty }
     }
 
     private let client: EtcdClient
@@ -52,7 +57,7 @@ final class ClusterSurvey {
             askMembers(endpoint, linearizable: false)
             ask(endpoint, times: 1)
         }
-        while addresses.contains(where: { $0.value.openCalls > 0 && connectionError($0.key) == nil }) { client.loop.turn() }
+        while addresses.contains(where: { $0.value.isAwaited && connectionError($0.key) == nil }) { client.loop.turn() }
         let ids = Set(given.compactMap { addresses[$0]?.header?.clusterID })
         guard ids.count < 2 else {
             throw .arguments("the endpoints belong to different clusters: \(ids.sorted().map { GoText.hex($0) }.joined(separator: ", "))")
@@ -111,9 +116,14 @@ final class ClusterSurvey {
     private func call<Response: WireMessage>(
         _ method: GRPCMethod, _ request: some WireMessage, at endpoint: Endpoint, _ answered: @escaping (Response) -> Void
     ) {
-        addresses[endpoint, default: Address()].openCalls += 1
-        client.channel(to: endpoint).unary(method, request.encoded(), deadline: client.deadline) { [self] outcome in
-            addresses[endpoint]?.openCalls -= 1
+        addresses[endpoint, default: Address()].openCalls.append(method.path)
+        let channel = client.channel(to: endpoint)
+        channel.onAttemptFailed = { [self] attempt, status in
+            client.channel.onAttemptFailed?(attempt, status)
+            if status.message == GRPCError.notSupportedForLearner.text { addresses[endpoint]?.refusesAsLearner = true }
+        }
+        channel.unary(method, request.encoded(), deadline: client.deadline) { [self] outcome in
+            if let position = addresses[endpoint]?.openCalls.firstIndex(of: method.path) { addresses[endpoint]?.openCalls.remove(at: position) }
             switch outcome {
             case .success(let bytes):
                 if let response = try? Response(decoding: bytes) { return answered(response) }
@@ -147,6 +157,7 @@ final class ClusterSurvey {
         if let error = connectionError(endpoint) { return "no answer from \(endpoint) (\(error))" }
         let address = addresses[endpoint] ?? Address()
         if address.listsProxies { return "\(endpoint) is a proxy that lists itself instead of the members, so give a member's address" }
+        if address.refusesAsLearner, clusterID == nil { return "\(endpoint) is a learner, so give a voter's address" }
         if let header = address.header, let clusterID, header.clusterID != clusterID { return "another cluster answers at \(endpoint)" }
         if let header = address.header, clusters[header.clusterID]?.statuses[header.memberID] != nil, clusterID != nil {
             return "member \(GoText.hex(header.memberID)) answers at \(endpoint)"
@@ -155,12 +166,16 @@ final class ClusterSurvey {
         return "no \(address.header == nil ? "answer" : "status") from \(endpoint) within \(patience.text)"
     }
 
-    /// The caller lacks a user, the right password or a permission.
+    /// The caller lacks a user, the right password or a permission, or the login gets no answer.
     private var refusal: ExitError? {
         let errors = given.compactMap { addresses[$0]?.failure }
         if let error = errors.first(where: { $0.message.hasSuffix("user name is empty") }) {
             return ExitError(ExitError.Status.error, "\(error); the cluster has authentication enabled, so give --user")
         }
-        return errors.first { $0.isRefusedLogin || $0.message.hasSuffix("permission denied") || $0.message.hasSuffix("invalid auth token") }?.exit
+        let denials = ["permission denied", "invalid auth token"]
+        if let error = errors.first(where: { $0.isRefusedLogin || denials.contains(where: $0.message.hasSuffix) }) { return error.exit }
+        // Nothing but the login uses the client's own channel.
+        guard client.channel.hasMember, client.channel.login.token == nil else { return nil }
+        return ExitError(ExitError.Status.error, "cannot sign in within \(patience.text): a login needs a quorum, so the cluster may have none")
     }
 }

@@ -39,6 +39,12 @@ x-settings: &settings
   ETCD_QUOTA_BACKEND_BYTES: ${ETCD_QUOTA_BACKEND_BYTES:-2147483648}
   # Clients need the older revisions for this long. Empty: until a client compacts them.
   ETCD_AUTO_COMPACTION_RETENTION: ${ETCD_AUTO_COMPACTION_RETENTION:-}
+  # These two count on whichever member is a learner: it serves all calls, and it takes the place of a voter that has been dead for this long,
+  # such as 5m. They and the priorities below are explained in docs/failover.md.
+  ETCD_LEARNER_SERVES_CLIENTS: ${ETCD_LEARNER_SERVES_CLIENTS:-false}
+  ETCD_SPARE_AFTER: ${ETCD_SPARE_AFTER:-0}
+  # A leader whose disk is much slower than the others' hands over.
+  ETCD_SLOW_LEADER_HANDOVER: ${ETCD_SLOW_LEADER_HANDOVER:-false}
 
 services:
   # Any other program of the suite.
@@ -52,6 +58,7 @@ services:
     environment:
       <<: *settings
       ETCD_NAME: etcd0
+      ETCD_LEADER_PRIORITY: ${ETCD0_LEADER_PRIORITY:-0}
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd0:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd0:2380
 
@@ -63,6 +70,7 @@ services:
     environment:
       <<: *settings
       ETCD_NAME: etcd1
+      ETCD_LEADER_PRIORITY: ${ETCD1_LEADER_PRIORITY:-0}
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd1:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd1:2380
 
@@ -74,6 +82,7 @@ services:
     environment:
       <<: *settings
       ETCD_NAME: etcd2
+      ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd2:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
 
@@ -88,6 +97,7 @@ services:
     environment:
       <<: *settings
       ETCD_NAME: etcd3
+      ETCD_LEADER_PRIORITY: ${ETCD3_LEADER_PRIORITY:-0}
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd3:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd3:2380
       ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380}

@@ -72,10 +72,10 @@ class Cluster:
             return {}
 
     def voters(self, without: Place | None = None) -> list[Place]:
-        """The members that run and answer more than their status, which is all that a learner answers."""
+        """The members that run and are no learners, which may answer only their status. A founder comes back as one after a spare took its place."""
         running = [place for place in self.engine.running() if place != without]
-        joined = self.statuses([place for place in running if not place.founder])
-        return [place for place in running if place.founder or not joined.get(place, {"isLearner": True}).get("isLearner", False)]
+        statuses = self.statuses(running)
+        return [place for place in running if not statuses.get(place, {"isLearner": not place.founder}).get("isLearner", False)]
 
     def endpoints(self, without: Place | None = None) -> str:
         return ",".join(map(self.engine.client_url, self.voters(without)))
@@ -99,6 +99,17 @@ class Cluster:
         """By its peer URL too, because a member has no name before it has started."""
         url = self.engine.peer_url(place)
         return next((one for one in members if url in one.get("peerURLs", []) or one.get("name") == place.name), None)
+
+    def removed_founders(self) -> dict[Place, str]:
+        """Those that the cluster does not list, each with what to do about it. Empty if there is no quorum to answer."""
+        members = self.ask_for_members()
+        return {
+            place: f"{place.name} is no longer a member: it was removed, or a spare has taken its place. `make replace MEMBER={place.name}` "
+                   f"deletes its data and adds it again, as a {'learner' if self.has_all_voters(members) else 'voter'}"
+            for place in self.topology.founders if members and not self.listed(place, members)}
+
+    def has_all_voters(self, members: list[dict]) -> bool:
+        return sum(not one.get("isLearner") for one in members) >= len(self.topology.founders)
 
     # Waiting
 
@@ -201,13 +212,16 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         if not running:
             say("no member is up; `make up` starts the cluster")
             return
+        removed = self.removed_founders()
         for place in self.topology.founders:
-            if place not in running:
+            if place in removed:
+                say(removed[place])
+            elif place not in running:
                 say(f"{place.name} is not running; `make up` starts it")
         listing = ["member", "list", "-w", "table"]
         if self._tell(self.endpoints(), *listing).returncode != 0:
             say("the list needs a quorum, and those that run do not give it; `make up` starts the others, `make logs` shows why")
-        self._tell(",".join(map(self.engine.client_url, running)), "endpoint", "status", "-w", "table")
+        self._tell(",".join(self.engine.client_url(place) for place in running if place not in removed), "endpoint", "status", "-w", "table")
 
     def _shown(self, command) -> list[str]:
         """As a user would write it."""
@@ -238,7 +252,8 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
     def promote(self) -> None:
         self.need_members()
         members = self.list_members()
-        for place in self.topology.joiners:
+        learners = [place for place in self.topology.places if (self.listed(place, members) or {}).get("isLearner")]
+        for place in learners or self.topology.joiners:
             member = self.listed(place, members)
             if not member:
                 sys.exit(f"there is no learner {place.name}; `make learner` adds it, `make status` shows the members")
@@ -375,16 +390,21 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         return before
 
     def replace(self, name: str) -> None:
-        """A member whose disk is lost or damaged gets an empty one and joins as a new member under its old name."""
+        """A member whose disk is lost or damaged gets an empty one and joins as a new member under its old name.
+
+        It joins as a learner if it was one, or if another member has taken its place.
+        """
         lost = self._named(name, "make replace MEMBER=etcd1")
         if not self.voters(without=lost):
             sys.exit("no other member is up; start the cluster with `make up`")
-        member = self.listed(lost, self.list_members(without=lost))
+        members = self.list_members(without=lost)
+        member = self.listed(lost, members)
+        role = ["--learner"] if (member.get("isLearner") if member else self.has_all_voters(members)) else []
         if member:
             self.change_members("member", "remove", f"{member['ID']:x}", while_refused=[UNHEALTHY], without=lost)
         self.engine.remove_data(lost)
         answer = self.change_members(
-            "member", "add", lost.name, f"--peer-urls={self.engine.peer_url(lost)}", while_refused=[UNHEALTHY], without=lost)
+            "member", "add", lost.name, f"--peer-urls={self.engine.peer_url(lost)}", *role, while_refused=[UNHEALTHY], without=lost)
         self.engine.start_joining(lost, re.search(r'^ETCD_INITIAL_CLUSTER="(.*)"$', answer, re.M).group(1))
         self.wait_started(lost, without=lost)
         self.wait_healthy()
@@ -436,6 +456,8 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         elif earlier and not any(self.engine.runs(place, earlier) for place in founders):
             sys.exit(f"there is a cluster already, and no member of it runs {earlier}: `make upgrade` without FROM upgrades it, `make down VOLUMES=1` "
                      "removes it")
+        if removed := self.removed_founders():
+            sys.exit("\n".join(removed.values()) + "\nnothing was upgraded")
         silent = self._silent(founders)
         if len(silent) == len(founders):
             sys.exit("no member answers; start the cluster with `make up`, or look at `make logs`")

@@ -100,8 +100,10 @@ class Containers:
 
     def etcdctl(self) -> list[str]:
         """The members' names resolve only in their network. So a program in a member's container asks the members."""
-        running = self.running()
-        return ["docker", "exec", self.container(running[0]), "etcdctl"] if running else ["false"]
+        states = self._states()
+        # The engine starts a removed member again and again, and it runs for a moment each time.
+        chosen = min(states, key=lambda place: "(healthy)" not in states[place], default=None)
+        return ["docker", "exec", self.container(chosen), "etcdctl"] if chosen else ["false"]
 
     def client_url(self, place: Place) -> str:
         return place.container_client_url
@@ -110,10 +112,14 @@ class Containers:
         return place.container_peer_url
 
     def running(self) -> list[Place]:
-        """One call, since each costs more than a request to a member."""
+        return list(self._states())
+
+    def _states(self) -> dict[Place, str]:
+        """Of those that run, such as "Up 5 minutes (healthy)". One call, since each costs more than a request to a member."""
         label = f"label=com.docker.compose.project={self.topology.project}"
-        names = (output(["docker", "ps", "--filter", label, "--filter", "status=running", "--format", "{{.Names}}"]) or "").split()
-        return [place for place in self.topology.places if self.container(place) in names]
+        lines = output(["docker", "ps", "--filter", label, "--filter", "status=running", "--format", "{{.Names}} {{.Status}}"]) or ""
+        states = dict(line.split(" ", 1) for line in lines.splitlines())
+        return {place: states[self.container(place)] for place in self.topology.places if self.container(place) in states}
 
     def has_data(self, place: Place) -> bool:
         return output(["docker", "volume", "inspect", self.volume(place)]) is not None

@@ -13,13 +13,15 @@ from certificates import Certificates
 from console import quietly, run, say, show
 from etcdtest.certificates import Security
 from etcdtest.server import Server
-from etcdtest.topology import Place, Topology, initial_cluster, static_bootstrap
+from etcdtest.topology import Place, Topology, failover_variables, initial_cluster, settings, static_bootstrap
 from etcdtest.waiting import until
 from past import Past
 from records import Records
 
 # Of the discovery service, and of the cluster until it is restored from a backup.
 TOKEN = "etcd-swift"
+# Among the last lines of a member that ends because it no longer belongs to the cluster.
+REMOVED = "permanently removed from the cluster"
 
 
 class Process(Server):
@@ -109,8 +111,9 @@ class Processes:
         self.members = {
             place: Process(programs / "etcd", place, directory / place.name, self._security(place.name)) for place in topology.places}
         self.records = Records(topology, directory)
-        for member in self.members.values():
+        for place, member in self.members.items():
             member.prefix = self.records.prefix
+            member.environment |= failover_variables(settings(os.environ), place)
         self.discovery = None
         if topology.bootstrap == "discovery":
             security = self._security("discovery")
@@ -162,9 +165,9 @@ class Processes:
         return pid is not None and os.readlink(f"/proc/{pid}/exe") == str(pathlib.Path(program).resolve())
 
     def check_alive(self) -> None:
-        """A founder that has ended while the others wait for it ends the program: nothing starts it again."""
+        """A founder that has ended while the others wait for it ends the program: nothing starts it again. They wait for none that is removed."""
         for member in filter(None, (self.discovery, self.proxy, *(self.members[place] for place in self.topology.founders))):
-            if not member.running():
+            if not member.running() and REMOVED not in member.log_tail(10):
                 print(member.log_tail(3), file=sys.stderr)
                 sys.exit(f"{member.name} has ended; its log is {member.log_path}")
 

@@ -145,6 +145,18 @@ def test_one_member_goes_on_from_a_snapshot_that_does_not_know_the_leader(admin,
     three.check_serving()
 
 
+def test_a_founder_whose_place_is_taken_comes_back_as_a_learner(admin, three):
+    replaced = three.members[0]
+    three.join("ours")
+    three.remove(replaced)
+    replaced.wait_exit()
+    three.members.append(replaced)
+    assert f"It is a learner: `promote {replaced.name}`" in admin("restore-member", replaced.name).stdout
+    admin.restart(replaced)
+    until(lambda: replaced.get(b"key", serializable=True) == b"saved", "the learner has the data")
+    assert replaced.call("Status").isLearner
+
+
 def test_a_snapshot_of_another_history_with_the_same_ids_and_keys_is_not_continued(admin, three):
     snapshot = admin.save(three.any())
     for member in three.members:

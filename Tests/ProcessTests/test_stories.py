@@ -123,6 +123,22 @@ def test_the_cluster_whose_members_find_each_other_through_discovery(cluster):
 
 
 @pytest.mark.bounded(1000)
+def test_a_member_that_the_spare_has_replaced_comes_back_as_a_learner(cluster):
+    cluster.environment["ETCD_SPARE_AFTER"] = "2s"
+    cluster.verb("up")
+    cluster.verb("learner")
+    os.kill(int((cluster.folder(1) / "pid").read_text()), signal.SIGKILL)
+    until(lambda: ", etcd1," not in cluster.ctl(0, "member", "list"), "the spare has taken the place")
+    advice = "`make replace MEMBER=etcd1` deletes its data and adds it again, as a learner"
+    assert advice in cluster.verb("status").stdout
+    assert advice in cluster.verb("up").stdout
+    assert advice in cluster.verb("upgrade", code=1).stderr
+    replaced = cluster.verb("replace", MEMBER="etcd1").stdout
+    assert re.search(r"etcd1 .*\| +true \|", replaced) and re.search(r"etcd3 .*\| +false \|", replaced), replaced
+    assert re.search(r"etcd1 .*\| +false \|", cluster.verb("promote").stdout)
+
+
+@pytest.mark.bounded(1000)
 def test_an_official_cluster_is_upgraded_while_a_client_writes(cluster):
     official = str(paths.BUILD / "reference/bin/etcd")
     story.check_upgrade(cluster.verb("upgrade", FROM=official))

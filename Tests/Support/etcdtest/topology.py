@@ -144,6 +144,13 @@ def choose(settings: Mapping[str, str]) -> Topology:
         port(settings, "ETCD_PORT", 2379), port(settings, "DISCOVERY_PORT", 8087))
 
 
+def failover_variables(settings: Mapping[str, str], place: Place) -> dict[str, str]:
+    """What compose/common.yml passes on to the member, for a local process. Those that are off are left out."""
+    found = {name: settings.get(name, "") for name in ("ETCD_LEARNER_SERVES_CLIENTS", "ETCD_SPARE_AFTER", "ETCD_SLOW_LEADER_HANDOVER")}
+    found["ETCD_LEADER_PRIORITY"] = settings.get(f"{place.name.upper()}_LEADER_PRIORITY", "")
+    return {name: value for name, value in found.items() if value not in ("", "0", "false")}
+
+
 def settings(environment: Mapping[str, str]) -> dict[str, str]:
     """The variables of compose/.env, which the compose files read too. Those of the environment take precedence unless they are empty."""
     lines = (ROOT / "compose/.env").read_text().splitlines()

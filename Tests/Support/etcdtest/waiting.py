@@ -21,3 +21,11 @@ def until(condition, what: str | Callable[[], str], deadline=PATIENCE, pause=0.0
         if time.monotonic() > end:
             raise AssertionError(f"not within {deadline:.0f} s: {what() if callable(what) else what}") from last
         time.sleep(pause)
+
+
+def throughout(seconds: float, condition, what: str | Callable[[], str], pause=0.05) -> None:
+    """For what must not happen, so that there is no event to wait for. A slow machine can only hide a fault, and not make one up."""
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        assert condition(), f"not throughout {seconds:g} s: {what() if callable(what) else what}"
+        time.sleep(pause)

@@ -47,6 +47,10 @@ SCENARIOS = {
         crash("m2"), "m2$ truncate --size 10000 /var/lib/etcd/m2/member/snap/lmdb", "recovery.md#the-database-file-is-damaged", ALL_HAVE_THE_KEY,
         crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member", voters(3), ALL_HAVE_THE_KEY,
     ],
+    "failover": [
+        *CLUSTER, "failover.md#how-many-members-may-fail", "failover.md#ask-before-stopping-a-member", "failover.md#choose-the-leader",
+        "failover.md#a-learner-that-serves-and-a-spare", voters(3),
+    ],
     "the majority is lost": [
         *CLUSTER, ALL_HAVE_THE_KEY, crash("m2,m3"), "recovery.md#no-leader", "recovery.md#force-a-new-cluster", voters(1, "m1"),
         "m1$ etcdctl put forced yes", "recovery.md#salvage-a-single-member", "m1$ etcdutl snapshot status salvaged.db",

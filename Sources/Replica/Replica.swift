@@ -175,7 +175,8 @@ package struct Replica: ~Copyable {
             case .persisted: true
             // Index 0: the sender knows of a later term.
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero }
-            case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
+            case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin,
+                .snapshotSent,
                 .origins, .callAnswered, .passwordDone, .diskSpace, .tick:
                 false
             }
@@ -349,7 +350,11 @@ extension Replica {
             handOverMessages(into: &effects)
             handOverEntries(into: &effects)
             for state in output.readStates {
-                if LeaseLeadership.owns(state.context) { leaseLeadership.confirmed(state.context, raft) } else { reads.found(state.index, context: state.context) }
+                if LeaseLeadership.owns(state.context) {
+                    leaseLeadership.confirmed(state.context, raft)
+                } else {
+                    reads.found(state.index, context: state.context)
+                }
             }
             apply(into: &effects)
             guard !state.store.backend.isDamaged else { return }

@@ -33,7 +33,9 @@ extension ClientLoop: GRPCService {
 
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
         let method = ServedMethod(rawValue: method)!
-        if shared.isMereLearner, method != .snapshot { return server.finish(stream, code: GRPCCode.failedPrecondition, message: Self.refusedAtLearner) }
+        if shared.isMereLearner, method != .snapshot {
+            return server.finish(stream, code: GRPCCode.failedPrecondition, message: Self.refusedAtLearner)
+        }
         guard method != .healthWatch else { return calls.streams[stream] = .healthWatch }
         if method == .watch, shared.isLeftBehind {
             return server.finish(stream, code: GRPCCode.unavailable, message: Etcdserverpb.StatusResponse.diskStalled)

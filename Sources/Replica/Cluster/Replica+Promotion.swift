@@ -26,7 +26,8 @@ extension Replica {
 
     private mutating func beginPromotion(of id: MemberID, _ waiter: WaitingClient, token: Bytes = Bytes()) {
         let isLearner = state.membership[id]?.isLearner == true
-        monitors.promotions.underWay[monitors.promotions.next] = .init(member: id, waiter: waiter, token: token, wasLearner: isLearner, nextAttempt: now)
+        monitors.promotions.underWay[monitors.promotions.next] = .init(
+            member: id, waiter: waiter, token: token, wasLearner: isLearner, nextAttempt: now)
         monitors.promotions.next += 1
     }
 

@@ -62,7 +62,8 @@ extension Replica {
         if proposals.hasTracked, !tracksCalls { refuseTrackedCalls(into: &effects) }
         // While a snapshot is on its way into the state, the entries before it will never be applied here.
         let term = isInstalling || snapshots.receiving.hasArrived ? .zero : state.appliedTerm
-        proposals.propose(to: &raft, applied: LogPosition(index: state.applied, term: term), now: now, holdingUntil: now + configuration.requestTimeout)
+        proposals.propose(
+            to: &raft, applied: LogPosition(index: state.applied, term: term), now: now, holdingUntil: now + configuration.requestTimeout)
     }
 
     /// A message to or from `member` may be lost.

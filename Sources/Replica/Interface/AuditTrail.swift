@@ -50,7 +50,8 @@ extension RequestMethod {
     /// Requests of other members, parts of a stream and health checks are no calls of a client. A kept-alive lease would fill the log.
     var isAudited: Bool {
         switch self {
-        case .leaseKeepAlive, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV, .peerDowngradeEnabled,
+        case .leaseKeepAlive, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV,
+            .peerDowngradeEnabled,
             .probeLinearizable, .probeSerializable, .watchClients, .v2Statistics, .v2PasswordHash:
             false
         default: true

@@ -51,7 +51,9 @@ struct ProposalsInFlight {
         add(Flight(data: Bytes(block), isFramed: true, lastID: lastID, bound: bound))
     }
 
-    mutating func add(_ proposal: HeldProposal, _ bound: Bound) { add(Flight(data: proposal.data, isFramed: false, lastID: proposal.id, bound: bound)) }
+    mutating func add(_ proposal: HeldProposal, _ bound: Bound) {
+        add(Flight(data: proposal.data, isFramed: false, lastID: proposal.id, bound: bound))
+    }
 
     private mutating func add(_ flight: consuming Flight) {
         bytes += flight.data.count

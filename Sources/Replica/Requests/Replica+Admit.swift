@@ -93,7 +93,8 @@ extension Replica {
     /// A learner serves what needs no quorum and no vote (etcd's isRPCSupportedForLearner), and the questions of other members.
     private func checkLearner(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         switch request.method {
-        case .status, .snapshot, .watchClients, .probeLinearizable, .probeSerializable, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote,
+        case .status, .snapshot, .watchClients, .probeLinearizable, .probeSerializable, .peerLeaseKeepAlive, .peerLeaseTimeToLive,
+            .peerLeaseDeadlines, .peerPromote,
             .peerHashKV, .peerDowngradeEnabled, .peerVersion, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
         case .range:

@@ -30,7 +30,8 @@ extension Replica {
         let isAnonymous = caller.token.isEmpty && caller.user.isEmpty && caller.certificateName.isEmpty
         switch request.method {
         // These tell no data, come from other members, or check their client themselves.
-        case .authenticate, .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote,
+        case .authenticate, .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines,
+            .peerPromote,
             .peerHashKV, .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
         case .status where Self.isFromProxy(status: request, batch): return

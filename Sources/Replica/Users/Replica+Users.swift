@@ -46,7 +46,8 @@ extension Replica {
     mutating func checkCaller(of request: Request, _ batch: RequestBatch) throws(CallError) {
         switch request.method {
         case .range, .rangeStream, .put, .deleteRange, .txn, .leaseKeepAlive, .leaseLeases, .watch, .memberList, .authenticate, .userGet, .roleGet,
-            .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV,
+            .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote,
+            .peerHashKV,
             .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
         case .status where Self.isFromProxy(status: request, batch): return

@@ -25,7 +25,9 @@ extension World {
         // The founders come into the log one after the other.
         guard old.count(where: { !$0.isLearner }) >= limits.founders - 1, old.contains(where: \.isStarted) else { return }
         let voters = new.count { !$0.isLearner }
-        if voters > limits.founders { violate(.state, "a spare has made \(voters) voters of \(limits.founders), so that its own failure can cost the quorum") }
+        if voters > limits.founders {
+            violate(.state, "a spare has made \(voters) voters of \(limits.founders), so that its own failure can cost the quorum")
+        }
         if voters < limits.founders - 1 { violate(.state, "only \(voters) voters of \(limits.founders) are left, and no spare has come") }
         for member in old where !new.contains(where: { $0.id == member.id }) {
             guard let slot = slots[member.id] else { continue }

@@ -35,10 +35,18 @@ final class TestCluster {
     }
     private(set) var messageCounts: [MessageKind: Int] = [:]
 
-    init(_ count: Int = 3, _ configuration: ReplicaConfiguration = ReplicaConfiguration()) throws {
+    /// `adjust`: what differs between the founders.
+    init(
+        _ count: Int = 3, _ configuration: ReplicaConfiguration = ReplicaConfiguration(),
+        adjust: (UInt64, inout ReplicaConfiguration) -> Void = { _, _ in }
+    ) throws {
         self.configuration = configuration
         founders = (1...count).map { TestCluster.description(MemberID(UInt64($0))) }
-        for founder in founders { members.append(TestMember(FoundLog(founders: founders, me: founder.id), configuration)) }
+        for founder in founders {
+            var own = configuration
+            adjust(founder.id.rawValue, &own)
+            members.append(TestMember(FoundLog(founders: founders, me: founder.id), own))
+        }
         for member in members { try member.start(now: now) }
         settle()
     }
@@ -113,6 +121,13 @@ final class TestCluster {
     }
 
     func crash(_ member: TestMember) { member.crash() }
+
+    /// The process ends, and the others find its port closed.
+    func kill(_ member: TestMember) {
+        member.crash()
+        for other in members where other.isUp { other.step(.ended(member.id), now: now) }
+        settle()
+    }
 
     /// The founder loses its disk and is started as if the cluster were new.
     func startAnew(_ id: UInt64) throws -> TestMember {

@@ -51,6 +51,14 @@ import Testing
         #expect(try cluster.version(of: "k") == 0)
     }
 
+    @Test func `a call that has waited for its member to catch up is still tracked`() throws {
+        let cluster = try TestCluster()
+        let call = TrackedCall(id: .init(proxy: 7, number: 1), after: 1)
+        let refusal = try response(call.message(toRun: put("k", "v").encoded()), .put, at: cluster[1], in: cluster)
+        #expect(TrackedCall.index(inRefusal: refusal.code, refusal.text) != nil)
+        #expect(try cluster.version(of: "k") == 0)
+    }
+
     @Test func `an outcome that is forgotten or too long is unknown, never "not run"`() throws {
         var configuration = ReplicaConfiguration()
         configuration.outcomeBytesMax = 32

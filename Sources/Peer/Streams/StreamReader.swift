@@ -23,7 +23,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
     private(set) var isUp = false
     /// Where the peer is, as long as the stream is up.
     var peerAddress: String? { isUp ? connection?.serverAddress : nil }
-    private var upSince = Instant(nanoseconds: 0)
+    private var nextProbe = Instant(nanoseconds: .min)
     /// The present dial follows the loss of a stream at once, and so shows whether the peer's process has ended.
     private var isProbing = false
     private var lastWarning = ""
@@ -67,20 +67,22 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
 
     func timerFired(_ tag: UInt64, now: Instant) { dial() }
 
-    private func redial(afterFailure: Bool) {
+    private func redialAfterFailure() {
         connection = nil
         guard !isStopped else { return }
         let limits = transport.limits
         timer = transport.loop.schedule(transport.loop.now + delay, self)
-        delay = afterFailure ? min(delay + delay, limits.redialDelayMax) : limits.redialDelay
+        delay = min(delay + delay, limits.redialDelayMax)
     }
 
-    /// A peer that closes each stream as soon as it is open is not dialled faster for that.
+    /// At once, but not again and again: a peer may close each stream as soon as it is open.
     private func redialAfterLoss() {
-        guard !isStopped, transport.loop.now - upSince >= transport.limits.redialDelay else { return redial(afterFailure: false) }
         connection = nil
+        guard !isStopped else { return }
         isProbing = true
-        timer = transport.loop.schedule(transport.loop.now + .milliseconds(1), self)
+        let time = max(transport.loop.now + .milliseconds(1), nextProbe)
+        nextProbe = time + transport.limits.redialDelay
+        timer = transport.loop.schedule(time, self)
     }
 
     private func setDown() {
@@ -113,7 +115,6 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         delay = transport.limits.redialDelay
         lastWarning = ""
         isUp = true
-        upSince = transport.loop.now
         heardAt = transport.loop.now
         link.readerChanged(isUp: true)
         if kind == .append { transport.delegate.appendsBegin(from: link.id) }
@@ -181,7 +182,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         connection.close()
         if wasReading { lost(reason) }
         link.deactivate(action, on: kind.name, reason)
-        redial(afterFailure: true)
+        redialAfterFailure()
     }
 
     private func lost(_ reason: String) {
@@ -197,7 +198,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
     private func dialFailed(_ connection: HTTP1ClientConnection, _ reason: String) {
         link.failed(connection.url)
         link.deactivate("dial", on: kind.name, reason)
-        redial(afterFailure: true)
+        redialAfterFailure()
     }
 
     /// The peer has answered and refuses the stream.

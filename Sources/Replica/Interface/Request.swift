@@ -155,7 +155,8 @@ struct WaitingRequest {
 
     /// A batch of this request alone.
     func batch(deliveredBytes: Int, queuedBytes: Int) -> RequestBatch {
-        let alone = Request(ticket: request.ticket, method: request.method, caller: 1, range: request.range)
+        var alone = request
+        alone.caller = 1
         var batch = RequestBatch(
             loop: loop, block: block, requests: [alone], callers: [caller], deliveredBytes: deliveredBytes, queuedBytes: queuedBytes)
         batch.hasWaited = isPostponed

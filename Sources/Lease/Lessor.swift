@@ -271,9 +271,9 @@ package struct Lessor: ~Copyable {
     }
 
     /// This member now leads and has applied everything that its predecessors committed: every TTL starts again, `extension` longer
-    /// because a predecessor may go on answering renewals for that long. Of a thousand leases or more, no more than about 750 then run out in
-    /// any one second.
-    package mutating func promote(extension: Interval, now: Instant) {
+    /// because a predecessor may go on answering renewals for that long. `spreads`: of a thousand leases or more, no more than about 750 then
+    /// run out in any one second, which lengthens them.
+    package mutating func promote(extension: Interval, spreads: Bool = true, now: Instant) {
         isPrimary = true
         formerDeadlines = []
         for slot in leases.indices where leases[slot].id != .zero {
@@ -284,7 +284,7 @@ package struct Lessor: ~Copyable {
         #if PLANTED_BUGS
             if PlantedBug.isActive(.leaseEndsEarly) { for slot in leases.indices where leases[slot].id != .zero { endSoon(UInt32(slot), now: now) } }
         #endif
-        guard count >= Self.spreadThreshold else { return }
+        guard spreads, count >= Self.spreadThreshold else { return }
         spread()
     }
 

@@ -21,6 +21,13 @@ import Testing
         #expect(departure.end(isLeader: false, hasLeader: false, now: start + .milliseconds(10)) == start + .seconds(1))
     }
 
+    @Test func `it stays until its successor has the deadlines of the leases, but not for ever`() {
+        var departure = made()
+        departure.handsOver(now: start)
+        #expect(departure.end(isLeader: false, hasLeader: true, owesLeases: true, now: start + .milliseconds(30)) == start + .seconds(2))
+        #expect(departure.end(isLeader: false, hasLeader: true, now: start + .milliseconds(900)) == start + .milliseconds(1100))
+    }
+
     @Test func `it stays until the others have heard of its successor`() {
         var departure = made()
         departure.handsOver(now: start)

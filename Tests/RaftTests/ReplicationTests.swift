@@ -217,7 +217,7 @@ import Testing
     @Test func `a follower in probe gets one message until it answers`() throws {
         let one = try TestNode()
         one.lead()
-        #expect(one.turn().filter { $0.to == MemberID(2) }.count == 1)
+        #expect(one.turn().filter { $0.to == MemberID(2) }.map(\.kind) == [.heartbeat, .append])
         _ = try one.node.propose(Bytes("a"))
         #expect(one.turn() == [])
         one.step(.heartbeatResponse, from: 2, term: one.node.term.rawValue)

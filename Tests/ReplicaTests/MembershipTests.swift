@@ -39,6 +39,8 @@ extension TestCluster {
             cluster.members.allSatisfy { $0.status.members.allSatisfy { $0.clientURLs == ["http://m\($0.id):2379"] } }
         }
         #expect(announced)
+        // Until the database has the first announcement, a start applies it again and needs no other.
+        cluster.advance(.seconds(1))
         let before = cluster[2].entries.count
         try cluster.restart(cluster[2])
         cluster.elect()

@@ -52,6 +52,8 @@ private func says(_ text: String) -> PeerAnswer { .body(Bytes("{\"etcdserver\":\
         cluster.answering = { call in call.question == .peerVersion ? says("3.4.34") : nil }
         cluster.elect()
         #expect(cluster.wait { cluster.members.allSatisfy { $0.status.clusterVersion == Version(3, 4) } })
+        // Until the database has the first announcement, a start applies it again and needs no other.
+        cluster.advance(.seconds(1))
         try cluster.restart(cluster[2])
         cluster.elect()
         let path = "/0/members/2/attributes"

@@ -59,6 +59,16 @@ import Testing
         #expect(try cluster.version(of: "k") == 0)
     }
 
+    @Test func `an inquiry about an index beyond the log causes no fences`() throws {
+        let cluster = try TestCluster()
+        let leader = cluster.elect()
+        cluster.advance(.seconds(5))
+        let applied = leader.replica?.counters.appliedIndex
+        let call = TrackedCall(id: .init(proxy: 7, number: 1), after: 1 << 40)
+        #expect(try response(call.inquiry, .put, at: leader, in: cluster).kind == .failure)
+        #expect(leader.replica?.counters.appliedIndex == applied)
+    }
+
     @Test func `an outcome that is forgotten or too long is unknown, never "not run"`() throws {
         var configuration = ReplicaConfiguration()
         configuration.outcomeBytesMax = 32

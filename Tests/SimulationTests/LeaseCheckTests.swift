@@ -60,7 +60,7 @@ struct LeaseCheckTests {
         #expect(story.violations == [.lease])
     }
 
-    @Test("A renewal does not count while two members believe that they lead")
+    @Test("A renewal counts also while two members believe that they lead")
     func renewalOfTheDeposed() {
         var story = Story()
         granted(&story)
@@ -70,7 +70,7 @@ struct LeaseCheckTests {
         renewed(&story)
         story.pass(8)
         revoked(&story)
-        #expect(story.violations == [])
+        #expect(story.violations == [.lease])
     }
 
     @Test("A lease may end at once when a client revokes it")

@@ -21,9 +21,14 @@ struct Departure {
     mutating func handsOver(now: Instant) { successorAwaitedUntil = now + electionTimeout }
 
     /// To be asked whenever the leader has changed. Nil: there is nothing to wait for.
-    mutating func end(isLeader: Bool, hasLeader: Bool, now: Instant) -> Instant? {
+    /// `owesLeases`: the successor has yet to fetch the deadlines of the leases.
+    mutating func end(isLeader: Bool, hasLeader: Bool, owesLeases: Bool = false, now: Instant) -> Instant? {
         guard let successorAwaitedUntil else { return nil }
         guard !isLeader, hasLeader else { return successorAwaitedUntil }
+        guard !owesLeases else {
+            passesOnUntil = nil
+            return successorAwaitedUntil + electionTimeout
+        }
         let end = passesOnUntil ?? now + heartbeat.scaled(by: 2)
         passesOnUntil = end
         return end

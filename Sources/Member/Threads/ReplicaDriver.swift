@@ -162,7 +162,7 @@ struct ReplicaDriver: ~Copyable {
         noteSlowness(now: now)
         carryOut(backlog)
         replica.isBacklogged = backlog.isFull
-        endsAt = departure.end(isLeader: status.isLeader, hasLeader: status.hasLeader, now: now) ?? now
+        endsAt = departure.end(isLeader: status.isLeader, hasLeader: status.hasLeader, owesLeases: replica.owesLeaseDeadlines, now: now) ?? now
         if isStopping, endsAt <= now { close(backlog) }
     }
 

@@ -12,7 +12,7 @@ final class CallInquiry: GRPCClientCallHandler, TimerHandler {
     private let deadline: Instant
     /// Until then it waits for a member to ask. A connection that broke is back sooner.
     private let waitsUntil: Instant
-    /// Called once, unless the inquiry is cancelled, with the connection of the member that knew.
+    /// Called once, unless the inquiry is cancelled, with the connection of the member that knew; with nil if none did.
     private var done: ((CallOutcome, GRPCClientConnection?) -> Void)?
     private var asked: [GRPCClientConnection]
     private(set) var call: GRPCClientCall?
@@ -30,6 +30,11 @@ final class CallInquiry: GRPCClientCallHandler, TimerHandler {
         self.done = done
         waitsUntil = channel.loop.now + .milliseconds(300)
         asked = [connection]
+    }
+
+    /// A member that says this has waited for a leader or a quorum already. Another would only wait again.
+    static func hasWaitedForCluster(_ status: GRPCStatus) -> Bool {
+        status.message.hasPrefix(GRPCError.timeout.text) || status.message == GRPCError.noLeader.text
     }
 
     /// Not at once: the member's other calls are ending too.
@@ -60,6 +65,7 @@ final class CallInquiry: GRPCClientCallHandler, TimerHandler {
 
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         self.call = nil
+        guard !Self.hasWaitedForCluster(status) else { return finish(.unknown, nil) }
         let outcome = status.isOK ? answer.map(CallOutcome.init(decoding:)) ?? .unknown : .unknown
         // A member that has started lately knows less than the others.
         if outcome == .unknown { start() } else { finish(outcome, call.connection) }

@@ -31,6 +31,8 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
     /// False once a member could not read the request in that form.
     private var mayTrack = true
     private var inquiry: CallInquiry?
+    /// Each fence can cost a tracked call one attempt at each member.
+    private var attemptsLeft = 50
     private var answer: Bytes?
     /// How the answer that comes in parts reaches its client; nil before the first part.
     private var passage: Passage?
@@ -73,12 +75,15 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         if member?.connection.start(call) != true { relay.channel.start(call) }
     }
 
-    /// Gives up a member that does not answer, has no leader or whose disk stalls, if another can take over without an error for the client.
+    /// Does not wait for a member that does not answer, has no leader or whose disk stalls. A write stays open there while others are asked for
+    /// its outcome: they may not know it, and the member may only be slow.
     func leaveIfLeftOut() {
-        guard let call = inquiry?.call ?? call, !isPartlyAnswered, relay.channel.isLeftOut(call.connection) else { return }
+        let status = GRPCStatus(code: GRPCCode.unavailable, message: "the member does not answer, or has no leader")
+        if let asking = inquiry?.call, relay.channel.isLeftOut(asking.connection) { return asking.end(status) }
+        guard inquiry == nil, !isPartlyAnswered, let call, let connection = call.connection, relay.channel.isLeftOut(connection) else { return }
         let request = request
-        guard tracked != nil || ReadOnlyCalls.permits(method.path, request.span) else { return }
-        call.end(GRPCStatus(code: GRPCCode.unavailable, message: "the member does not answer, or has no leader"))
+        if ReadOnlyCalls.permits(method.path, request.span) { return call.end(status) }
+        if let tracked { inquire(about: tracked, on: connection, otherwise: nil) }
     }
 
     /// Nobody waits for the answer any more.
@@ -95,6 +100,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
     func received(_ message: Bytes, on call: GRPCClientCall) { answer = message }
 
     func received(part: Bytes, of length: Int, isLast: Bool, on call: GRPCClientCall) {
+        inquiry.take()?.cancel()
         let passage = self.passage ?? relay.passage(of: self, length: length)
         self.passage = passage
         switch passage {
@@ -142,6 +148,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
 
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         self.call = nil
+        inquiry.take()?.cancel()
         if isPartlyAnswered { return relay.endedParts(self, isWhole: status.isOK) }
         guard status.isOK else { return failed(status, at: call.connection) }
         guard let answer else {
@@ -159,42 +166,55 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         relay.hold(0, of: self)
         // Without a connection it has waited in vain for one, as long as calls may.
         guard let connection else { return relay.failed(self, status) }
-        let now = relay.channel.loop.now
-        let limit = retriesUntil ?? now + Self.patience
-        retriesUntil = limit
         if tracked != nil, let index = TrackedCall.index(inRefusal: status.code, status.message) { return sendAnew(after: index, on: connection) }
-        if tracked != nil, status.code == GRPCCode.internal, status.message.hasPrefix("grpc: error unmarshalling request") {
+        if tracked != nil, Self.isUnreadable(status) {
             mayTrack = false
             return start()
         }
+        guard mayRepeat(status, connection) else {
+            guard let tracked, status.code == GRPCCode.unavailable, !CallInquiry.hasWaitedForCluster(status) else {
+                return relay.failed(self, status)
+            }
+            return inquire(about: tracked, on: connection, otherwise: status)
+        }
+        let now = relay.channel.loop.now
+        let limit = retriesUntil ?? now + Self.patience
+        retriesUntil = limit
         guard now < min(limit, deadline) else { return relay.failed(self, status) }
-        guard mayRepeat(status, connection) else { return inquire(after: status, on: connection, until: min(limit, deadline)) }
         // The next attempt goes to another member if there is one, and that may need a moment.
         timer = relay.channel.loop.schedule(now + .milliseconds(10), self)
+    }
+
+    /// What a member, or a read-only proxy, says that does not know the form of a tracked call.
+    private static func isUnreadable(_ status: GRPCStatus) -> Bool {
+        status.code == GRPCCode.internal && status.message.hasPrefix(GRPCRelay.unreadableText)
+            || status.code == GRPCCode.permissionDenied && status.message.hasPrefix(GRPCRelay.readOnlyText)
     }
 
     /// It is certain that the last attempt was not run.
     private func sendAnew(after index: UInt64, on connection: GRPCClientConnection) {
         relay.channel.note(callIndex: index, on: connection)
-        let now = relay.channel.loop.now
-        guard now < retriesUntil ?? .distantFuture else {
-            return relay.failed(self, GRPCStatus(code: GRPCCode.unavailable, message: GRPCError.timeout.text))
-        }
-        timer = relay.channel.loop.schedule(now + .milliseconds(1), self)
+        attemptsLeft -= 1
+        guard attemptsLeft > 0 else { return relay.failed(self, GRPCStatus(code: GRPCCode.unavailable, message: GRPCError.timeout.text)) }
+        timer = relay.channel.loop.schedule(relay.channel.loop.now + .milliseconds(1), self)
     }
 
-    private func inquire(after status: GRPCStatus, on connection: GRPCClientConnection, until limit: Instant) {
-        // A member that says this has waited for the cluster already.
-        let hasWaited = status.message.hasPrefix(GRPCError.timeout.text) || status.message == GRPCError.noLeader.text
-        guard let tracked, status.code == GRPCCode.unavailable, !hasWaited else { return relay.failed(self, status) }
-        inquiry = CallInquiry(relay.channel, caller.head(method), about: tracked, lostOn: connection, deadline: limit) { [self] outcome, connection in
+    /// `failure`: what the client gets if no member knows. Nil: the call is still open, and is waited for then.
+    private func inquire(about tracked: TrackedCall, on connection: GRPCClientConnection, otherwise failure: GRPCStatus?) {
+        inquiry = CallInquiry(relay.channel, caller.head(method), about: tracked, lostOn: connection, deadline: deadline) { [self] outcome, teller in
             inquiry = nil
-            if outcome != .unknown { relay.metrics.recoveredCalls.add() }
-            switch (outcome, connection) {
-            case (.answered(let response), _): relay.answered(self, response, trailers: [:])
-            case (.failed(let code, let text), _): relay.failed(self, GRPCStatus(code: code, message: text))
-            case (.notRun(let index), let connection?): sendAnew(after: index, on: connection)
-            case (.notRun, nil), (.unknown, _): relay.failed(self, status)
+            guard let teller else {
+                if let failure { relay.failed(self, failure) }
+                return
+            }
+            call.take()?.cancel()
+            answer = nil
+            relay.metrics.recoveredCalls.add()
+            switch outcome {
+            case .answered(let response): relay.answered(self, response, trailers: [:])
+            case .failed(let code, let text): relay.failed(self, GRPCStatus(code: code, message: text))
+            case .notRun(let index): sendAnew(after: index, on: teller)
+            case .unknown: preconditionFailure("a member that does not know is not the teller")
             }
         }
         inquiry?.start()

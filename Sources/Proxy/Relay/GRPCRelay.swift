@@ -199,18 +199,25 @@ final class GRPCRelay: GRPCService, TimerHandler {
         return clients.client(of: stream, metadata, server)
     }
 
+    static let readOnlyText = "this proxy lets only reads pass"
+    static let unreadableText = "grpc: error unmarshalling request"
+
     /// The message as members get it. Nil: the call has been refused.
     private func admitted(_ message: RawSpan, to stream: StreamHandle, _ method: RelayedMethod) -> Bytes? {
         if settings.isReadOnly, !ReadOnlyCalls.permits(method.path, message) {
             let name = method.path.dropFirst()
-            server.fail(stream, code: GRPCCode.permissionDenied, message: "this proxy lets only reads pass, and \(name) is none here")
+            server.fail(stream, code: GRPCCode.permissionDenied, message: "\(Self.readOnlyText), and \(name) is none here")
+            return nil
+        }
+        if method.isTrackable, TrackedCall.purpose(of: message) != nil {
+            server.fail(stream, code: GRPCCode.internal, message: "\(Self.unreadableText): \(WireError.badTag(at: 0))")
             return nil
         }
         // A proxy in front of this one gets the ordinary status, and so tracks no calls: this one does.
         if method.number == ServedMethod.status.rawValue, TrackedCall.isStatusRequest(message) { return Bytes() }
         guard let namespace, let kind = method.request else { return Bytes(copying: message) }
         do throws(WireError) { return try namespace.translated(message, as: kind, .request) } catch {
-            server.fail(stream, code: GRPCCode.internal, message: "grpc: error unmarshalling request: \(error)")
+            server.fail(stream, code: GRPCCode.internal, message: "\(Self.unreadableText): \(error)")
             return nil
         }
     }

@@ -96,7 +96,10 @@ extension Replica {
         guard !leadership.transfers.isEmpty, !isInheritingLeases else { return }
         for (waiter, target, hasBegun) in exchange(&leadership.transfers, with: []) {
             do throws(RaftError) {
-                if !hasBegun { try raft.transferLeadership(to: target) }
+                if !hasBegun {
+                    try raft.transferLeadership(to: target)
+                    holdBackHandovers()
+                }
                 leadership.transfers.append((waiter, target, hasBegun: true))
             } catch {
                 effects.responses[Int(waiter.loop)].fail(waiter.ticket, error == .noLeader ? .notLeader : .badLeaderTransferee)

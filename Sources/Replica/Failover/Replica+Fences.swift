@@ -7,6 +7,8 @@ struct FenceTracking {
     var last: LogIndex
     /// `last` was applied in this turn, and what follows from that is still to be done.
     var isNew = false
+    /// Among the fences of this turn is the first entry of a term.
+    var beginsTerm = false
     /// The term of the entries before those of the term that is applied now.
     var previousTerm = Term.zero
     /// A message to the leader may be lost.
@@ -34,18 +36,19 @@ struct FenceTracking {
 /// No write is left in doubt: a proposal that a fence has overtaken is proposed again (ARCHITECTURE §5.11).
 extension Replica {
     mutating func applyFence(_ entry: Entry) {
-        if entry.term > state.appliedTerm { fences.previousTerm = state.appliedTerm }
+        if entry.term > state.appliedTerm { (fences.previousTerm, fences.beginsTerm) = (state.appliedTerm, true) }
         (fences.last, fences.isNew) = (entry.index, true)
     }
 
     /// To be called after entries were applied among which was a fence.
     mutating func passFence(into effects: inout Effects) {
-        (fences.isNew, fences.isWanted, fences.nextRequest) = (false, false, now)
+        (fences.isNew, fences.isWanted) = (false, false)
         holdLostProposals(into: &effects)
         refuseTrackedCalls(into: &effects)
         answerInquiries(into: &effects)
         // Membership changes have no effect when they are applied again.
-        for position in monitors.changes.indices { monitors.changes[position].nextAttempt = now }
+        let next = exchange(&fences.beginsTerm, with: false) ? now : now + configuration.tick
+        for position in monitors.changes.indices { monitors.changes[position].nextAttempt = min(next, monitors.changes[position].nextAttempt) }
         proposeToRaft(into: &effects)
     }
 
@@ -71,11 +74,14 @@ extension Replica {
         if member == leadership.last, proposals.hasForwarded { fences.isWanted = true }
     }
 
-    /// Part of every turn. The request is repeated with the ticks until a fence is applied.
+    /// Part of every turn. A member asks at most once in a tick, since each fence makes others propose again.
     mutating func requestFence() {
         guard fences.isWanted || !inquiries.isEmpty, fences.nextRequest <= now else { return }
+        if !proposals.hasForwarded { fences.isWanted = false }
+        // No fence is certain to follow an index that this member has not reached.
+        let applied = state.applied.rawValue
+        guard fences.isWanted || inquiries.contains(where: { $0.call.after <= applied }) else { return }
         fences.nextRequest = now + configuration.tick
-        if inquiries.isEmpty, !proposals.hasForwarded { return fences.isWanted = false }
         raft.proposeFence(after: state.applied)
     }
 

@@ -25,6 +25,8 @@ extension Replica {
     /// After a transfer or an attempt at one.
     private var holdBackTime: Interval { configuration.electionTimeout.scaled(by: 30) }
 
+    mutating func holdBackHandovers() { supervision.holdsBackUntil = now + holdBackTime }
+
     /// The mean time of the log's syncs since the last call. For the driver to call once a second, if there were any.
     package mutating func noteSyncTime(_ time: Interval) {
         raft.report.syncTime = time
@@ -101,7 +103,7 @@ extension Replica {
         let isSlow = supervision.slowSamples >= Supervision.slowSamplesMax && now - supervision.slowAt < .seconds(10)
         let faster = isSlow ? LeaderChoice.forDisk(own, others: others) : nil
         guard let target = faster ?? LeaderChoice.forPriority(own, others: others, steadyTime: steadyTime) else { return }
-        supervision.holdsBackUntil = now + holdBackTime
+        holdBackHandovers()
         do throws(RaftError) { try raft.transferLeadership(to: target) } catch { return }
         let reason =
             faster == nil

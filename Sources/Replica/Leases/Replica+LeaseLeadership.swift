@@ -28,6 +28,7 @@ struct LeaseLeadership {
     /// The last term in which this member kept the deadlines, and until when it keeps them for its successor.
     var ledTerm = Term.zero
     var keepsDeadlinesUntil = Instant.distantFuture
+    var hasToldDeadlines = false
     var inheritance: Inheritance?
 
     static func owns(_ context: UInt64) -> Bool { context >= 1 << 63 }
@@ -72,7 +73,7 @@ extension Replica {
     mutating func takeOverLeases() {
         let previous = fences.previousTerm
         let wasConfirmed = previous != .zero && (previous == raft.lastFencedTerm || previous == leaseLeadership.ledTerm)
-        state.lessor.promote(extension: wasConfirmed ? configuration.tick : extensionAfterUnconfirmedLeader, now: now)
+        state.lessor.promote(extension: wasConfirmed ? configuration.tick : extensionAfterUnconfirmedLeader, spreads: !wasConfirmed, now: now)
         leaseLeadership.reset()
         leaseLeadership.ledTerm = raft.term
         guard raft.campaignedByTransfer, previous != .zero, previous == raft.lastFencedTerm, state.lessor.count > 0 else { return }
@@ -88,7 +89,13 @@ extension Replica {
     mutating func giveUpLeases() {
         state.lessor.demote()
         leaseLeadership.reset()
+        leaseLeadership.hasToldDeadlines = false
         leaseLeadership.keepsDeadlinesUntil = now + configuration.electionTimeout.scaled(by: 3)
+    }
+
+    /// This member has led, and its successor may still ask for the deadlines.
+    package var owesLeaseDeadlines: Bool {
+        state.lessor.hasFormerDeadlines && state.lessor.count > 0 && !leaseLeadership.hasToldDeadlines && raft.leaderKeepsFences
     }
 
     /// The deadlines of leases may still be brought forward. Until then this leader neither tells them nor hands them on.
@@ -123,7 +130,7 @@ extension Replica {
     }
 
     /// POST /leases/deadlines
-    func tellLeaseDeadlines(_ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder) {
+    mutating func tellLeaseDeadlines(_ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder) {
         let term = leaseLeadership.ledTerm
         guard Bytes(batch.block, request.range).string == "\(term)", state.lessor.isPrimary || state.lessor.hasFormerDeadlines else {
             return responses.failPeer(request.ticket, status: 404, "this member has no deadlines of that term\n")
@@ -131,6 +138,7 @@ extension Replica {
         guard state.appliedTerm > term, !state.lessor.isPrimary else {
             return responses.failPeer(request.ticket, status: 503, "this member has not applied an entry of a later term yet\n")
         }
+        leaseLeadership.hasToldDeadlines = true
         let start = responses.bytes.count
         state.lessor.appendFormerDeadlines(now: now, to: &responses.bytes)
         responses.finishMessage(request.ticket, from: start)

@@ -165,6 +165,8 @@ struct ProposalQueue: ~Copyable {
             _ = isFenced ? try raft.propose(batch: batch, after: applied.index) : try raft.propose(batch: batch)
             proposed(block, raft.leaderKeepsFences ? .init(term: raft.term, after: raft.isLeader ? nil : applied.index) : nil)
         } catch {
+            // This leader's own proposals need not wait for the fence, and are not held.
+            if case .fenceNotApplied = error { _ = try? raft.propose(batch: leadersOnly.map { batch[held.count + $0] }) }
             // They wait until this leader accepts more. By then another member may lead.
             holdTurn(block, until: deadline)
         }

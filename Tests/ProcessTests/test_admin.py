@@ -145,8 +145,10 @@ def test_one_member_goes_on_from_a_snapshot_that_does_not_know_the_leader(admin,
     three.check_serving()
 
 
-def test_a_founder_whose_place_is_taken_comes_back_as_a_learner(admin, three):
-    replaced = three.members[0]
+def test_a_founder_whose_place_is_taken_comes_back_as_a_learner(clusters, tmp_path):
+    three = clusters("ours", "ours", "ours", flags=["--strict-reconfig-check=false"])
+    admin, replaced = Admin(three, tmp_path), three.members[0]
+    replaced.put(b"key", b"saved")
     three.join("ours")
     three.remove(replaced)
     replaced.wait_exit()

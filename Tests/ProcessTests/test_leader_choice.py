@@ -29,6 +29,7 @@ def test_the_highest_priority_leads_but_not_at_once_after_its_return_or_a_transf
     high.kill()
     low.wait_ready()
     middle.wait_ready()
+
     # An election leaves no hold-back, unlike a transfer. So the members are restarted until the right one has won.
     def is_elected():
         if cluster.leader() is middle:
@@ -68,7 +69,7 @@ def test_a_leader_with_a_slow_disk_hands_over_only_with_the_flag(memory, cluster
     term = slow.call("Status").raftTerm
     with delayed_syncs(slow, 0.05):
         leader = cluster.leader(other_than=slow)
-        assert leader.call("Status").raftTerm > term and "disk" in slow.log(), cluster.tails()
+        assert leader.call("Status").raftTerm > term and "disk is slow" in slow.log(), cluster.tails()
         writer.wait_for(10)
     writer.stop()
     writer.check(leader)

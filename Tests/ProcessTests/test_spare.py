@@ -7,7 +7,7 @@ import grpc
 import pytest
 
 from etcdtest.cluster import Cluster, Member, Watching, Writer
-from etcdtest.rpc import kv
+from etcdtest.rpc import lease
 from etcdtest.waiting import throughout, until
 from syncs import delayed_syncs
 
@@ -49,20 +49,21 @@ def test_a_learner_serves_all_calls_only_with_the_flag(clusters):
         for number in range(50):
             voter.put(b"key", b"%d" % number)
             assert learner.get(b"key") == b"%d" % number
-        lease = learner.call("LeaseGrant", TTL=600).ID
-        learner.put(b"leased", b"at the learner", lease=lease)
+        granted = learner.call("LeaseGrant", TTL=600).ID
+        learner.put(b"leased", b"at the learner", lease=granted)
         assert voter.get(b"leased") == b"at the learner"
-        assert learner.call("LeaseTimeToLive", ID=lease, keys=True).keys == [b"leased"]
-        renew = learner.client.stream_stream("/etcdserverpb.Lease/LeaseKeepAlive", kv.LeaseKeepAliveRequest, kv.LeaseKeepAliveResponse)
-        assert next(renew(iter([kv.LeaseKeepAliveRequest(ID=lease)]))).TTL == 600
-        watching.wait(learner.call("LeaseRevoke", ID=lease).header.revision)
+        assert learner.call("LeaseTimeToLive", ID=granted, keys=True).keys == [b"leased"]
+        renew = learner.client.stream_stream("/etcdserverpb.Lease/LeaseKeepAlive", lease.LeaseKeepAliveRequest, lease.LeaseKeepAliveResponse)
+        assert next(renew(iter([lease.LeaseKeepAliveRequest(ID=granted)]))).TTL == 600
+        watching.wait(learner.call("LeaseRevoke", ID=granted).header.revision)
         assert len(watching.order) == 52
     assert voters(learner) == ids(voter)
 
 
-def test_the_spare_is_promoted_before_the_dead_voter_is_removed_and_that_learns_why(clusters):
+def test_the_spare_takes_the_place_of_a_dead_leader_which_learns_why_it_is_out(clusters):
     cluster, dead, one, other, spare = with_spare(clusters, flags=[])
-    before, between, after = ids(dead, one, other), ids(dead, one, other, spare), ids(one, other, spare)
+    # The quorum stays at two, and both living voters stay: no step tolerates less than the one before.
+    before, between, after = ids(dead, one, other), ids(one, other), ids(one, other, spare)
     writer = Writer(cluster, pause=0.005)
     writer.wait_for(10)
     seen = [voters(one)]
@@ -70,7 +71,7 @@ def test_the_spare_is_promoted_before_the_dead_voter_is_removed_and_that_learns_
     def is_replaced():
         if (now := voters(one)) != seen[-1]:
             seen.append(now)
-        return dead.id not in now
+        return spare.id in now
 
     killed = time.monotonic()
     dead.kill()
@@ -80,7 +81,7 @@ def test_the_spare_is_promoted_before_the_dead_voter_is_removed_and_that_learns_
 
     dead.spawn()
     assert dead.wait_exit() == 0
-    assert "spare" in dead.log(), dead.log_tail()
+    assert f'"spare-id":"{spare.id:x}"' in dead.log(), dead.log_tail()
 
     # The cluster survives the next failure too.
     cluster.members.remove(dead)
@@ -91,14 +92,17 @@ def test_the_spare_is_promoted_before_the_dead_voter_is_removed_and_that_learns_
     writer.check(spare)
 
 
-def test_nothing_happens_without_a_quorum(clusters):
+def test_a_frozen_voter_is_replaced_only_when_there_is_a_quorum_again(clusters):
     cluster, leader, one, other, spare = with_spare(clusters)
     before = ids(leader, one, other)
     one.kill()
-    other.kill()
+    other.pause()
     throughout(LONG_ENOUGH, lambda: voters(leader) == before and spare.call("Status").isLearner, cluster.tails)
     one.start()
     until(lambda: voters(leader) == ids(leader, one, spare), cluster.tails)
+    other.resume()
+    assert other.wait_exit() == 0
+    assert f'"spare-id":"{spare.id:x}"' in other.log(), other.log_tail()
 
 
 def test_a_spare_that_is_dead_or_behind_takes_no_place_until_it_has_caught_up(clusters):

@@ -128,7 +128,7 @@ def test_a_member_that_the_spare_has_replaced_comes_back_as_a_learner(cluster):
     cluster.verb("up")
     cluster.verb("learner")
     os.kill(int((cluster.folder(1) / "pid").read_text()), signal.SIGKILL)
-    until(lambda: ", etcd1," not in cluster.ctl(0, "member", "list"), "the spare has taken the place")
+    until(lambda: re.search(r", etcd3, .*, false", cluster.ctl(0, "member", "list")), "the spare has taken the place")
     advice = "`make replace MEMBER=etcd1` deletes its data and adds it again, as a learner"
     assert advice in cluster.verb("status").stdout
     assert advice in cluster.verb("up").stdout

@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdWire
 import Raft
 
 /// What this member knows about fences, and whether it needs one (`Raft/Node/RaftNode+Fences.swift`).

@@ -20,9 +20,9 @@ build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev 
 # `openssl` makes certificates, `ip` makes the networks that the partition tests cut, h2load measures, the shells read etcdctl's completion scripts,
 # systemd-analyze reads the unit, dnsmasq serves names, curl sends the README's requests, cfssl and easyrsa make certificates as
 # Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, xz unpacks the stored formats,
-# mmdebstrap makes a minimal Debian, systemd-nspawn boots it, and groff reads the manual pages.
+# mmdebstrap makes a minimal Debian, systemd-nspawn boots it, groff reads the manual pages, and strace makes syncs slow.
 test_packages="python3-venv openssl iproute2 nghttp2-client mount util-linux e2fsprogs zsh fish systemd dnsmasq-base curl
-    golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base"
+    golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base strace"
 
 say() { echo "setup: $*"; }
 

@@ -23,7 +23,7 @@ from .server import NotReady, Server, free_port
 from .topology import static_bootstrap
 from .waiting import PATIENCE, until
 
-PROGRAMS = {"ours": paths.OURS, "3.5.16": paths.REFERENCE, "3.5.1": paths.ETCD_351}
+PROGRAMS = {"ours": paths.OURS, "earlier": paths.EARLIER, "3.5.16": paths.REFERENCE, "3.5.1": paths.ETCD_351}
 # With `CLUSTER_OF=3.5.16`, the tests of our clusters run on the official etcd.
 KIND = os.environ.get("CLUSTER_OF", "ours")
 # A snapshot after every 50 entries, and too few entries in the log for a member that missed more.
@@ -231,6 +231,10 @@ class Cluster:
             found = next((member for member in asked if member.id in leaders), None)
             return None if found is other_than else found
         return until(agreed, lambda: f"a leader of {self.members}:\n{self.tails()}")
+
+    def term(self, among=None) -> int:
+        """The highest term of the members in `among` (default: all that run)."""
+        return max(member.call("Status").raftTerm for member in among or self.running())
 
     def followers(self) -> list[Member]:
         leader = self.leader()

@@ -76,6 +76,8 @@ class Server:
         self.security = Server.default_security if security is None else security or None
         self.scheme = self.peer_scheme = "https" if self.security else "http"
         self.client_port, self.peer_port = ports or (free_port(), free_port())
+        # Where it listens for peers, if something else has `peer_port` and passes their connections on.
+        self.peer_listen_port: int | None = None
         # Goes before the command, for example to run it in another network namespace.
         self.prefix: list[str] = []
         self.process: subprocess.Popen | None = None
@@ -98,6 +100,10 @@ class Server:
     def peer_url(self) -> str:
         return f"{self.peer_scheme}://{self.peer_host}:{self.peer_port}"
 
+    @property
+    def peer_listen_url(self) -> str:
+        return f"{self.peer_scheme}://{self.peer_host}:{self.peer_listen_port}" if self.peer_listen_port else self.peer_url
+
     def founding_flags(self) -> list[str]:
         """How the member finds its cluster when it starts for the first time."""
         return ["--initial-cluster", f"{self.name}={self.peer_url}"]
@@ -106,7 +112,7 @@ class Server:
         return [
             *self.prefix, str(self.binary), "--name", self.name, "--data-dir", str(self.data),
             "--listen-client-urls", self.listen_url, "--advertise-client-urls", self.endpoint,
-            "--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url,
+            "--listen-peer-urls", self.peer_listen_url, "--initial-advertise-peer-urls", self.peer_url,
             *self.founding_flags(), *(self.security.flags if self.security else ()), *self.flags,
         ]
 
@@ -170,6 +176,11 @@ class Server:
 
     def pause(self) -> None:
         self.signal(signal.SIGSTOP)
+
+    def freeze(self) -> None:
+        """Like `pause`, and returns only when all threads have stopped."""
+        self.pause()
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def resume(self) -> None:
         self.signal(signal.SIGCONT)

@@ -1,0 +1,33 @@
+"""Slow disks for running servers: strace holds back the return of each sync."""
+
+import contextlib
+import pathlib
+import shutil
+import subprocess
+
+from .waiting import until
+
+
+class Unavailable(Exception):
+    """The reason why syncs can't be slowed down here."""
+
+
+@contextlib.contextmanager
+def slow_syncs(servers, seconds: float):
+    assert shutil.which("strace"), "there is no strace program; `.ci/setup.sh tests` installs it"
+    pids = [server.process.pid for server in servers]
+    command = [
+        "strace", "--follow-forks", "--quiet=all", "--output=/dev/null", "--trace=fsync,fdatasync",
+        f"--inject=fsync,fdatasync:delay_exit={seconds * 1e6:.0f}", *(f"--attach={pid}" for pid in pids)]
+    with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as tracer:
+        try:
+            until(lambda: tracer.poll() is not None or all(map(_is_traced, pids)), "strace to attach")
+            if tracer.poll() is not None:
+                raise Unavailable(tracer.stderr.read().strip())
+            yield
+        finally:
+            tracer.terminate()
+
+
+def _is_traced(pid: int) -> bool:
+    return all("TracerPid:\t0\n" not in status.read_text() for status in pathlib.Path(f"/proc/{pid}/task").glob("*/status"))

@@ -1,6 +1,6 @@
 """Measures our etcd, the official one and the machine itself in one run, and prints one table.
 
-    bench.py [--quick] [--only TEXT] [--keys N] [--gigabytes N] [--rounds N] [--seconds S] [--details] [PROGRAM…]
+    bench.py [--quick] [--only TEXT] [--keys N] [--gigabytes N] [--rounds N] [--seconds S] [--trials N] [--details] [PROGRAM…]
 
 Programs take turns, and only one runs at a time. Without PROGRAM they are ours and the official etcd; to see what a change does, give a build
 from before it and one from after it. The table goes to standard output and .build/bench/table.md, all figures to .build/bench/figures.json.
@@ -23,6 +23,7 @@ from etcdtest.certificates import Authority, Security  # noqa: E402
 from etcdtest.server import Server  # noqa: E402
 
 import catchup  # noqa: E402
+import failover  # noqa: E402
 import limits  # noqa: E402
 import load  # noqa: E402
 import scale  # noqa: E402
@@ -108,7 +109,7 @@ def all_rows(given) -> list[Row]:
         Row(f"{keys}, compaction: longest range, ms", "keys", "range_wait_ms", "{:.0f}", lambda machine: None),
         Row(f"{keys}, compaction: longest put, ms", "keys", "put_wait_ms", "{:.0f}", lambda machine: None),
         Row(f"{given.gigabytes:g} GB to a new member: puts meanwhile, 99 % within, ms", "catchup", "meanwhile_ms", "{:.1f}", lambda machine: machine["usual_ms"]),
-    ]
+    ] + [Row(title, source, figure, "{:,.0f}", lambda machine: None) for title, source, figure in failover.rows(given.trials)]
 
 
 def measure_cases(program: pathlib.Path, cases: dict[str, Case], seconds: float) -> dict:
@@ -164,14 +165,16 @@ def explanation(given, machine: dict) -> str:
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("programs", nargs="*", type=pathlib.Path, metavar="PROGRAM", help="an etcd to measure")
-    parser.add_argument("--quick", action="store_true", help="one short round, and a tenth of the keys and watches")
+    parser.add_argument("--quick", action="store_true", help="one short round, a tenth of the keys and watches, and three trials of failover")
     parser.add_argument("--only", default="", metavar="TEXT", help="measure only the rows that have this text in their titles")
     parser.add_argument("--details", action="store_true", help="show latency, CPU and rate of every load")
     parser.add_argument("--keys", type=int, help="how many are stored (1,000,000)")
     parser.add_argument("--gigabytes", type=float, help="how much a new member gets (1)")
     parser.add_argument("--rounds", type=int, help="how often each load runs (3)")
     parser.add_argument("--seconds", type=float, help="how long each load runs in a round (1.5)")
+    parser.add_argument("--trials", type=int, help="how often the leader fails for each row about failover (50)")
     given = parser.parse_args()
+    given.trials = given.trials or (3 if given.quick else 50)
     given.watches = 100_000 if given.quick else 1_000_000
     given.keys = given.keys or (100_000 if given.quick else 1_000_000)
     given.gigabytes = given.gigabytes or (0.1 if given.quick else 1)
@@ -205,7 +208,7 @@ def main() -> int:
         "watches": lambda program: {"memory_mb": watchers.memory_mb(program, given.watches)},
         "keys": lambda program: scale.measure(program, given.keys, given.rounds if given.keys <= ROUNDS_KEYS_MAX else 1),
         "catchup": lambda program: catchup.measure(program, given.gigabytes),
-    }
+    } | failover.measurements(given.trials, seconds=5 if given.quick else 30)
     for name in (name for name in once if name in wanted):
         for label, program in programs.items():
             print(f"{name}: {label}", file=sys.stderr, flush=True)

@@ -164,6 +164,12 @@ def h2load(endpoint: str, path: str, body: pathlib.Path, requests: int, deadline
     return Run(requests, float(rate[1]), int(data[1]))
 
 
+def for_a_time(url: str, body: pathlib.Path, seconds: float, clients: int, streams: int) -> None:
+    """Sends `body` as a gRPC call again and again, whatever the answers are."""
+    command = ["h2load", "-D", f"{seconds:g}", "-c", str(clients), "-m", str(streams), "-d", str(body), *GRPC_HEADERS, url]
+    subprocess.run(command, stdout=subprocess.DEVNULL, check=True, timeout=seconds + 120)
+
+
 def load_keys(client: Client, keys: int, value_bytes: int, window: int = 128) -> None:
     """Puts `keys` keys of 32 bytes, several per transaction: one by one takes the reference minutes. With the largest transactions that etcd allows,
     the memory measured later is mostly the Raft log. So the last million keys come in small ones."""

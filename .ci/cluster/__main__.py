@@ -30,7 +30,7 @@ from writes import Writes  # noqa: E402
 PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-discovery", "etcd-proxy", "etcd-suite")
 # Refusals of a change of the members that pass by themselves. Members take one only after they have been connected for five seconds.
 NO_LEADER, UNHEALTHY = "no leader", "unhealthy cluster"
-WRITES, WRITES_BEFORE_THE_KILL = 60, 20
+WRITES_BEFORE_THE_KILL, WRITES_AFTER_THE_KILL = 20, 40
 
 
 class Cluster:
@@ -391,7 +391,7 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         self.print_status()
 
     def chaos(self) -> None:
-        """Writes numbered keys, kills the leader in between, goes on, and looks whether every acknowledged write is there."""
+        """Writes numbered keys, kills the leader meanwhile, shows what the client noticed, and looks whether every acknowledged write is there."""
         self.need_members()
         members = self.list_members()
         victim = wait(
@@ -400,17 +400,14 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         if (len(running) - 1) * 2 <= votes:
             sys.exit(f"{len(running)} of {votes} voting members run: without the leader they would be no quorum; `make up` starts the others")
         say(f"{victim.name} leads. Writing, then ending it without warning.")
-        writes = self._writes("chaos")
-        for _ in range(WRITES_BEFORE_THE_KILL):
-            writes.put()
-        self.engine.kill(victim)
-        killed = time.monotonic()
-        wait(30, writes.put, "no write was acknowledged after the leader's end; look at `make logs`")
-        took = (time.monotonic() - killed) * 1000
-        found = wait(30, self.leader, "no leader is found after the write")
-        say(f"writes go on {took:.0f} ms after the leader's end; {found.name} leads now")
-        while writes.tried < WRITES:
-            writes.put()
+        with self._writes("chaos") as writes:
+            wait(30, lambda: len(writes.acknowledged) >= WRITES_BEFORE_THE_KILL, "writes are not acknowledged; look at `make logs`")
+            self.engine.kill(victim)
+            goal = len(writes.acknowledged) + WRITES_AFTER_THE_KILL
+            wait(60, lambda: len(writes.acknowledged) >= goal, "writes are not acknowledged after the leader's end; look at `make logs`")
+        found = wait(30, self.leader, "no leader is found after the writes")
+        say(f"writes go on after the leader's end; {found.name} leads now")
+        writes.print_pause_and_errors()
         is_whole = writes.all_are_there()
         say(f"{victim.name} comes back.")
         self.engine.start_again(victim)
@@ -454,7 +451,7 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
                 self.engine.upgrade(place)
                 self.wait_healthy(*places)
                 wait(30, lambda: len(writes.acknowledged) > count, "no write is acknowledged any more; look at `make logs`")
-        say(f"the longest pause between two writes was {writes.longest_pause * 1000:.0f} ms")
+        writes.print_pause_and_errors()
         if not writes.all_are_there():
             sys.exit(1)
         if {one["ID"] for one in before} != {one["ID"] for one in self.ask_for_members()}:

@@ -1,9 +1,12 @@
 """A client that writes while something happens to the members, and then looks for what was acknowledged."""
 
+import collections
+import statistics
+import subprocess
 import threading
 import time
 
-from console import output, say
+from console import output, quietly, say
 
 
 class Writes:
@@ -17,7 +20,9 @@ class Writes:
         self.tried = 0
         # One that is not acknowledged may have been made or not.
         self.acknowledged: dict[str, str] = {}
-        self.longest_pause = 0.0
+        # Seconds from each acknowledged write to the next, and how often etcdctl has printed each error.
+        self.pauses: list[float] = []
+        self.errors: collections.Counter[str] = collections.Counter()
         self._last = time.monotonic()
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._write_on, daemon=True)
@@ -25,11 +30,14 @@ class Writes:
     def put(self) -> bool:
         self.tried += 1
         key, value = f"{self.prefix}/{self.tried}", f"{self.run}-{self.tried}"
-        if output([*self.etcdctl, "--command-timeout=2s", "put", key, value]) is None:
+        done = quietly([*self.etcdctl, "--command-timeout=2s", "put", key, value], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+        if done.returncode != 0:
+            self.errors[done.stderr.strip().rpartition("\n")[2] or f"etcdctl ended with status {done.returncode}"] += 1
             return False
         self.acknowledged[key] = value
         now = time.monotonic()
-        self.longest_pause, self._last = max(self.longest_pause, now - self._last), now
+        self.pauses.append(now - self._last)
+        self._last = now
         return True
 
     def _write_on(self) -> None:
@@ -44,6 +52,15 @@ class Writes:
     def __exit__(self, *_) -> None:
         self._stopping.set()
         self._thread.join()
+
+    def print_pause_and_errors(self) -> None:
+        """Each write starts etcdctl, which takes longer than the write. So the usual pause is shown for comparison."""
+        longest, usual = max(self.pauses) * 1000, statistics.median(self.pauses) * 1000
+        say(f"the longest pause between two writes was {longest:.0f} ms; the usual one, with the start of etcdctl, {usual:.0f} ms")
+        count = sum(self.errors.values())
+        say(f"the client got {count or 'no'} error{'s' if count > 1 else ''}")
+        for text, times in self.errors.most_common():
+            say(f"  {times} × {text}")
 
     def all_are_there(self) -> bool:
         """Prints how many were acknowledged, and each that is lost."""

@@ -118,8 +118,10 @@ def the_leader_is_killed_and_no_acknowledged_write_is_lost(cluster):
     chaos = cluster.verb("chaos")
     led, leads = re.search(r"(etcd\d) leads\. Writing", chaos.stdout), re.search(r"writes go on .* (etcd\d) leads now", chaos.stdout)
     assert led and leads and led.group(1) != leads.group(1), chaos.stdout
-    counts = re.search(r"(\d+) of 60 writes were acknowledged, 0 of them lost", chaos.stdout)
-    assert counts and int(counts.group(1)) >= 10, chaos.stdout
+    counts = re.search(r"(\d+) of (\d+) writes were acknowledged, 0 of them lost", chaos.stdout)
+    assert counts and int(counts.group(1)) >= 60, chaos.stdout
+    assert re.search(r"the longest pause between two writes was \d+ ms", chaos.stdout), chaos.stdout
+    assert f"the client got {int(counts.group(2)) - int(counts.group(1)) or 'no'} error" in chaos.stdout, chaos.stdout
 
 
 def check_upgrade(done) -> None:

@@ -34,7 +34,7 @@ restore: ## stop, restore all members offline from a snapshot, start: make resto
 replace: ## replace a member whose disk is lost or damaged by a new, empty one: make replace MEMBER=etcd1
 	@$(CLUSTER) replace
 
-chaos: ## kill the leader while a client writes, and check that no acknowledged write is lost
+chaos: ## kill the leader while a client writes, show the client's pause and errors, and check that no acknowledged write is lost
 	@$(CLUSTER) chaos
 
 upgrade: ## replace the members' program by the present one, member by member, while a client writes (FROM=image: the image that they have now; without a cluster, one is started with it)
@@ -95,10 +95,12 @@ test-process: release ## test real processes: kill -9, bad input, full disks, cl
 	$(PYTEST) -n 4 -m "not timed" Tests/ProcessTests
 	$(PYTEST) -m timed Tests/ProcessTests
 
-test-long: release ## test for about two hours: random operations in a mixed cluster, rounds of kill -9, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
+test-long: release ## test for about two hours: random operations in a mixed cluster, rounds of kill -9, 500 failovers, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
 	@.ci/setup.sh tests
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/test_mixed_cluster.py Tests/ProcessTests/test_crash.py
 	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/test_crash.py
+	.ci/earlier.sh
+	KILLS=$${KILLS:-500} $(PYTEST) Tests/ProcessTests/test_failover*.py
 	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/test_tls_chains.py
 	SECURE=1 $(PYTEST) Tests/ConformanceTests/test_ctl_differential.py
 	SIM_SEEDS=1999 .ci/sim.sh test
@@ -130,9 +132,9 @@ install: ## build and install the programs, the unit, manual pages and completio
 	@if command -v swift >/dev/null; then .ci/setup.sh packages && .ci/release.sh etcd-suite; fi
 	@python3 .ci/dist/install.py
 
-bench: release ## measure ours, the official etcd and the machine itself, and print one table (QUICK=1; ONLY="put, 1 client": the rows with this text; KEYS=40000000)
+bench: release ## measure ours, the official etcd and the machine itself, and print one table (QUICK=1; ONLY="put, 1 client": the rows with this text; KEYS=40000000; TRIALS=50: of each failover)
 	@.ci/setup.sh tests
-	@$(PYTHON) Tests/Benchmark/bench.py $${QUICK:+--quick} --only "$$ONLY" $${KEYS:+--keys "$$KEYS"}
+	@$(PYTHON) Tests/Benchmark/bench.py $${QUICK:+--quick} --only "$$ONLY" $${KEYS:+--keys "$$KEYS"} $${TRIALS:+--trials "$$TRIALS"}
 
 hot-functions: ## list the functions that a single client needs, which the linker puts side by side (needs Valgrind)
 	@.ci/setup.sh packages tests

@@ -160,3 +160,18 @@ def test_an_answer_that_is_too_large_to_be_kept_is_an_error_and_nothing_runs_twi
     got = answer(lambda: front.lose_answer("Put", lambda member: member.get(b"key") == b"small", key=b"key", value=b"small", prev_kv=True))
     assert got.code == "UNAVAILABLE", got
     assert front.cluster.same_hash() == first + 1
+
+
+def test_a_member_that_is_only_slow_gives_the_answer_that_no_other_has_kept(fronts):
+    front = fronts(relayed=False)
+    keys = [b"key%d" % number for number in range(3)]
+    for key in keys:
+        front.client.call("Put", key=key, value=b"v" * 100_000)
+    until(lambda: len(front.covered()) == 3, "the proxy to know all members")
+    slow = front.cluster.others(front.cluster.leader())[0]
+    slow.freeze()
+    # Members get the calls in turn, so the frozen one gets one of them.
+    puts = [front.client.unary("Put").future(UNARY["Put"][1](key=key, value=b"small", prev_kv=True)) for key in keys]
+    until(lambda: front.metric("etcd_swift_proxy_members_serving") == 2, "the proxy to leave the member out")
+    slow.resume()
+    assert [len(put.result().prev_kv.value) for put in puts] == [100_000] * 3

@@ -118,8 +118,9 @@ def test_a_leader_that_is_cut_off_acknowledges_no_renewal(parted):
         assert renewals.renew() == LONG_TTL
         for member in rest:
             network.cut(member, leader)
-        renewals.send()
+        # Not earlier: the last confirmation counts for half a heartbeat interval, and the next leader allows for that.
         cluster.leader(among=rest)
+        renewals.send()
         until(lambda: leader.call("Status").leader != leader.id, "the leader to step down")
         # An answer that has come by now is read before the end of the stream.
         leader.kill()

@@ -85,7 +85,7 @@ class Masks:
 
 def contract_of_help(text):
     """Names of commands and flags, and the defaults. Descriptions are each one's own; ours has no list of all commands yet, and
-    some flags that 3.5.1 has not."""
+    some flags that 3.5.1 has not, and `member can-stop` (differences.tsv)."""
     if "NAME:\n\t" not in text:
         return text
     text = re.sub(r"(?m)^(?:DESCRIPTION|EXAMPLES):\n(?:(?:\t.*)?\n)+", "", text)
@@ -94,6 +94,7 @@ def contract_of_help(text):
     text = re.sub(r"VERSION:\n\t[\d.]+\n", "VERSION:\n\t<version>\n", text)
     text = re.sub(r"(NAME:\n\tetcdctl\n[^\0]*?COMMANDS:\n)[^\0]*?\n\n", r"\1<commands>\n\n", text)
     text = re.sub(r"(?m)^((?:\t[a-z -]+| +(?:-\w, +)?--[^\t]+))\t.*", r"\1", text)
+    text = text.replace("\tcan-stop\n", "")
     return re.sub(r" +--(?:(?:min|max)-(?:create|mod)-rev=0|(?:range|stream)\[=false\]|consistency=\"l\")\n", "", text)
 
 

@@ -17,6 +17,9 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (1, "EtcdBase", ["CEtcdSystem"]),
     (2, "EtcdWire", ["EtcdBase"]),
     (2, "EtcdPlatform", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
+    (2, "TOML", ["EtcdBase"]),
+    (2, "GoRegexp", ["EtcdBase", "CPCRE2"]),
+    (2, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
     (3, "Raft", ["EtcdBase", "EtcdWire"]),
     (3, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
     (3, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
@@ -32,9 +35,20 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (4, "Gateway", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP"]),
     (4, "MemberFlags", ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"]),
     (4, "Service", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (4, "GoTemplate", ["EtcdBase", "CommandLine"]),
+    (5, "Etcd", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore"]),
+    (5, "ConfdTemplates", ["EtcdBase", "EtcdPlatform", "GoRegexp", "OpenPGP", "CommandLine", "GoTemplate", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (5, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem"]),
     (5, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
     (5, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
     (5, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
+    (
+        6, "Confd",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "OpenPGP", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "ConfdTemplates",
+            "CEtcdSystem",
+        ]
+    ),
     (6, "Simulation", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica"]),
     (6, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
     (
@@ -97,12 +111,14 @@ let executables: [(name: String, dependencies: [String])] = [
     ("etcd-discovery", ["EtcdPlatform", "DiscoveryService"]),
     ("etcd-backup", ["EtcdPlatform", "BackupService"]),
     ("etcd-proxy", ["EtcdPlatform", "Proxy"]),
+    ("etcd-confd", ["EtcdPlatform", "Confd"]),
+    ("etcd-metad", ["EtcdPlatform", "Metad"]),
     // All of these in one file, for the container image.
     (
         "etcd-suite",
         [
             "EtcdPlatform", "CommandLine", "Member", "Proxy", "BackupService", "EtcdutlCommands", "EtcdctlCommands", "DiscoveryService",
-            "CEtcdSystem",
+            "Confd", "Metad", "CEtcdSystem",
         ]
     ),
     ("etcd-sim", ["EtcdBase", "EtcdPlatform", "Simulation", "CEtcdSystem"]),
@@ -178,11 +194,13 @@ let isFuzzing = Context.environment["LIBFUZZER"] != nil
 let package = Package(
     name: "etcd",
     // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
-    products: [],
-    targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CEtcdSystem"].map { .systemLibrary(name: $0) }
+    products: [.library(name: "Etcd", targets: ["Etcd"])],
+    targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CPCRE2", "CEtcdSystem"].map { .systemLibrary(name: $0) }
         + modules.map { module in
             .target(
                 name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },
+                // Beside `Sources/etcd`, a folder `Etcd` could not be checked out on a file system that ignores case.
+                path: module.name == "Etcd" ? "Sources/EtcdLibrary" : nil,
                 exclude: module.name == "EtcdWire" ? ["Protos"] : [], swiftSettings: settings)
         }
         + executables.map { executable in

@@ -34,6 +34,11 @@ public struct ClientError: Error, Equatable, Sendable, CustomStringConvertible {
         isLocal = false
     }
 
+    /// Why the server has ended a watch.
+    package init(_ canceled: WatchCanceled) {
+        self = GRPCError(rawValue: canceled.reason).map(ClientError.init) ?? ClientError(code: GRPCCode.cancelled, message: canceled.reason)
+    }
+
     package init(code: Int, message: String) { self.init(code: code, message: message, isLocal: false) }
 
     private init(code: Int, message: String, isLocal: Bool) {

@@ -84,14 +84,9 @@ public final class EtcdClient {
         if timeout == nil, let reachTimeout {
             try wait(for: call, reachingWithin: Interval(seconds: reachTimeout)) { outcome != nil }
         }
-        while outcome == nil { loop.turn() }
-        switch outcome {
-        case .success(let bytes)?:
-            do throws(WireError) { return try Response(decoding: bytes) } catch {
-                throw ClientError(code: GRPCCode.internal, message: "malformed answer: \(error)")
-            }
-        case .failure(let status)?: throw ClientError(status)
-        case nil: preconditionFailure()
+        while true {
+            if let outcome { return try Response(answer: outcome) }
+            loop.turn()
         }
     }
 

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
+import EtcdWire
 
 /// One request and its answer, over as many attempts as it takes and is safe.
 ///
@@ -122,5 +123,18 @@ extension Channel {
         let call = UnaryCall(self, method, request, deadline: deadline, done)
         call.start()
         return call
+    }
+}
+
+extension WireMessage {
+    /// The message with which a unary call has ended, or its error.
+    package init(answer: Result<Bytes, GRPCStatus>) throws(ClientError) {
+        switch answer {
+        case .success(let bytes):
+            do throws(WireError) { try self.init(decoding: bytes) } catch {
+                throw ClientError(code: GRPCCode.internal, message: "malformed answer: \(error)")
+            }
+        case .failure(let status): throw ClientError(status)
+        }
     }
 }

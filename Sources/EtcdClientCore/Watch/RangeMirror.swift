@@ -1,0 +1,180 @@
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+
+/// Follows a range of keys, so that its owner can keep a copy that is always the cluster's state at one revision.
+///
+/// Decides when the keys have to be read again: after a compaction, after a restore of the cluster, and when the watch stays behind. It
+/// keeps no keys itself, and never gives up. Loop's thread.
+package final class RangeMirror: WatchReceiver, TimerHandler {
+    package enum Update {
+        /// All keys in ascending order. They replace the copy. The revision is lower than the last one if the cluster was restored.
+        case loaded([Mvccpb.KeyValue], revision: Int64)
+        /// All changes of one or more revisions, of which this is the last.
+        case changed([Mvccpb.Event], revision: Int64)
+        /// A quorum has confirmed that the copy is up to date. It is also the state at this revision.
+        case confirmed(revision: Int64)
+        /// An attempt has failed, and another follows.
+        case failed(ClientError)
+    }
+
+    /// Of the last update; 0 before the first.
+    package private(set) var revision: Int64 = 0
+    /// When the copy was last known to have all acknowledged writes; nil before the keys are loaded.
+    package private(set) var confirmedAt: Instant?
+
+    private let channel: Channel
+    private let range: KeyRange
+    private let confirmEvery: Interval
+    private var report: ((Update) -> Void)?
+    private let stream: WatchCall
+    private var watcher: WatchCall.Watcher?
+    private var load: RangeLoad?
+    private var call: UnaryCall?
+    private var timer = TimerID.none
+    private var keyCount: Int64 = 0
+    /// The revision of the copy when a check last found that it lacks changes.
+    private var behindAt: Int64?
+    /// The cluster's revision in the last check that found the copy behind, and when that check began.
+    private var awaited: (revision: Int64, since: Instant)?
+    private var failures = 0
+
+    /// Begins at once. Every `confirmEvery` it asks the cluster whether the copy is up to date.
+    package init(_ channel: Channel, _ range: KeyRange, confirmEvery: Interval = .seconds(1), _ report: @escaping (Update) -> Void) {
+        self.channel = channel
+        self.range = range
+        self.confirmEvery = confirmEvery
+        self.report = report
+        stream = WatchCall(channel)
+        timer = channel.loop.schedule(Clock.now, self)
+    }
+
+    /// Nothing is reported any more.
+    package func cancel() {
+        report = nil
+        halt()
+        stream.close()
+    }
+
+    private func halt() {
+        channel.loop.cancel(timer)
+        load?.cancel()
+        load = nil
+        call?.cancel()
+        call = nil
+        if let watcher { stream.cancel(watcher) }
+        watcher = nil
+    }
+
+    private func wait(_ time: Interval) {
+        channel.loop.cancel(timer)
+        timer = channel.loop.schedule(Clock.now + time, self)
+    }
+
+    package func timerFired(_ tag: UInt64, now: Instant) { if watcher == nil { reload() } else { check() } }
+
+    // MARK: Loading
+
+    private func reload() {
+        halt()
+        let began = Clock.now
+        let load = RangeLoad(channel, range) { [weak self] outcome in
+            switch outcome {
+            case .success(let (keys, revision)): self?.loaded(keys, revision, began: began)
+            case .failure(let error): self?.failed(error)
+            }
+        }
+        self.load = load
+        load.start()
+    }
+
+    private func loaded(_ keys: [Mvccpb.KeyValue], _ revision: Int64, began: Instant) {
+        load = nil
+        self.revision = revision
+        confirmedAt = began
+        keyCount = Int64(keys.count)
+        (behindAt, awaited) = (nil, nil)
+        var options = WatchOptions()
+        options.revision = revision + 1
+        options.fragment = true
+        wait(confirmEvery)
+        watcher = stream.watch(options.request(range), self)
+        report?(.loaded(keys, revision: revision))
+    }
+
+    package func failed(_ error: ClientError) {
+        halt()
+        wait(.milliseconds(min(50 << Int64(min(failures, 5)), 1000)))
+        failures += 1
+        report?(.failed(error))
+    }
+
+    // MARK: Changes
+
+    /// Progress notices are not used: members before 3.5.13 may send one ahead of the events that it covers.
+    package func received(_ response: Etcdserverpb.WatchResponse) {
+        guard !response.canceled else { return response.compactRevision > 0 ? reload() : failed(ClientError(WatchCanceled(response))) }
+        // A check may have found that some changes cancel each other out.
+        let events = response.events.filter { ($0.kv?.modRevision ?? 0) > revision }
+        guard let last = events.last?.kv?.modRevision else { return }
+        for event in events { keyCount += event.type == .delete ? -1 : event.kv?.version == 1 ? 1 : 0 }
+        revision = last
+        failures = 0
+        if let awaited, last >= awaited.revision { confirmedAt = awaited.since }
+        report?(.changed(events, revision: last))
+    }
+
+    // MARK: Checks
+
+    /// Asks for the cluster's revision, which costs it little, and only if that is ahead, for a comparison of the keys.
+    private func check() {
+        let (began, known, count) = (Clock.now, revision, keyCount)
+        var options = GetOptions()
+        options.countOnly = true
+        ask(.range, options.request(.key(range.key))) { [self] (response: Etcdserverpb.RangeResponse) in
+            let present = response.header?.revision ?? 0
+            guard present >= known else { return reload() }
+            guard present > revision else { return confirm(revision, began) }
+            guard revision == known else { return lag(behind: present, began) }
+            // If no key has changed since then and their number is the same, none was deleted either.
+            let request = Etcdserverpb.TxnRequest.with {
+                $0.compare = [Comparison(range, .less, .modRevision(known + 1)).message]
+                $0.success = [Operation.get(range, options).message]
+            }
+            ask(.repeatableTxn, request) { [self] (response: Etcdserverpb.TxnResponse) in
+                let present = response.header?.revision ?? 0
+                guard revision == known, case .responseRange(let found)? = response.responses.first?.response, found.count == count else {
+                    return lag(behind: present, began)
+                }
+                // The comparison reads every key, so that a large range is compared less often.
+                confirm(present, began, pauses: 1 + count / 10_000)
+            }
+        }
+    }
+
+    private func confirm(_ present: Int64, _ began: Instant, pauses: Int64 = 1) {
+        revision = present
+        confirmedAt = began
+        (behindAt, awaited, failures) = (nil, nil, 0)
+        wait(confirmEvery.scaled(by: pauses))
+        report?(.confirmed(revision: present))
+    }
+
+    private func lag(behind present: Int64, _ began: Instant) {
+        guard behindAt != revision else { return reload() }
+        behindAt = revision
+        if revision >= present { confirmedAt = began } else { awaited = (present, began) }
+        wait(confirmEvery)
+    }
+
+    private func ask<Response: WireMessage>(_ method: GRPCMethod, _ request: some WireMessage, _ take: @escaping (Response) -> Void) {
+        call = channel.unary(method, request.encoded(), deadline: Clock.now + .seconds(3)) { [self] outcome in
+            do throws(ClientError) { take(try Response(answer: outcome)) } catch {
+                // The watch goes on where it was when a member is back.
+                wait(confirmEvery)
+                report?(.failed(error))
+            }
+        }
+    }
+}

@@ -1,0 +1,5 @@
+import Confd
+import EtcdPlatform
+
+Signals.block()
+ConfdProgram.run(Array(CommandLine.arguments.dropFirst()))

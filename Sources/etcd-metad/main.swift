@@ -1,0 +1,5 @@
+import EtcdPlatform
+import Metad
+
+Signals.block()
+MetadProgram.run(Array(CommandLine.arguments.dropFirst()))

@@ -39,5 +39,7 @@ ETCDCTL = _program("ETCDCTL_UNDER_TEST", BUILD / "dist/etcdctl", BUILD / "releas
 DISCOVERY = _program("ETCD_DISCOVERY_UNDER_TEST", BUILD / "dist/etcd-discovery", BUILD / "debug/etcd-discovery")
 BACKUP = _program("ETCD_BACKUP_UNDER_TEST", BUILD / "dist/etcd-backup", BUILD / "debug/etcd-backup")
 PROXY = _program("ETCD_PROXY_UNDER_TEST", BUILD / "dist/etcd-proxy", BUILD / "debug/etcd-proxy")
+CONFD = _program("ETCD_CONFD_UNDER_TEST", BUILD / "dist/etcd-confd", BUILD / "debug/etcd-confd")
+METAD = _program("ETCD_METAD_UNDER_TEST", BUILD / "dist/etcd-metad", BUILD / "debug/etcd-metad")
 ETCDUTL_351 = _itself(VENV / "etcdutl")
 ETCDUTL = _program("ETCDUTL", BUILD / "reference/bin/etcdutl", VENV / "etcdutl")

@@ -16,6 +16,8 @@ public struct ClientError: Error, Equatable, Sendable, CustomStringConvertible {
     public let mayHaveRun: Bool
     /// The client ended the call, not the server: its time was up, the client was closed or has no endpoints.
     public let isLocal: Bool
+    /// Why the server has ended a watch, with the revision of a compaction; nil for other errors.
+    public private(set) var watchCanceled: WatchCanceled?
 
     package init(status: GRPCStatus) { self.init(status) }
 
@@ -37,6 +39,7 @@ public struct ClientError: Error, Equatable, Sendable, CustomStringConvertible {
     /// Why the server has ended a watch.
     package init(_ canceled: WatchCanceled) {
         self = GRPCError(rawValue: canceled.reason).map(ClientError.init) ?? ClientError(code: GRPCCode.cancelled, message: canceled.reason)
+        watchCanceled = canceled
     }
 
     package init(code: Int, message: String) { self.init(code: code, message: message, isLocal: false) }
@@ -53,6 +56,8 @@ public struct ClientError: Error, Equatable, Sendable, CustomStringConvertible {
 
     /// In the words of etcd's client.
     static let noEndpoints = ClientError(code: GRPCCode.invalidArgument, message: "etcdclient: no available endpoints", isLocal: true)
+
+    static let cancelled = ClientError(local: GRPCCode.cancelled, "context canceled")
 
     /// The error of etcd's own list that this is, if any.
     package var known: GRPCError? { GRPCError(rawValue: message) }

@@ -21,7 +21,7 @@ public struct ClientSecurity: Sendable, Equatable {
     public init() {}
 
     /// `application` is the protocol that the connections are for (ALPN). Fails when files are named that cannot be used.
-    package func makeDialer(application: String?) throws(ClientError) -> Dialer {
+    package func makeDialer(application: String?, logger: Logger = Logger(level: .error)) throws(ClientError) -> Dialer {
         guard (certificateFile == nil) == (keyFile == nil) else {
             let (key, certificate) = (keyFile ?? "", certificateFile ?? "")
             throw ClientSecurity.error("KeyFile and CertFile must both be present[key: \(key), cert: \(certificate)]")
@@ -30,7 +30,7 @@ public struct ClientSecurity: Sendable, Equatable {
         settings.authoritiesFile = authoritiesFile
         if let certificateFile, let keyFile { settings.identity = .init(certificateFile: certificateFile, keyFile: keyFile) }
         settings.verifiesPeer = !trustsAnyServer
-        let credentials = TLSCredentials(.client, settings, purpose: "connections to the cluster", logger: Logger(level: .error))
+        let credentials = TLSCredentials(.client, settings, purpose: "connections to the cluster", logger: logger)
         if authoritiesFile != nil || certificateFile != nil {
             do throws(TLSError) { try credentials.current() } catch { throw ClientSecurity.error(error.description) }
         }

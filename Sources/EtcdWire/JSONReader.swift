@@ -128,6 +128,9 @@ package struct JSONReader: ~Copyable {
         return string(name)
     }
 
+    /// Whether the next value is a string.
+    package mutating func isAtString() throws(JSONError) -> Bool { try peek() == UInt8(ascii: "\"") }
+
     /// Skips the next value.
     package mutating func skip() throws(JSONError) { try skipValue() }
 

@@ -222,6 +222,21 @@ import Testing
         try fixture.members[0].start()
         let error = try #require(throws: ClientError.self) { _ = try watch.next(within: 60) }
         #expect(error.isCompacted)
+        #expect(error.watchCanceled?.compactRevision == 100)
+    }
+
+    @Test(arguments: [false, true])
+    func `waiting for a watch or a lease ends after cancel and after close`(closes: Bool) throws {
+        let fixture = try ClientFixture()
+        let store = Store(fixture.members[0])
+        let watch = fixture.client.watch(.key([1]))
+        #expect(fixture.run { store.requests.count == 1 })
+        let lease = fixture.client.keepAlive(7)
+        if closes { fixture.client.close() } else { (_, _) = (watch.cancel(), lease.cancel()) }
+        #expect(try #require(throws: ClientError.self) { _ = try watch.next() }.isCancelled)
+        #expect(try #require(throws: ClientError.self) { _ = try lease.next() }.isCancelled)
+        guard closes else { return }
+        #expect(try #require(throws: ClientError.self) { _ = try fixture.client.watch(.key([2])).next() }.isCancelled)
     }
 
     @Test func `a member that has no leader yet is asked again`() throws {

@@ -26,7 +26,11 @@ package struct GRPCMethod: Sendable {
     package static let compact = GRPCMethod("KV", "Compact", repeatable: false)
     package static let watch = GRPCMethod("Watch", "Watch", repeatable: true)
     package static let leaseGrant = GRPCMethod("Lease", "LeaseGrant", repeatable: false)
+    /// For callers that choose the lease's id, and so recognize their own lease in a refusal.
+    package static let repeatableLeaseGrant = GRPCMethod("Lease", "LeaseGrant", repeatable: true)
     package static let leaseRevoke = GRPCMethod("Lease", "LeaseRevoke", repeatable: false)
+    /// For callers to whom a lease that is gone is as good as a revoked one.
+    package static let repeatableLeaseRevoke = GRPCMethod("Lease", "LeaseRevoke", repeatable: true)
     package static let leaseKeepAlive = GRPCMethod("Lease", "LeaseKeepAlive", repeatable: true)
     package static let leaseTimeToLive = GRPCMethod("Lease", "LeaseTimeToLive", repeatable: true)
     package static let leaseLeases = GRPCMethod("Lease", "LeaseLeases", repeatable: true)

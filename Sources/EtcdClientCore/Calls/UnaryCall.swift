@@ -12,6 +12,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private let method: GRPCMethod
     private let request: Bytes
     private let deadline: Instant
+    private let needsLeader: Bool
     private var done: ((Result<Bytes, GRPCStatus>) -> Void)?
     private var response: Bytes?
     private var call: GRPCClientCall?
@@ -25,7 +26,11 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private var tokenNumber = 0
     private var tokensReplaced = 0
 
-    init(_ channel: Channel, _ method: GRPCMethod, _ request: Bytes, deadline: Instant, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void) {
+    init(
+        _ channel: Channel, _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool,
+        _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
+    ) {
+        self.needsLeader = needsLeader
         self.channel = channel
         self.method = method
         self.request = request
@@ -40,8 +45,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         }
         tokenNumber = channel.login.tokenNumber
         if method.needsUser, channel.login.mustSignInFirst { return replaceToken() }
-        let metadata = method.carriesToken ? channel.ownMetadata : channel.makeMetadata(nil)
-        let call = GRPCClientCall(method.path, metadata: metadata, deadline: deadline, self)
+        let call = GRPCClientCall(channel.head(method, needsLeader: needsLeader), deadline: deadline, self)
         self.call = call
         call.send(request)
         call.closeSend()
@@ -49,7 +53,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     }
 
     /// A member has the request, as far as this side knows.
-    var isAtMember: Bool { call?.connection != nil }
+    package var isAtMember: Bool { call?.connection != nil }
 
     /// Ends it without calling `done`.
     package func cancel() {
@@ -71,6 +75,8 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
 
     private func failed(_ status: GRPCStatus, on connection: GRPCClientConnection?) {
         response = nil
+        var status = status
+        if needsLeader, status.message == GRPCError.noLeader.text { status.mayHaveRun = false }
         if method.carriesToken, channel.login.canMend(status.message, after: tokensReplaced) { return replaceToken() }
         if !status.mayHaveRun, status.code == GRPCCode.unavailable, returns < 3 {
             returns += 1
@@ -115,12 +121,14 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
 }
 
 extension Channel {
-    /// Sends a request; `done` is called once, unless the call is cancelled.
+    /// Sends a request; `done` is called once, unless the call is cancelled. With `needsLeader`, a member that has no leader refuses it
+    /// before processing it, and the next one is asked.
     @discardableResult
     package func unary(
-        _ method: GRPCMethod, _ request: Bytes, deadline: Instant, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
+        _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool = false,
+        _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
     ) -> UnaryCall {
-        let call = UnaryCall(self, method, request, deadline: deadline, done)
+        let call = UnaryCall(self, method, request, deadline: deadline, needsLeader: needsLeader, done)
         call.start()
         return call
     }

@@ -15,9 +15,11 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     /// Whose token this client's own calls carry.
     package let login: Login
     /// Further fields of this client's own calls.
-    package var metadata = GRPCMetadata() { didSet { madeMetadata = nil } }
+    package var metadata = GRPCMetadata() { didSet { (madeMetadata, lastHead) = (nil, nil) } }
     /// The fields for the token with that number.
     private var madeMetadata: (tokenNumber: Int, fields: GRPCMetadata)?
+    /// The head of the last unary call, which the next one mostly has too.
+    private var lastHead: (head: GRPCRequestHead, tokenNumber: Int, needsLeader: Bool)?
     /// Is called for each failed attempt of a unary call, with its number and status.
     package var onAttemptFailed: ((Int, GRPCStatus) -> Void)?
     /// Is called when a connection changes, with words for people.
@@ -41,7 +43,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     private var unreachableSince: Instant?
     private var timer = TimerID.none
     private var isStarted = false
-    private var isClosed = false
+    package private(set) var isClosed = false
 
     /// Channels of one client share its `login`. `writesOncePerTurn` is for servers, which make many calls in a turn of the loop.
     package init(_ loop: EventLoop, _ configuration: ClientConfiguration, login: Login? = nil, writesOncePerTurn: Bool = false) {
@@ -180,7 +182,18 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         return fields
     }
 
-    func makeMetadata(_ token: String?) -> GRPCMetadata {
+    func head(_ method: GRPCMethod, needsLeader: Bool) -> GRPCRequestHead {
+        if let last = lastHead, last.tokenNumber == login.tokenNumber, last.needsLeader == needsLeader, last.head.path == method.path {
+            return last.head
+        }
+        var fields = method.carriesToken ? ownMetadata : makeMetadata(nil)
+        if needsLeader { fields.append("hasleader", "true") }
+        let head = GRPCRequestHead(method.path, fields)
+        lastHead = (head, login.tokenNumber, needsLeader)
+        return head
+    }
+
+    private func makeMetadata(_ token: String?) -> GRPCMetadata {
         var fields: GRPCMetadata = ["client-api-version": "3.6.0"]
         if let token { fields.append("token", token) }
         fields.append(metadata)

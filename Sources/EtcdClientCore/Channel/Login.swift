@@ -40,7 +40,7 @@ package final class Login {
     var lacksToken: Bool { token == nil && account != nil }
 
     /// A call without a token would not be refused but carried out as another user: that of the certificate.
-    var mustSignInFirst: Bool { hasCertificate && lacksToken && !isSwitchedOff }
+    package var mustSignInFirst: Bool { hasCertificate && lacksToken && !isSwitchedOff }
 
     /// How often in a row one call replaces its token. Members that do not accept each other's tokens would keep it busy for ever.
     private static let replacementsMax = 10
@@ -59,7 +59,7 @@ package final class Login {
 
     /// Whether the request that a server has refused with this text can be sent again after `replaceToken`. `replacements` counts how often
     /// that was done for this request.
-    func canMend(_ refusal: String, after replacements: Int = 0) -> Bool {
+    package func canMend(_ refusal: String, after replacements: Int = 0) -> Bool {
         guard replacements < Login.replacementsMax else { return false }
         // With a client certificate there is no token to replace. Users and roles may change while the server checks such a request.
         guard account != nil else { return token == nil && refusal.hasSuffix(GRPCError.authOldRevision.text) }
@@ -74,7 +74,7 @@ package final class Login {
 
     /// Gets a token in place of the one with this number, unless that has been replaced. `done` gets the reason when there is none, at
     /// `deadline` or later: callers watch their own time.
-    func replaceToken(_ number: Int, deadline: Instant, _ done: @escaping (GRPCStatus?) -> Void) {
+    package func replaceToken(_ number: Int, deadline: Instant, _ done: @escaping (GRPCStatus?) -> Void) {
         guard number == tokenNumber, let account, let channel else { return done(nil) }
         waiting.append(done)
         guard waiting.count == 1 else { return }
@@ -111,5 +111,5 @@ package final class Login {
 
 extension GRPCStatus {
     /// The reason for a failed login may be gone at the next attempt.
-    var isPassing: Bool { code == GRPCCode.unavailable || code == GRPCCode.deadlineExceeded }
+    package var isPassing: Bool { code == GRPCCode.unavailable || code == GRPCCode.deadlineExceeded }
 }

@@ -52,8 +52,8 @@ public struct WatchResponse: Sendable {
     public var isProgress: Bool { message.events.isEmpty && !message.canceled }
 }
 
-/// Why the server ended a watch.
-public struct WatchCanceled: Error, Sendable {
+/// Why the server ended a watch. `Watch.next` throws it as the `watchCanceled` of a `ClientError`.
+public struct WatchCanceled: Error, Equatable, Sendable {
     package let message: Etcdserverpb.WatchResponse
 
     package init(_ message: Etcdserverpb.WatchResponse) { self.message = message }
@@ -80,13 +80,14 @@ public final class Watch: WatchReceiver {
     }
 
     /// The next changes, waiting for them at most `seconds` (nil: for ever). Nil when there were none in that time. Throws when the
-    /// watch is over: a compacted revision (`isCompacted`), no leader, refused.
+    /// watch is over: a compacted revision (`isCompacted`), no leader, refused, cancelled or closed (`isCancelled`).
     public func next(within seconds: Double? = nil) throws(ClientError) -> WatchResponse? {
         let limit = seconds.map { Clock.now + Interval(seconds: $0) } ?? .distantFuture
         var isLastLook = false
         while true {
             if !responses.isEmpty { return responses.removeFirst() }
             if let failure { throw failure }
+            if watcher == nil || client.channel.isClosed { throw .cancelled }
             if isLastLook { return nil }
             // Takes what has arrived already, even when no time is left.
             isLastLook = Clock.now >= limit
@@ -102,9 +103,7 @@ public final class Watch: WatchReceiver {
 
     package func received(_ response: Etcdserverpb.WatchResponse) {
         guard response.canceled else { return responses.append(WatchResponse(message: response)) }
-        let canceled = WatchCanceled(response)
-        let known = GRPCError(rawValue: canceled.reason)
-        failure = known.map(ClientError.init) ?? ClientError(code: GRPCCode.cancelled, message: canceled.reason)
+        failure = ClientError(WatchCanceled(response))
     }
 
     package func failed(_ error: ClientError) { failure = error }

@@ -9,6 +9,12 @@ package protocol WatchReceiver: AnyObject {
     func received(_ response: Etcdserverpb.WatchResponse)
     /// The watch is over because no server could continue it.
     func failed(_ error: ClientError)
+    /// A member has created the watch. Is called again after each broken stream.
+    func established()
+}
+
+extension WatchReceiver {
+    package func established() {}
 }
 
 /// Many watches over one stream of calls, each resumed where it was when the stream breaks.
@@ -22,7 +28,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         var request: Etcdserverpb.WatchCreateRequest
         let receiver: any WatchReceiver
         /// The next revision to deliver; 0: the first one after the watch is created.
-        var nextRevision: Int64
+        package fileprivate(set) var nextRevision: Int64
         /// Of the last event that was delivered; 0 before the first.
         var lastRevision: Int64 = 0
         /// Assigned by the server of the present stream; nil until it has answered.
@@ -233,6 +239,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
             watcher.id = response.watchID
             byID[response.watchID] = watcher
             if watcher.nextRevision == 0 { watcher.nextRevision = saturatingSum(response.header?.revision ?? 0, 1) }
+            watcher.receiver.established()
         }
         createNext()
     }

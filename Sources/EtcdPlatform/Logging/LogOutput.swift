@@ -9,6 +9,8 @@ package enum LogOutput: Sendable {
     case descriptor(Int32)
     case file(RollingFile)
     case journal(Journal)
+    /// The log of an application that uses the library.
+    case function(@Sendable (String) -> Void)
     /// For tests.
     case memory(LogCollector)
 
@@ -41,6 +43,7 @@ package enum LogOutput: Sendable {
     @discardableResult
     func write(_ line: RawSpan, _ level: LogLevel) -> Bool {
         switch self {
+        case .function(let take): take(String(decoding: line.array.dropLast(), as: UTF8.self))
         case .memory(let collector): collector.append(line)
         case .file(let file): return (try? file.append(line)) != nil
         case .journal(let journal): journal.append(line, level)

@@ -13,7 +13,7 @@ extension Logger {
             case .descriptor(let descriptor): descriptors.append(descriptor)
             case .file(let file): files.append(file.path)
             case .journal: descriptors.append(2)
-            case .memory: break
+            case .function, .memory: break
             }
         }
         let timeStart = text.indices.first { text[$0...].starts(with: time) }

@@ -260,6 +260,9 @@ package final class EventLoop {
         withExtendedLifetime(handler) {}
     }
 
+    /// For a loop that has ended. A timer's handler may refer to the loop, which would never be released then.
+    package func cancelAllTimers() { for timer in timers.scheduled { cancel(timer) } }
+
     package func addTurnHandler(_ handler: any TurnHandler, phase: TurnPhase) {
         assertOwner()
         turnHandlers[phase.rawValue].append(handler)

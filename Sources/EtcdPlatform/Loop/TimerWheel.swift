@@ -75,6 +75,8 @@ struct TimerWheel: ~Copyable {
         return release(id.index)
     }
 
+    var scheduled: [TimerID] { nodes.enumerated().filter { $1.list >= 0 }.map { TimerID(index: Int32($0), generation: $1.generation) } }
+
     /// When to call `advance` next; nil without timers. May be earlier than the first timer.
     var nextDeadline: Instant? {
         guard count > 0 else { return nil }

@@ -1,0 +1,44 @@
+import EtcdBase
+import EtcdPlatform
+
+extension EtcdClient {
+    /// Waits for a lock, runs `body`, and releases the lock. Clients get it in the order in which they asked, and compete with `etcdctl lock`
+    /// and with Go's `concurrency.Mutex`. It is not reentrant, and no name should begin with another name and `/`.
+    ///
+    /// The body is cancelled before the lock's lease can have expired, as in ``withLease(timeToLive:_:)``, and when someone deletes the lock's key.
+    /// The call then waits for the body, and throws the reason `leaseLost`. A client that is in the queue outlasts outages.
+    ///
+    /// - Parameters:
+    ///   - name: The lock's keys begin with it.
+    ///   - timeToLive: How long others wait for the lock if this process dies. The body outlasts an outage of at least 45 % of it.
+    ///   - waitAtMost: After this time the call throws the reason `lockHeld`. Zero tries once; nil waits until the task is cancelled.
+    ///   - body: What to do with the lock.
+    @discardableResult
+    public func withLock<Result: Sendable>(
+        _ name: some ByteStringConvertible, timeToLive: Duration = .seconds(10), waitAtMost: Duration? = nil,
+        _ body: @escaping @Sendable (HeldLock) async throws -> Result
+    ) async throws -> Result {
+        let deadline = waitAtMost.map { Clock.now + Interval($0) }
+        return try await LockQueue(self, name.byteString, value: "", deadline: deadline).hold(timeToLive, body)
+    }
+
+    /// Waits until this client has won an election, runs `body`, and resigns. Observers see `value` meanwhile. It competes with `etcdctl elect`
+    /// and with Go's `concurrency.Election`, and has the guarantees of ``withLock(_:timeToLive:waitAtMost:_:)``.
+    @discardableResult
+    public func withLeadership<Result: Sendable>(
+        of election: some ByteStringConvertible, as value: some ByteStringConvertible, timeToLive: Duration = .seconds(10),
+        _ body: @escaping @Sendable (HeldLock) async throws -> Result
+    ) async throws -> Result {
+        try await LockQueue(self, election.byteString, value: value.byteString, deadline: nil).hold(timeToLive, body)
+    }
+
+    /// The leader of an election; nil if there is no candidate.
+    public func leader(of election: some ByteStringConvertible) async throws(EtcdError) -> ElectedLeader? {
+        try await get(.prefix(election.byteString + "/"), ReadOptions(limit: 1, order: .ascending(.createRevision))).first.map(ElectedLeader.init)
+    }
+
+    /// The leader of an election now and after each change; nil while there is no candidate.
+    public func observeLeader(of election: some ByteStringConvertible) async throws(EtcdError) -> MirrorUpdates<ElectedLeader?> {
+        try await mirror(.prefix(election.byteString + "/")).updates { $0.min { $0.createRevision < $1.createRevision }.map(ElectedLeader.init) }
+    }
+}

@@ -1,0 +1,85 @@
+extension EtcdClient {
+    /// Lists an instance of a service while `body` runs. If the process dies, the entry ends after `timeToLive`.
+    ///
+    /// The call throws if the first registration fails. After that the body is left alone: if the lease expires in an outage, or someone deletes
+    /// the key, the instance is registered again as soon as possible.
+    @discardableResult
+    public nonisolated(nonsending) func withRegistration<Result>(
+        of service: some ByteStringConvertible, at address: String, metadata: [String: String] = [:], timeToLive: Duration = .seconds(10),
+        _ body: nonisolated(nonsending) () async throws -> Result
+    ) async throws -> Result {
+        guard !service.byteString.isEmpty, !address.isEmpty else {
+            throw EtcdError(.invalidArgument, "the name or the address of a service is empty: give both")
+        }
+        let registration = Registration(
+            client: self, key: "\(service.byteString)/\(address)", value: ServiceInstance(address: address, metadata: metadata).stored,
+            timeToLive: timeToLive)
+        let first = try await registration.enter()
+        let keeper = Task { await registration.keep(first) }
+        let result: Swift.Result<Result, any Error>
+        do { result = .success(try await body()) } catch { result = .failure(error) }
+        keeper.cancel()
+        await keeper.value
+        return try result.get()
+    }
+
+    /// The instances of a service, in the order of their keys. Keys whose value is not a ``ServiceInstance`` are left out.
+    public func resolve(_ service: some ByteStringConvertible) async throws(EtcdError) -> [ServiceInstance] {
+        try await get(.prefix(service.byteString + "/")).compactMap(ServiceInstance.init(stored:))
+    }
+
+    /// The instances of a service now and after each change. While the cluster is away, the last list stays.
+    public func observeInstances(of service: some ByteStringConvertible) async throws(EtcdError) -> MirrorUpdates<[ServiceInstance]> {
+        try await mirror(.prefix(service.byteString + "/")).updates { $0.compactMap(ServiceInstance.init(stored:)) }
+    }
+}
+
+/// A key with a lease of its own, which is put again whenever it has gone.
+private struct Registration: Sendable {
+    typealias Entry = (lease: TimedLease, revision: Revision)
+
+    let client: EtcdClient
+    let key: ByteString
+    let value: ByteString
+    let timeToLive: Duration
+
+    func enter() async throws(EtcdError) -> Entry {
+        let lease = try await client.grant(timeToLive, isOwned: true)
+        do { return (lease, try await client.put(key, value, lease: lease.id).revision) } catch {
+            await client.release(lease, waits: false)
+            throw error
+        }
+    }
+
+    /// Until the task is cancelled or the client is closed.
+    func keep(_ first: Entry) async {
+        var entry: Entry? = first
+        while let (lease, revision) = entry {
+            await withTaskGroup { group in
+                group.addTask { try? await client.keepAlive(lease) }
+                group.addTask { try? await client.waitForDeletion(of: key, after: revision) }
+                await group.next()
+                group.cancelAll()
+            }
+            await client.release(lease, waits: Task.isCancelled)
+            entry = await enterAgain()
+        }
+    }
+
+    private func enterAgain() async -> Entry? {
+        while true {
+            do throws(EtcdError) {
+                try await EtcdClient.pause()
+                let entry = try await enter()
+                log(.info, "\(key) is registered again")
+                return entry
+            } catch {
+                if Task.isCancelled || error.reason == .closed { return nil }
+                log(.warning, "\(key) is no longer registered, and registering it has failed: \(error)")
+                try? await Task.sleep(for: .seconds(1))
+            }
+        }
+    }
+
+    private func log(_ level: EtcdClient.LogLevel, _ message: String) { client.thread.queue.post { $0.log(level, message) } }
+}

@@ -1,0 +1,93 @@
+import EtcdBase
+import EtcdPlatform
+import Synchronization
+
+/// One contender's way through the queue of a lock or an election.
+///
+/// It has the key `NAME/LEASE`, and the contender whose key was created first holds the lock. Each waits only for the one before it. This is
+/// the layout of `QueueName`, which all of etcd's clients share.
+final class LockQueue: Sendable {
+    private enum Stage: Comparable { case new, queued, holding }
+
+    private let client: EtcdClient
+    private let name: ByteString
+    private let value: ByteString
+    private let deadline: Instant?
+    private let stage = Mutex(Stage.new)
+
+    init(_ client: EtcdClient, _ name: ByteString, value: ByteString, deadline: Instant?) {
+        self.client = client
+        self.name = name
+        self.value = value
+        self.deadline = deadline
+    }
+
+    /// A contender that loses its lease while it waits goes to the end of the queue. The body runs at most once.
+    func hold<Result: Sendable>(_ timeToLive: Duration, _ body: @escaping @Sendable (HeldLock) async throws -> Result) async throws -> Result {
+        guard !name.isEmpty else { throw EtcdError(.invalidArgument, "the name of a lock or an election is empty: give one") }
+        while true {
+            do {
+                return try await client.withTenure(timeToLive) { try await self.hold($0, body) }
+            } catch var error as EtcdError {
+                let stage = stage.withLock { $0 }
+                guard stage < .holding else { throw error }
+                error.outcome = .notDone
+                let isOutage = error.isTransient || error.reason == .leaseLost || error.reason == .leaseNotFound
+                guard stage == .queued, isOutage, Clock.now < deadline ?? .distantFuture else { throw error }
+            }
+            try await EtcdClient.pause()
+        }
+    }
+
+    private func hold<Result>(_ tenure: Tenure, _ body: @Sendable (HeldLock) async throws -> Result) async throws -> Result {
+        let lock = try await enqueue(tenure)
+        stage.withLock { $0 = .queued }
+        let keyWatch = Task { [client] in
+            do throws(EtcdError) {
+                try await client.waitForDeletion(of: lock.key, after: lock.fencingRevision)
+                tenure.lose(.lost("the key \(lock.key) has been deleted"))
+            } catch {
+                if error.code != .cancelled { tenure.lose(error) }
+            }
+        }
+        defer { keyWatch.cancel() }
+        while let (predecessor, revision) = try await predecessor(of: lock) { try await wait(for: predecessor, after: revision) }
+        if let loss = tenure.loss { throw loss }
+        guard !Task.isCancelled else { throw EtcdError.cancelled }
+        stage.withLock { $0 = .holding }
+        return try await body(lock)
+    }
+
+    /// The request can be repeated: a second one finds the key of the first.
+    private func enqueue(_ tenure: Tenure) async throws(EtcdError) -> HeldLock {
+        let key: ByteString = "\(name)/\(tenure.lease)"
+        let result = try await client.persistently { () throws(EtcdError) in
+            try await client.transaction(if: [.absent(key)], then: [.put(key, value, lease: tenure.lease)], else: [.get(key)])
+        }
+        return HeldLock(client: client, tenure: tenure, key: key, fencingRevision: result.reads.first?.first?.createRevision ?? result.revision)
+    }
+
+    /// The last key before this contender's, and a revision at which it existed; nil if the contender holds the lock.
+    private func predecessor(of lock: HeldLock) async throws(EtcdError) -> (ByteString, Revision)? {
+        let earlier = 0...Revision(rawValue: lock.fencingRevision.rawValue - 1)
+        let options = ReadOptions(limit: 1, order: .descending(.createRevision), keysOnly: true, created: earlier)
+        let result = try await client.persistently { () throws(EtcdError) in
+            try await client.transaction(if: [.holds(lock)], then: [.get(.prefix(name + "/"), options)])
+        }
+        guard result.succeeded else { throw .lost("the key \(lock.key) has been deleted") }
+        return result.reads.first?.first.map { ($0.key, result.revision) }
+    }
+
+    private func wait(for predecessor: ByteString, after revision: Revision) async throws {
+        guard let deadline else { return try await client.waitForDeletion(of: predecessor, after: revision) }
+        try await withThrowingTaskGroup { group in
+            group.addTask { try await self.client.waitForDeletion(of: predecessor, after: revision) }
+            group.addTask {
+                do { try await Task.sleep(for: (deadline - Clock.now).duration) } catch { throw EtcdError.cancelled }
+                throw EtcdError(.aborted, "the lock \(self.name) is held by another client", reason: .lockHeld)
+            }
+            defer { group.cancelAll() }
+            try await group.next()
+        }
+    }
+}

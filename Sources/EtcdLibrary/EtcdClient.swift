@@ -1,0 +1,121 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+
+/// A client of an etcd cluster. Make one and share it among all tasks.
+///
+/// ```swift
+/// let etcd = try EtcdClient(endpoints: ["10.0.0.1:2379", "10.0.0.2:2379", "10.0.0.3:2379"])
+/// try await etcd.put("color", "red")
+/// print(try await etcd.get("color")?.value ?? "none")
+/// await etcd.close()
+/// ```
+///
+/// Calls go to the reachable members in turn, and wait while there is none or the cluster has no leader. A read is repeated until its timeout.
+/// A write is repeated only if it certainly had no effect, so that none is applied twice. Every call can be cancelled.
+///
+/// The client has one thread of its own, and connects at the first call. It ends with ``close()``, or when nothing refers to it any more.
+public struct EtcdClient: Sendable {
+    let thread: ClientThread
+    private(set) var namespace = Namespace()
+    private(set) var timeout: Interval
+
+    /// Fails if a setting is not valid or a file for TLS cannot be used. It does not wait for the cluster.
+    public init(_ configuration: Configuration) throws(EtcdError) {
+        thread = try ClientThread(configuration)
+        timeout = Interval(configuration.timeout)
+    }
+
+    /// A client with the default settings.
+    public init(endpoints: Endpoints, tls: TLS? = nil, credentials: Credentials? = nil) throws(EtcdError) {
+        try self.init(Configuration(endpoints: endpoints, tls: tls, credentials: credentials))
+    }
+
+    /// The same client, confined to the keys that begin with `prefix`. It adds the prefix to the keys of all reads, writes, watches, locks
+    /// and services, and removes it from the results. The permissions of roles keep their whole keys.
+    public func namespaced(_ prefix: some ByteStringConvertible) -> EtcdClient {
+        var client = self
+        client.namespace.prefix += prefix.byteString.bytes
+        return client
+    }
+
+    /// The same client with another timeout for its calls.
+    public func with(timeout: Duration) -> EtcdClient {
+        var client = self
+        client.timeout = Interval(timeout)
+        return client
+    }
+
+    /// Ends all calls, watches and mirrors with the reason `closed`, cancels the bodies that hold a lease, and closes the connections. It waits
+    /// at most the timeout for leases that are being revoked. Clients that were derived from this one are closed too.
+    public func close() async { await thread.close() }
+
+    /// Waits until the task is cancelled, and then closes the client. With it, the client fits a group of services.
+    public func run() async {
+        try? await thread.perform { (_, _: LoopRequest<Void>) in }
+        await close()
+    }
+}
+
+/// Runs `body` with a new client, and closes that afterwards.
+public nonisolated(nonsending) func withEtcdClient<Result>(
+    _ configuration: EtcdClient.Configuration, _ body: nonisolated(nonsending) (EtcdClient) async throws -> Result
+) async throws -> Result {
+    let client = try EtcdClient(configuration)
+    do {
+        let result = try await body(client)
+        await client.close()
+        return result
+    } catch {
+        await client.close()
+        throw error
+    }
+}
+
+extension EtcdClient {
+    var deadline: Instant { Clock.now + timeout }
+
+    /// Sends a request and waits for its response. `needsLeader`: see `Channel.unary`. With `address`, only that member is asked.
+    func call<Response: WireMessage>(
+        _ method: GRPCMethod, _ message: some WireMessage, returning: Response.Type = Response.self, needsLeader: Bool = true,
+        at address: String? = nil
+    ) async throws(EtcdError) -> Response {
+        let (bytes, deadline) = (message.encoded(), deadline)
+        let outcome: Result<Bytes, GRPCStatus> = try await thread.perform { engine, request throws(EtcdError) in
+            let channel = try engine.channel(to: address)
+            engine.noteCalls(1)
+            let call = channel.unary(method, bytes, deadline: deadline, needsLeader: needsLeader) { outcome in
+                engine.noteCalls(-1)
+                request.finish(.success(outcome.mapError(engine.endpoints.explain)))
+            }
+            request.onAbort {
+                engine.noteCalls(-1)
+                defer { call.cancel() }
+                return call.isAtMember && !method.isRepeatable ? .unknown : .notDone
+            }
+        }
+        // In the caller's task, so that large responses do not hold up the client's thread.
+        do { return try Response(answer: outcome) } catch { throw EtcdError(error, writes: !method.isRepeatable) }
+    }
+
+    /// The same for a response that says nothing but success.
+    func send(_ method: GRPCMethod, _ message: some WireMessage, needsLeader: Bool = true, at address: String? = nil) async throws(EtcdError) {
+        // Every response begins with the header, and unknown fields are skipped.
+        _ = try await call(method, message, returning: Etcdserverpb.CompactionResponse.self, needsLeader: needsLeader, at: address)
+    }
+
+    /// Calls `attempt` until it succeeds or fails for another reason than an outage.
+    func persistently<Value>(_ attempt: () async throws(EtcdError) -> Value) async throws(EtcdError) -> Value {
+        while true {
+            do { return try await attempt() } catch { guard error.isTransient else { throw error } }
+            try await EtcdClient.pause()
+        }
+    }
+
+    /// Between two attempts, spread so that many clients do not come back at once.
+    static func pause() async throws(EtcdError) {
+        do { try await Task.sleep(for: .milliseconds(Int.random(in: 50...250))) } catch { throw .cancelled }
+    }
+}

@@ -1,0 +1,95 @@
+import EtcdWire
+
+/// The keys that a read has found. It is a collection of them.
+public struct ReadResult: Hashable, Sendable {
+    /// In the requested order.
+    public let keyValues: [KeyValue]
+    /// The cluster's revision at the time of the read. A watch from the next one misses no change.
+    public let revision: Revision
+    /// The limit has left out some keys.
+    public let hasMore: Bool
+    /// The number of keys in the range, whatever the limit and the bounds on revisions.
+    public let total: Int
+
+    init(_ message: Etcdserverpb.RangeResponse, in namespace: Namespace) {
+        keyValues = message.kvs.map { KeyValue($0, in: namespace) }
+        revision = Revision(message.header)
+        hasMore = message.more
+        total = Int(message.count)
+    }
+}
+
+extension ReadResult: RandomAccessCollection {
+    /// Zero.
+    public var startIndex: Int { 0 }
+    /// The number of keys in the result.
+    public var endIndex: Int { keyValues.count }
+    /// One key.
+    public subscript(position: Int) -> KeyValue { keyValues[position] }
+}
+
+/// The result of a put.
+public struct PutResult: Hashable, Sendable {
+    /// The revision that the put has made.
+    public let revision: Revision
+    /// The key as it was before, if that was requested and the key existed.
+    public let previous: KeyValue?
+
+    init(_ message: Etcdserverpb.PutResponse, in namespace: Namespace) {
+        revision = Revision(message.header)
+        previous = message.prevKv.map { KeyValue($0, in: namespace) }
+    }
+}
+
+/// The result of a delete.
+public struct DeleteResult: Hashable, Sendable {
+    /// The cluster's revision afterwards.
+    public let revision: Revision
+    /// The number of deleted keys.
+    public let deleted: Int
+    /// The deleted keys with their values, if they were requested.
+    public let previous: [KeyValue]
+
+    init(_ message: Etcdserverpb.DeleteRangeResponse, in namespace: Namespace) {
+        revision = Revision(message.header)
+        deleted = Int(message.deleted)
+        previous = message.prevKvs.map { KeyValue($0, in: namespace) }
+    }
+}
+
+/// The result of a transaction.
+public struct TransactionResult: Hashable, Sendable {
+    /// The result of one step.
+    public enum StepResult: Hashable, Sendable {
+        case get(ReadResult)
+        case put(PutResult)
+        case delete(DeleteResult)
+        case transaction(TransactionResult)
+    }
+
+    /// All conditions held, so that the steps of `then` were carried out.
+    public let succeeded: Bool
+    /// The cluster's revision afterwards.
+    public let revision: Revision
+    /// One for each step that was carried out.
+    public let steps: [StepResult]
+
+    /// The results of the steps that read, in their order.
+    public var reads: [ReadResult] { steps.compactMap { if case .get(let read) = $0 { read } else { nil } } }
+
+    /// A nested transaction has no header of its own, and takes that of the `outer` one.
+    init(_ message: Etcdserverpb.TxnResponse, in namespace: Namespace, outer: Etcdserverpb.ResponseHeader? = nil) {
+        let header = outer ?? message.header
+        succeeded = message.succeeded
+        revision = Revision(header)
+        steps = message.responses.compactMap { item in
+            switch item.response {
+            case .responseRange(let response)?: .get(ReadResult(response, in: namespace))
+            case .responsePut(let response)?: .put(PutResult(response, in: namespace))
+            case .responseDeleteRange(let response)?: .delete(DeleteResult(response, in: namespace))
+            case .responseTxn(let response)?: .transaction(TransactionResult(response, in: namespace, outer: header))
+            case nil: nil
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import Synchronization
+
+/// The loop's side of a `KeyMirror`: applies what a `RangeMirror` reports to a snapshot, and wakes the tasks that wait for it.
+///
+/// Unchecked, because tasks read only `state`, which has a lock.
+final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
+    struct State {
+        var snapshot = KeySnapshot([], revision: 0)
+        /// Counts the loads and changes.
+        var changes = 0
+        var confirmedAt = Instant(nanoseconds: 0)
+    }
+
+    private let engine: ClientEngine
+    private let namespace: Namespace
+    private let shared = Mutex(State())
+    /// Nil after the end.
+    private var mirror: RangeMirror?
+    private var creation: LoopRequest<MirrorFeed>?
+    private var timer = TimerID.none
+    private var waiters: [ObjectIdentifier: (request: LoopRequest<State?>, isAwaited: (State) -> Bool)] = [:]
+    private var isFailing = false
+
+    var state: State { shared.withLock { $0 } }
+
+    init(_ engine: ClientEngine, _ namespace: Namespace) {
+        self.engine = engine
+        self.namespace = namespace
+    }
+
+    /// Finishes the request when the keys are loaded. The timeout is for reaching a member: many keys may take longer.
+    func start(_ range: KeyRange, checkEvery: Interval, timeout: Interval, _ request: LoopRequest<MirrorFeed>) {
+        creation = request
+        request.onAbort { [self] in
+            cancel()
+            return .notDone
+        }
+        engine.add(self)
+        timer = engine.loop.schedule(Clock.now + timeout, self)
+        mirror = RangeMirror(engine.channel, namespace.stored(range), confirmEvery: checkEvery) { self.take($0) }
+    }
+
+    func timerFired(_ tag: UInt64, now: Instant) {
+        guard creation != nil, !engine.channel.hasMember else { return }
+        let status = GRPCStatus(code: GRPCCode.deadlineExceeded, message: engine.channel.unavailableText)
+        abort(EtcdError(ClientError(status: engine.endpoints.explain(status))))
+    }
+
+    /// Finishes the request with nil if the mirror ends first.
+    func wait(_ request: LoopRequest<State?>, until isAwaited: @escaping (State) -> Bool) {
+        let state = state
+        guard !isAwaited(state) else { return request.finish(.success(state)) }
+        guard mirror != nil else { return request.finish(.success(nil)) }
+        waiters[ObjectIdentifier(request)] = (request, isAwaited)
+        request.onAbort { [self] in
+            waiters[ObjectIdentifier(request)] = nil
+            return .notDone
+        }
+    }
+
+    func cancel() { end(.success(nil)) }
+
+    func abort(_ error: EtcdError) {
+        creation?.finish(.failure(error))
+        end(.failure(error))
+    }
+
+    private func end(_ result: Result<State?, EtcdError>) {
+        mirror.take()?.cancel()
+        creation = nil
+        engine.loop.cancel(timer)
+        engine.remove(self)
+        while let waiter = waiters.popFirst()?.value { waiter.request.finish(result) }
+    }
+
+    private func take(_ update: RangeMirror.Update) {
+        switch update {
+        case .loaded(let keys, let revision):
+            let snapshot = KeySnapshot(keys.map { KeyValue($0, in: namespace) }, revision: 0)
+            publish(revision, isChange: true) { $0 = snapshot }
+            engine.loop.cancel(timer)
+            creation.take()?.finish(.success(self))
+        case .changed(let messages, let revision):
+            let events = messages.map { WatchEvent($0, in: namespace) }
+            publish(revision, isChange: true) { for event in events { $0.apply(event) } }
+        case .confirmed(let revision): publish(revision, isChange: false) { _ in }
+        case .failed(let error):
+            guard creation == nil else { return abort(EtcdError(error)) }
+            if !isFailing { engine.log(.warning, "a mirror keeps its state of revision \(state.snapshot.revision): \(error)") }
+            isFailing = true
+        }
+    }
+
+    private func publish(_ revision: Int64, isChange: Bool, _ change: (inout KeySnapshot) -> Void) {
+        let confirmedAt = mirror?.confirmedAt
+        let state = shared.withLock { state in
+            change(&state.snapshot)
+            state.snapshot.revision = Revision(rawValue: revision)
+            state.changes += isChange ? 1 : 0
+            state.confirmedAt = confirmedAt ?? state.confirmedAt
+            return state
+        }
+        if isFailing { engine.log(.info, "a mirror follows the cluster again, at revision \(revision)") }
+        isFailing = false
+        for (key, waiter) in waiters where waiter.isAwaited(state) {
+            waiters[key] = nil
+            waiter.request.finish(.success(state))
+        }
+    }
+}

@@ -1,0 +1,116 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import Synchronization
+
+/// What a client has on its event loop: the channels, the stream of watches, and all that is under way.
+///
+/// Decides the order in which things end when the client is closed. Loop's thread.
+final class ClientEngine: TurnHandler, TimerHandler {
+    let loop: EventLoop
+    let queue: JobQueue
+    let configuration: EtcdClient.Configuration
+    let channel: Channel
+    let watches: WatchCall
+    let endpoints: EndpointRefresh
+    private(set) var isClosing = false
+
+    /// To single members, for the calls that concern one.
+    private var direct: [Endpoint: Channel] = [:]
+    private var activities: [ObjectIdentifier: any LoopActivity] = [:]
+    private var callCount = 0
+    /// Leases that the client itself has to revoke, or may have to. Closing waits for them, so that none is left behind.
+    private var unsettledLeases = 0
+    private var whenClosed: [() -> Void] = []
+    private var hasEarlyTimer = false
+
+    private enum Timer: UInt64 { case early, closing }
+
+    init(_ loop: EventLoop, _ configuration: EtcdClient.Configuration, _ channelConfiguration: ClientConfiguration) {
+        self.loop = loop
+        self.configuration = configuration
+        queue = JobQueue(loop)
+        channel = Channel(loop, channelConfiguration, writesOncePerTurn: true)
+        for (name, value) in configuration.metadata.sorted(by: { $0.key < $1.key }) { channel.metadata.append(name, value) }
+        if let log = configuration.log { channel.onConnection = { log(.debug, "\($0): \($1)") } }
+        watches = WatchCall(channel)
+        endpoints = EndpointRefresh(channel, configuration)
+    }
+
+    func run() {
+        loop.addTurnHandler(self, phase: .receive)
+        endpoints.start()
+        // Another thread's turn may already have closed the client.
+        while !channel.isClosed { loop.turn() }
+        loop.removeTurnHandler(self)
+        for job in queue.take(isLast: true) { job(self) }
+        loop.cancelAllTimers()
+        for done in whenClosed { done() }
+        whenClosed = []
+    }
+
+    func turn(now: Instant) { for job in queue.take() { job(self) } }
+
+    func log(_ level: EtcdClient.LogLevel, _ message: @autoclosure () -> String) { configuration.log?(level, message()) }
+
+    /// Without an address: to any member.
+    func channel(to address: String?) throws(EtcdError) -> Channel {
+        guard let address else { return channel }
+        let endpoint = try configuration.endpoint(address)
+        if let known = direct[endpoint] { return known }
+        var settings = channel.configuration
+        settings.endpoints = [endpoint]
+        let made = Channel(loop, settings, login: channel.login)
+        (made.metadata, made.onConnection) = (channel.metadata, channel.onConnection)
+        direct[endpoint] = made
+        return made
+    }
+
+    // MARK: What is under way
+
+    func add(_ activity: any LoopActivity) { activities[ObjectIdentifier(activity)] = activity }
+    func remove(_ activity: any LoopActivity) { activities[ObjectIdentifier(activity)] = nil }
+
+    func began(_ request: any LoopActivity) {
+        add(request)
+        // A deadline wakes the loop's thread unless that has an earlier timer already.
+        guard !hasEarlyTimer else { return }
+        hasEarlyTimer = true
+        _ = loop.schedule(loop.now + .milliseconds(500), self, tag: Timer.early.rawValue)
+    }
+
+    /// Counts the unary calls that tasks wait for.
+    func noteCalls(_ change: Int) {
+        callCount += change
+        queue.isQuiet.store(callCount == 0, ordering: .relaxed)
+    }
+
+    func unsettleLease() { unsettledLeases += 1 }
+
+    func settleLease() {
+        unsettledLeases -= 1
+        if isClosing, unsettledLeases == 0 { stop() }
+    }
+
+    // MARK: Closing
+
+    func close(_ done: @escaping () -> Void) {
+        whenClosed.append(done)
+        guard !isClosing else { return }
+        isClosing = true
+        unsettleLease()
+        endpoints.stop()
+        while let activity = activities.popFirst()?.value { activity.abort(.closed) }
+        watches.close()
+        _ = loop.schedule(Clock.now + Interval(configuration.timeout), self, tag: Timer.closing.rawValue)
+        settleLease()
+    }
+
+    func timerFired(_ tag: UInt64, now: Instant) { if tag == Timer.closing.rawValue { stop() } else { hasEarlyTimer = false } }
+
+    private func stop() {
+        for channel in [channel] + direct.values where !channel.isClosed { channel.close() }
+        loop.waker.wake()
+    }
+}

@@ -1,0 +1,30 @@
+import EtcdWire
+
+/// A key with its value, as it was at some revision.
+public struct KeyValue: Hashable, Sendable {
+    /// Without the client's namespace.
+    public let key: ByteString
+    /// Empty if only keys were requested.
+    public let value: ByteString
+    /// The revision in which the key was created.
+    public let createRevision: Revision
+    /// The revision of its last change.
+    public let modRevision: Revision
+    /// How often it has been written since it was created, beginning with 1.
+    public let version: Int64
+    /// The lease with which it ends.
+    public let lease: LeaseID?
+
+    init(_ message: Mvccpb.KeyValue, in namespace: Namespace) {
+        key = namespace.visible(message.key)
+        value = ByteString(bytes: message.value)
+        createRevision = Revision(rawValue: message.createRevision)
+        modRevision = Revision(rawValue: message.modRevision)
+        version = message.version
+        lease = message.lease == 0 ? nil : LeaseID(rawValue: message.lease)
+    }
+}
+
+extension Revision {
+    init(_ header: Etcdserverpb.ResponseHeader?) { self.init(rawValue: header?.revision ?? 0) }
+}

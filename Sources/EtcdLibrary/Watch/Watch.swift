@@ -1,0 +1,129 @@
+import EtcdClientCore
+import EtcdWire
+
+/// The changes of a range of keys: each exactly once, in the order of their revisions, through failovers and expired tokens.
+///
+/// ```swift
+/// for try await event in try await etcd.watch(.prefix("jobs/")).events {
+///     print(event.key, event.current?.value ?? "deleted")
+/// }
+/// ```
+///
+/// An element has all changes that have arrived since the one before. When about 1 MiB waits for a slow reader, the watch stops receiving,
+/// and later continues where it was. Iteration throws ``WatchCanceled`` if the server cannot continue, mostly because of a compaction, and
+/// ``EtcdError`` if the task is cancelled or the client is closed.
+///
+/// The watch ends with ``cancel()``, or when nothing refers to it any more. Two tasks that iterate over it share its elements.
+public struct Watch: AsyncSequence, Sendable {
+    private let feed: LoopHandle<WatchFeed>
+    private let namespace: Namespace
+    /// The first revision whose changes it delivers.
+    public let startRevision: Revision
+
+    fileprivate init(_ feed: LoopHandle<WatchFeed>, _ namespace: Namespace, startRevision: Revision) {
+        self.feed = feed
+        self.namespace = namespace
+        self.startRevision = startRevision
+    }
+
+    /// The same changes one by one.
+    public var events: some AsyncSequence<WatchEvent, any Error> & Sendable { WatchEvents(watch: self) }
+
+    /// Asks for an element without events, whose revision says how far the watch has come. A member that is still sending earlier changes does
+    /// not answer. Before 3.5.13 it may answer too early.
+    public func requestProgress() { feed.post { $0.requestProgress() } }
+
+    /// Ends the watch. Iteration ends without an error, also one that is waiting.
+    public func cancel() { feed.cancel() }
+
+    /// Continues after the last element that any iterator has returned.
+    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(watch: self) }
+
+    /// Iterates over a watch. A cancelled call of `next` loses no change.
+    public struct AsyncIterator: AsyncIteratorProtocol, Sendable {
+        let watch: Watch
+
+        /// The next changes; nil after ``Watch/cancel()``.
+        public mutating func next() async throws -> WatchResponse? {
+            let feed = watch.feed.object
+            defer { withExtendedLifetime(watch) {} }
+            switch try await watch.feed.thread.perform({ _, request in feed.next(request) }) {
+            case .changes(let events, let revision):
+                return WatchResponse(events: events.map { WatchEvent($0, in: watch.namespace) }, revision: Revision(rawValue: revision))
+            case .canceled(let canceled): throw canceled
+            case .end: return nil
+            }
+        }
+    }
+}
+
+private struct WatchEvents: AsyncSequence, Sendable {
+    let watch: Watch
+
+    func makeAsyncIterator() -> AsyncIterator { AsyncIterator(responses: watch.makeAsyncIterator()) }
+
+    struct AsyncIterator: AsyncIteratorProtocol {
+        var responses: Watch.AsyncIterator
+        var rest: ArraySlice<WatchEvent> = []
+
+        mutating func next() async throws -> WatchEvent? {
+            while rest.isEmpty, let response = try await responses.next() { rest = response.events[...] }
+            return rest.popFirst()
+        }
+    }
+}
+
+extension EtcdClient {
+    /// Watches one key. See the overload for a range.
+    public func watch(
+        _ key: some ByteStringConvertible, from revision: Revision? = nil, only kind: WatchEvent.Kind? = nil, previous: Bool = false,
+        progress: Bool = false
+    ) async throws(EtcdError) -> Watch {
+        try await watch(.key(key), from: revision, only: kind, previous: previous, progress: progress)
+    }
+
+    /// Watches a range of keys. It returns when a member has created the watch, so that no later change is missed.
+    ///
+    /// - Parameters:
+    ///   - range: The keys to watch.
+    ///   - revision: The first revision to deliver; nil: the next one.
+    ///   - kind: Only puts, or only deletions; nil: both.
+    ///   - previous: Adds to each event what the key was before.
+    ///   - progress: Also delivers the server's periodic elements without events.
+    public func watch(
+        _ range: KeyRange, from revision: Revision? = nil, only kind: WatchEvent.Kind? = nil, previous: Bool = false, progress: Bool = false
+    ) async throws(EtcdError) -> Watch {
+        let (stored, deadline) = (namespace.stored(range), deadline)
+        let message = Etcdserverpb.WatchCreateRequest.with {
+            ($0.key, $0.rangeEnd) = (stored.key, stored.end)
+            $0.startRevision = max(revision?.rawValue ?? 0, 0)
+            $0.filters = kind.map { [$0 == .put ? .nodelete : .noput] } ?? []
+            $0.prevKv = previous
+            $0.fragment = true
+            // The notices move a quiet watch past compactions, which would otherwise end it at the next failover.
+            $0.progressNotify = true
+        }
+        let (feed, start): (WatchFeed, Int64) = try await thread.perform { engine, request in
+            WatchFeed(engine, message, reportsProgress: progress).start(request, deadline: deadline)
+        }
+        return Watch(LoopHandle(feed, thread), namespace, startRevision: Revision(rawValue: start))
+    }
+
+    /// Returns when the key that existed at `revision` has been deleted. It outlasts outages and compactions.
+    func waitForDeletion(of key: ByteString, after revision: Revision) async throws(EtcdError) {
+        var seen = revision
+        while true {
+            let watch = try await persistently { () throws(EtcdError) in try await self.watch(key, from: seen.next, only: .delete) }
+            do {
+                for try await _ in watch { return }
+            } catch let error as EtcdError {
+                throw error
+            } catch {
+                try await EtcdClient.pause()
+            }
+            let read = try await persistently { () throws(EtcdError) in try await get(.key(key), ReadOptions(keysOnly: true)) }
+            guard let present = read.first, present.createRevision <= revision else { return }
+            seen = read.revision
+        }
+    }
+}

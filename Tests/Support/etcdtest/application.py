@@ -1,0 +1,109 @@
+"""A package outside the checkout that depends on the library by a git URL, as an application does. Its programs are the recipes of the library's
+documentation, as they are printed there, and the scenarios of Tests/LibraryTests."""
+
+import os
+import pathlib
+import queue
+import re
+import shutil
+import subprocess
+import threading
+
+from . import paths
+from .waiting import PATIENCE
+
+CATALOG = paths.ROOT / "Sources/EtcdLibrary/Etcd.docc"
+RECIPES = ["Configuration", "ServiceDiscovery", "Lock", "Election", "WorkQueue"]
+MANIFEST = """// swift-tools-version: 6.3
+import PackageDescription
+
+let etcd = Target.Dependency.product(name: "Etcd", package: "etcd")
+let package = Package(
+    name: "application",
+    dependencies: [
+        .package(url: "file://{repository}", from: "1.0.0"),
+        .package(url: "https://github.com/apple/swift-system", from: "1.4.0"),
+    ],
+    targets: {recipes}.map {{ .executableTarget(name: $0, dependencies: [etcd]) }}
+        + [.executableTarget(name: "Scenarios", dependencies: [etcd, .product(name: "SystemPackage", package: "swift-system")])]
+)
+"""
+# The headers of the C libraries that only the servers and tools need. The application gets versions that stop a compiler.
+FORBIDDEN = ["lmdb.h", "yaml.h", "pcre2.h", "crypt.h"]
+
+
+def recipe(name: str) -> str:
+    return re.search(r"```swift\n(.*?)```", (CATALOG / f"{name}.md").read_text(), re.S).group(1)
+
+
+def _git(folder: pathlib.Path, *words: str) -> str:
+    command = ["git", "-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false", "-c", "tag.gpgsign=false", *words]
+    return subprocess.run(command, cwd=folder, check=True, capture_output=True, text=True).stdout
+
+
+def _publish(repository: pathlib.Path) -> None:
+    """A repository with the checkout's present files, also those that are not committed."""
+    for name in _git(paths.ROOT, "ls-files", "-z", "--cached", "--others", "--exclude-standard").split("\0"):
+        if (paths.ROOT / name).is_file():
+            (repository / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(paths.ROOT / name, repository / name)
+    for words in (["init"], ["add", "--all"], ["commit", "--message", "The release"], ["tag", "1.0.0"]):
+        _git(repository, *words)
+
+
+def build(folder: pathlib.Path, configuration="debug", product=None) -> pathlib.Path:
+    """Returns the folder of the programs."""
+    package = folder / "application"
+    _publish(folder / "etcd")
+    shutil.copytree(paths.ROOT / "Tests/LibraryTests/Scenarios", package / "Sources/Scenarios")
+    for name in RECIPES:
+        (package / "Sources" / name).mkdir()
+        (package / "Sources" / name / "main.swift").write_text(recipe(name))
+    (package / "Package.swift").write_text(MANIFEST.format(repository=folder / "etcd", recipes=str(RECIPES).replace("'", '"')))
+    (folder / "include").mkdir()
+    for header in FORBIDDEN:
+        (folder / "include" / header).write_text("#error an application does not have this library\n")
+    words = ["swift", "build", "-c", configuration, "-debug-info-format", "none", "--disable-dependency-cache", "-Xcc", f"-I{folder}/include"]
+    # SwiftPM remembers the commit of each version that it has seen, and the next run has another.
+    words += ["--security-path", str(folder / "security"), *(["--product", product] if product else [])]
+    done = subprocess.run(words, cwd=package, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    assert done.returncode == 0, done.stdout[-6000:]
+    return package / ".build" / configuration
+
+
+class Program:
+    """One of these programs, with which a test talks line by line."""
+
+    def __init__(self, path: pathlib.Path, *arguments: str, prefix=(), **variables):
+        environment = {**os.environ, **{name: str(value) for name, value in variables.items()}}
+        self.process = subprocess.Popen(
+            [*prefix, "stdbuf", "-oL", str(path), *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment)
+        self.lines = queue.Queue()
+        threading.Thread(target=self._read, daemon=True).start()
+
+    def _read(self) -> None:
+        for line in self.process.stdout:
+            self.lines.put(line.rstrip("\n"))
+        self.lines.put(f"ended with status {self.process.wait()}")
+
+    def line(self, deadline=PATIENCE) -> str:
+        try:
+            return self.lines.get(timeout=deadline)
+        except queue.Empty:
+            raise AssertionError(f"no line of {self.process.args} within {deadline:.0f} s") from None
+
+    def expect(self, wanted: str, deadline=PATIENCE) -> None:
+        line = self.line(deadline)
+        assert line == wanted, f"{line!r} in place of {wanted!r}"
+
+    def tell(self, line="") -> None:
+        self.process.stdin.write(f"{line}\n")
+        self.process.stdin.flush()
+
+    def passes(self, deadline=PATIENCE) -> None:
+        self.expect("passed", deadline)
+        self.expect("ended with status 0")
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()

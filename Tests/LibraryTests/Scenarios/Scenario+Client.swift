@@ -61,7 +61,7 @@ extension Scenario {
     /// Cancels calls of every kind, before, during and after their way to the server.
     func cancellation() async throws {
         try await etcd.put("k", "v")
-        let descriptors = try openDescriptors()
+        let descriptors = try await openDescriptors()
         let calls: [@Sendable () async throws -> Void] = [
             { _ = try await etcd.get("k") }, { try await etcd.put("p", "v") }, { for try await _ in try await etcd.watch("w") {} },
             { for try await _ in try await etcd.mirror(.prefix("m")).updates {} },
@@ -90,12 +90,12 @@ extension Scenario {
         }
         try await until { try await etcd.leases().isEmpty }
         await ask("no stream is left at the server")
-        same(try openDescriptors(), descriptors)
+        same(try await openDescriptors(), descriptors)
     }
 
     func closing() async throws {
         try await etcd.put("k", "v")
-        let descriptors = try openDescriptors()
+        let descriptors = try await openDescriptors()
         for _ in 0..<3 {
             let client = try EtcdClient(configuration)
             let (watch, mirror, holding) = (try await client.watch("w"), try await client.mirror(.all), Handover<Void>())
@@ -119,7 +119,7 @@ extension Scenario {
             await client.close()
         }
         for _ in 0..<50 { _ = try await EtcdClient(configuration).watch("w") }
-        try await until { try openDescriptors() == descriptors }
+        try await until { try await openDescriptors() == descriptors }
     }
 
     /// For the benchmark: reads or writes one key from many tasks, and prints the processor time for a call in microseconds.
@@ -136,6 +136,10 @@ extension Scenario {
         say("\(Double(clock() - start) / Double(calls / tasks * tasks))")
     }
 
-    /// It also shows that the library can be in one program with swift-system.
-    private func openDescriptors() throws -> Int { try FileManager.default.contentsOfDirectory(atPath: FilePath("/proc/self/fd").string).count }
+    /// `FilePath` shows that the library can be in one program with swift-system.
+    private func openDescriptors() async throws -> Int {
+        // Swift's runtime opens descriptors of its own for the first sleep.
+        try await Task.sleep(for: .milliseconds(1))
+        return try FileManager.default.contentsOfDirectory(atPath: FilePath("/proc/self/fd").string).count
+    }
 }

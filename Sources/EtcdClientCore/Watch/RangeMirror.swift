@@ -23,6 +23,8 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     package private(set) var revision: Int64 = 0
     /// When the copy was last known to have all acknowledged writes; nil before the keys are loaded.
     package private(set) var confirmedAt: Instant?
+    /// Gets the events that arrive after a check has confirmed a later revision. They cancel each other out, so the copy does not need them.
+    package var onOvertaken: (([Mvccpb.Event]) -> Void)?
 
     private let channel: Channel
     private let range: KeyRange
@@ -39,6 +41,12 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     /// The cluster's revision in the last check that found the copy behind, and when that check began.
     private var awaited: (revision: Int64, since: Instant)?
     private var failures = 0
+    /// The revision that the owner waits for, and that of the copy when it was last compared for this reason.
+    private var wanted: Int64 = 0
+    private var hurriedAt: Int64?
+    private var hurry = Hurry.idle(notBefore: Instant(nanoseconds: 0))
+
+    private enum Hurry { case idle(notBefore: Instant), scheduled, asking }
 
     /// Begins at once. Every `confirmEvery` it asks the cluster whether the copy is up to date.
     package init(_ channel: Channel, _ range: KeyRange, confirmEvery: Interval = .seconds(1), _ report: @escaping (Update) -> Void) {
@@ -52,7 +60,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
 
     /// Nothing is reported any more.
     package func cancel() {
-        report = nil
+        (report, onOvertaken) = (nil, nil)
         halt()
         stream.close()
     }
@@ -65,6 +73,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         call = nil
         if let watcher { stream.cancel(watcher) }
         watcher = nil
+        (wanted, hurriedAt, hurry) = (0, nil, .idle(notBefore: Clock.now))
     }
 
     private func wait(_ time: Interval) {
@@ -72,7 +81,10 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         timer = channel.loop.schedule(Clock.now + time, self)
     }
 
-    package func timerFired(_ tag: UInt64, now: Instant) { if watcher == nil { reload() } else { check() } }
+    package func timerFired(_ tag: UInt64, now: Instant) {
+        guard watcher != nil else { return reload() }
+        if case .scheduled = hurry { compareNow() } else { check() }
+    }
 
     // MARK: Loading
 
@@ -117,12 +129,14 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         guard !response.canceled else { return response.compactRevision > 0 ? reload() : failed(ClientError(WatchCanceled(response))) }
         // A check may have found that some changes cancel each other out.
         let events = response.events.filter { ($0.kv?.modRevision ?? 0) > revision }
+        if events.count < response.events.count { onOvertaken?(Array(response.events.dropLast(events.count))) }
         guard let last = events.last?.kv?.modRevision else { return }
         for event in events { keyCount += event.type == .delete ? -1 : event.kv?.version == 1 ? 1 : 0 }
         revision = last
         failures = 0
         if let awaited, last >= awaited.revision { confirmedAt = awaited.since }
         report?(.changed(events, revision: last))
+        catchUp(to: wanted)
     }
 
     // MARK: Checks
@@ -137,19 +151,57 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
             guard present >= known else { return reload() }
             guard present > revision else { return confirm(revision, began) }
             guard revision == known else { return lag(behind: present, began) }
-            // If no key has changed since then and their number is the same, none was deleted either.
-            let request = Etcdserverpb.TxnRequest.with {
-                $0.compare = [Comparison(range, .less, .modRevision(known + 1)).message]
-                $0.success = [Operation.get(range, options).message]
-            }
-            ask(.repeatableTxn, request) { [self] (response: Etcdserverpb.TxnResponse) in
+            ask(.repeatableTxn, comparison) { [self] (response: Etcdserverpb.TxnResponse) in
                 let present = response.header?.revision ?? 0
-                guard revision == known, case .responseRange(let found)? = response.responses.first?.response, found.count == count else {
-                    return lag(behind: present, began)
-                }
+                guard revision == known, Self.count(in: response) == count else { return lag(behind: present, began) }
                 // The comparison reads every key, so that a large range is compared less often.
                 confirm(present, began, pauses: 1 + count / 10_000)
             }
+        }
+    }
+
+    /// Counts the keys if none has changed since `revision`. If their number is the same, none was deleted either.
+    private var comparison: Etcdserverpb.TxnRequest {
+        var options = GetOptions()
+        options.countOnly = true
+        return .with {
+            $0.compare = [Comparison(range, .less, .modRevision(revision + 1)).message]
+            $0.success = [Operation.get(range, options).message]
+        }
+    }
+
+    private static func count(in response: Etcdserverpb.TxnResponse) -> Int64? {
+        if case .responseRange(let found)? = response.responses.first?.response { found.count } else { nil }
+    }
+
+    /// Brings `revision` to one that the cluster has reached, without waiting for the next check. For an owner that joins several mirrors.
+    package func catchUp(to target: Int64) {
+        guard watcher != nil else { return }
+        wanted = max(wanted, target)
+        // After a comparison that has found a difference, the watch brings it.
+        guard revision < wanted, hurriedAt != revision, case .idle(let notBefore) = hurry else { return }
+        call?.cancel()
+        guard Clock.now < notBefore else { return compareNow() }
+        hurry = .scheduled
+        wait(notBefore - Clock.now)
+    }
+
+    private func compareNow() {
+        let (began, known, count) = (Clock.now, revision, keyCount)
+        (hurry, hurriedAt) = (.asking, known)
+        channel.loop.cancel(timer)
+        ask(.repeatableTxn, comparison) { [self] (response: Etcdserverpb.TxnResponse) in
+            let present = response.header?.revision ?? 0
+            guard present >= known else { return reload() }
+            // The pause grows with the work that the member has had.
+            hurry = .idle(notBefore: Clock.now + min(.microseconds(5 * count), confirmEvery))
+            if revision == known, Self.count(in: response) == count {
+                confirm(present, began)
+            } else {
+                if revision >= present { confirmedAt = began } else { awaited = (present, began) }
+                wait(confirmEvery)
+            }
+            catchUp(to: wanted)
         }
     }
 
@@ -172,6 +224,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         call = channel.unary(method, request.encoded(), deadline: Clock.now + .seconds(3)) { [self] outcome in
             do throws(ClientError) { take(try Response(answer: outcome)) } catch {
                 // The watch goes on where it was when a member is back.
+                hurry = .idle(notBefore: Clock.now)
                 wait(confirmEvery)
                 report?(.failed(error))
             }

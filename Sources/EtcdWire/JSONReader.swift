@@ -188,7 +188,7 @@ package struct JSONReader: ~Copyable {
     }
 
     /// The next byte that is not white space.
-    mutating func peek() throws(JSONError) -> UInt8 {
+    package mutating func peek() throws(JSONError) -> UInt8 {
         skipBlanks()
         guard position < text.count else { throw .endOfText }
         return text[position]
@@ -229,7 +229,7 @@ package struct JSONReader: ~Copyable {
     }
 
     /// The text of a number. Requires a digit or a minus at the position.
-    mutating func numberText() throws(JSONError) -> [UInt8] {
+    package mutating func numberText() throws(JSONError) -> [UInt8] {
         let start = position
         if text[position] == UInt8(ascii: "-") { position += 1 }
         if position < text.count, text[position] == UInt8(ascii: "0") { position += 1 } else { try digits("in numeric literal") }

@@ -22,7 +22,7 @@ package struct YAMLNode: Sendable, Equatable {
     package var isNull: Bool { plainText.map(["", "~", "null", "Null", "NULL"].contains) ?? false }
 
     /// The value of one of the words that YAML 1.1 has for booleans.
-    var boolean: Bool? {
+    package var boolean: Bool? {
         switch plainText {
         case "y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE": true
         case "n", "N", "no", "No", "NO", "off", "Off", "OFF", "false", "False", "FALSE": false

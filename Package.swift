@@ -38,7 +38,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (4, "GoTemplate", ["EtcdBase", "CommandLine"]),
     (5, "Etcd", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore"]),
     (5, "ConfdTemplates", ["EtcdBase", "EtcdPlatform", "GoRegexp", "OpenPGP", "CommandLine", "GoTemplate", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (5, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem"]),
+    (5, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem", "CYAML"]),
     (5, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
     (5, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
     (5, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),

@@ -62,7 +62,8 @@ extension ByteBuffer {
     /// A literal field that the client does not remember (RFC 7541 §6.2.2). Its name is written in lower case, as HTTP/2 wants it.
     mutating func append(field name: String, _ value: String) {
         append(0)
-        append(string: name.lowercased())
+        append(number: name.utf8.count, bits: 7, 0)
+        for byte in name.utf8 { append(UInt8(ascii: "A")...UInt8(ascii: "Z") ~= byte ? byte | 0x20 : byte) }
         append(string: value)
     }
 

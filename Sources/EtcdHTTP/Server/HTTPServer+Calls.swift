@@ -307,10 +307,10 @@ extension HTTPServer {
     }
 
     /// Answers a plain request at once. Content-Length is added.
-    package func respond(_ stream: StreamHandle, status: Int, headers: [(String, String)], body: Bytes) {
+    package func respond(_ stream: StreamHandle, status: Int, headers: [(String, String)], shared: ResponseFields? = nil, body: Bytes) {
         guard let stream = self.stream(stream), !stream.ended, let connection = stream.connection else { return }
         stream.ended = true
-        respondPlain(stream, connection, status: status, headers: headers, body: body)
+        respondPlain(stream, connection, status: status, headers: headers, shared: shared, body: body)
     }
 
     /// Begins a response of unknown length; `write` adds to it and `end` ends it.

@@ -178,9 +178,8 @@ package struct RequestHead: ~Copyable {
     func request(body: Bytes, isHTTP2: Bool) -> HTTPRequest {
         var headers: [(name: String, value: String)] = []
         headers.reserveCapacity(fieldCount)
-        for field in fields {
-            let name = text(field.name)
-            if !name.hasPrefix(":") { headers.append((name, text(field.value))) }
+        for field in fields where field.name.isEmpty || span(field.name).byte(at: 0) != UInt8(ascii: ":") {
+            headers.append((text(field.name), text(field.value)))
         }
         let token = login.isEmpty ? Bytes() : Bytes(copying: metadata(deadline: nil).tokenBytes)
         return HTTPRequest(

@@ -32,7 +32,8 @@ struct MetadMetrics {
 
     func answers(api: String) -> Answers {
         let help = "Requests that were answered, by API and class of status."
-        return Answers(byClass: (2...5).map { registry.counter("etcd_metad_requests_total", help: help, labels: [("api", api), ("code", "\($0)xx")]) })
+        return Answers(
+            byClass: (2...5).map { registry.counter("etcd_metad_requests_total", help: help, labels: [("api", api), ("code", "\($0)xx")]) })
     }
 
     func sample(_ store: MetadataStore) {

@@ -14,6 +14,7 @@ from etcdtest import paths
 from etcdtest.backup import Backup
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import KIND
+from etcdtest.metad import Metad
 from etcdtest.metrics import scrape, values
 from etcdtest.pair import context_of, http
 from etcdtest.proxy import Proxy
@@ -197,6 +198,21 @@ def behind():
         yield server.start()
 
 
+class MetadForReaders(Metad):
+    """The test's own address may read."""
+
+    def start(self, deadline=PATIENCE):
+        super().start(deadline).write("PUT", "/v1/mapping/127.0.0.1/node", "/node")
+        return self
+
+
+class MetadForManagers(Metad):
+    """The manage API has the port at which the test knocks."""
+
+    def arguments(self):
+        return [*self.prefix, str(self.binary), "--listen", f"127.0.0.1:{self.peer_port}", "--listen_manage", self.address]
+
+
 # How to start each program, a page of it, and about how many connections it takes.
 DOORS = {
     "member": (lambda behind, directory: Server(paths.OURS), "/version", 188),
@@ -205,9 +221,11 @@ DOORS = {
     "etcd-proxy gateway": (lambda behind, directory: Proxy("gateway", [behind.address]), "/version", 125),
     "etcd-discovery": (lambda behind, directory: Service(paths.DISCOVERY, flags=["--endpoints", behind.endpoint]), "/health", 250),
     "etcd-backup": (lambda behind, directory: Backup(behind.endpoint, directory), "/livez", 250),
+    "etcd-metad": (lambda behind, directory: MetadForReaders(), "/self", 219),
+    "etcd-metad manage": (lambda behind, directory: MetadForManagers(), "/health", 31),
 }
 # The others take TLS too.
-PLAIN = ("etcd-proxy gateway", "etcd-backup")
+PLAIN = ("etcd-proxy gateway", "etcd-backup", "etcd-metad", "etcd-metad manage")
 
 
 @pytest.mark.timed

@@ -101,6 +101,12 @@ def test_accept_chooses_the_format_also_of_errors(local, accept, kind, missing):
     assert (answer.status, answer.headers.get_content_type(), answer.body) == (404, kind, missing)
 
 
+def test_http2_has_the_same_answer(local):
+    command = ["curl", "-si", "--noproxy", "*", "--http2-prior-knowledge", "--interface", ONE, f"{local.endpoint}/self/node/name"]
+    text = subprocess.run(command, capture_output=True, text=True, check=True, timeout=PATIENCE).stdout
+    assert f"\nx-metad-version: {local.version}\n" in text and "\nx-metad-requestid: REQ-" in text and text.endswith("\n\none")
+
+
 def test_other_methods_and_unclean_paths(local):
     assert [local.get(ONE, "/self", method=method).status for method in ("HEAD", "POST", "DELETE")] == [200, 404, 404]
     assert local.get(ONE, "/favicon.ico").body == b"404 page not found\n"

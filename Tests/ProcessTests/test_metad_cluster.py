@@ -107,8 +107,8 @@ def test_odd_keys_that_others_have_written(etcd, instances):
 
 def test_a_replace_is_one_revision_up_to_the_limits_and_loses_no_key_beyond_them(etcd, instances):
     metad = instances(etcd.endpoint, prefix="/app").loaded()
-    before = metad.write("PUT", "/v1/data", {f"k{number}": "old" for number in range(0, 2400, 2)})
-    new = {f"k{number}": "new" for number in range(2000)}
+    before = metad.write("PUT", "/v1/data", {f"k{number}": "old" for number in range(0, 6000, 2)})
+    new = {f"k{number}": "new" for number in range(5000)}
     assert metad.write("POST", "/v1/data", new) == before + 1
     assert tree(stored(etcd), "/app") == metad.manage("GET", "/v1/data").value == new
     large = {f"k{number}": "x" * 300_000 for number in range(10)}
@@ -116,7 +116,7 @@ def test_a_replace_is_one_revision_up_to_the_limits_and_loses_no_key_beyond_them
     assert after > before + 2 and "a write was split" in metad.log()
     assert all(large.keys() <= tree(stored(etcd, revision), "/app").keys() for revision in range(before + 1, after))
     assert metad.manage("GET", "/v1/data").value == large
-    assert metad.manage("POST", "/v1/data", {"k0": "x" * 3_000_000}).status == 413
+    assert metad.manage("POST", "/v1/data", {"a": "small", "k0": "x" * 3_000_000}).status == 413
     assert etcd.revision == after
 
 
@@ -191,13 +191,14 @@ def test_an_instance_that_is_behind_holds_a_poll_until_there_is_something_newer(
     map_node(etcd, "/app")
     metad = instances(relay.address, prefix="/app").loaded()
     cut(relay, metad)
+    etcd.put(b"/_metad/mapping/default/127.0.0.12/node", b"/node")
     seen_elsewhere = etcd.put(b"/app/node/name", b"second").header.revision
-    poll = metad.poll(ONE, "/self/node/name", seen_elsewhere)
+    polls = [metad.poll(client, "/self/node/name", seen_elsewhere) for client in (ONE, "127.0.0.12")]
     relay.listen()
     metad.reach(seen_elsewhere)
     assert metad.metric("etcd_metad_woken_polls_total") == 0
     etcd.put(b"/app/node/name", b"third")
-    assert poll.answer().value == "third"
+    assert [poll.answer().value for poll in polls] == ["third"] * 2
 
 
 def test_before_the_first_load_it_answers_503(etcd, relay, instances):
@@ -309,5 +310,5 @@ def test_after_kills_and_compactions_it_equals_the_server(clusters, instances, k
         victim.start()
         change()
         if number % 5 == 4 or number == KILLS - 1:
-            until(is_equal, lambda: f"equality after kill {number}: {json.dumps(follower.value)}\n{services[0].log_tail()}")
+            until(is_equal, lambda: f"equality; the polls brought {json.dumps(follower.value)}\n{services[0].log_tail()}")
     assert follower.versions == sorted(set(follower.versions)), "a poll was answered without anything newer"

@@ -45,8 +45,9 @@ final class ClusterBackend: MetadataBackend, TimerHandler {
             return done(MetadFailure(400, "\(MetadataKeys.reserved) has the mappings and rules; use /v1/mapping and /v1/rule"))
         }
         let gaps = write.cleared.flatMap { keys.ranges(of: $0, in: write.space) }.flatMap { Self.gaps(in: $0, between: puts.map(\.key)) }
-        // Puts come first: if the write has to be split, a key that stays is never missing.
-        let steps = puts.map { Operation.put($0.key, $0.value).message } + gaps.map { Operation.delete($0).message }
+        // If the write has to be split, a value that is too large fails before anything is written, and a key that stays is never missing.
+        let largestFirst = puts.sorted { $0.value.count > $1.value.count }
+        let steps = largestFirst.map { Operation.put($0.key, $0.value).message } + gaps.map { Operation.delete($0).message }
         let bytes = 3 * write.bytes + 256 * steps.count + 4096
         guard !steps.isEmpty else { return done(nil) }
         guard pendingBytes == 0 || pendingBytes + bytes <= Self.pendingBytesMax else {
@@ -65,12 +66,13 @@ final class ClusterBackend: MetadataBackend, TimerHandler {
         return zip([range.key] + inside.map { $0 + [0] }, inside + [range.end]).filter { $0.lexicographicallyPrecedes($1) }.map(KeyRange.range)
     }
 
-    /// A member limits the sum of the operations on each level of nesting (--max-txn-ops), so that two levels take the square of a half.
-    private static func transaction(_ steps: ArraySlice<Etcdserverpb.RequestOp>) -> Etcdserverpb.TxnRequest {
-        guard steps.count > 16 else { return .with { $0.success = Array(steps) } }
-        let width = Int(Double(steps.count).squareRoot().rounded(.up))
-        let groups = stride(from: steps.startIndex, to: steps.endIndex, by: width).map { start in
-            Etcdserverpb.RequestOp.with { $0.request = .requestTxn(.with { $0.success = Array(steps[start...].prefix(width)) }) }
+    /// A member limits the sum of the operations on each level of nesting (--max-txn-ops, 128 by default), so that three levels take 42³.
+    private static func transaction(_ steps: ArraySlice<Etcdserverpb.RequestOp>, levels: Int = 3) -> Etcdserverpb.TxnRequest {
+        guard levels > 1, steps.count > 8 else { return .with { $0.success = Array(steps) } }
+        let width = (2...).first { repeatElement($0, count: levels).reduce(1, *) >= steps.count } ?? 1
+        let size = (steps.count + width - 1) / width
+        let groups = stride(from: steps.startIndex, to: steps.endIndex, by: size).map { start in
+            Etcdserverpb.RequestOp.with { $0.request = .requestTxn(transaction(steps[start...].prefix(size), levels: levels - 1)) }
         }
         return .with { $0.success = groups }
     }

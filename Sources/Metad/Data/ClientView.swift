@@ -54,7 +54,7 @@ final class ClientView {
 
     private init(_ access: AccessTree) { (mapping, self.access) = (nil, access) }
 
-    /// For a poll whose host has lost its mapping and rules.
+    /// For a poll whose host has no mapping and no rules at present.
     static func nothing() -> ClientView { ClientView(AccessTree([])) }
 
     private func resolve(_ path: MetadataPath) -> Mapping? {
@@ -119,7 +119,9 @@ struct TreeReader {
         if let value = node.value {
             guard position.mayRead else { return nil }
             bytes += pathBytes + value.count + 32
-            guard bytes <= Self.bytesMax else { throw MetadFailure(500, "the answer is larger than \(Self.bytesMax >> 20) MiB; ask for a part of it") }
+            guard bytes <= Self.bytesMax else {
+                throw MetadFailure(500, "the answer is larger than \(Self.bytesMax >> 20) MiB; ask for a part of it")
+            }
             return .text(value)
         }
         var members: [MetadataValue.Member] = []

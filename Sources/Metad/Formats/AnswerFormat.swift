@@ -63,7 +63,9 @@ enum AnswerFormat: Hashable {
     }
 
     func answer(_ failure: MetadFailure) -> EncodedAnswer {
-        guard self != .text else { return EncodedAnswer(status: failure.status, type: "text/plain; charset=utf-8", body: Bytes(failure.message + "\n")) }
+        guard self != .text else {
+            return EncodedAnswer(status: failure.status, type: "text/plain; charset=utf-8", body: Bytes(failure.message + "\n"))
+        }
         let value = Self.report(failure.status, ["message": failure.message, "type": "ERROR"])
         return EncodedAnswer(status: failure.status, type: type, body: (self == .yaml ? self : .json).encode(value, end: "\n"))
     }

@@ -69,7 +69,8 @@ import EtcdBase
 
     private func write(text bytes: [UInt8]) {
         guard let text = String(validating: bytes, as: UTF8.self) else { return write(binary: bytes) }
-        let style = Self.isOtherType(text) ? YAML_DOUBLE_QUOTED_SCALAR_STYLE : bytes.contains(0x0A) ? YAML_LITERAL_SCALAR_STYLE : YAML_PLAIN_SCALAR_STYLE
+        let style =
+            Self.isOtherType(text) ? YAML_DOUBLE_QUOTED_SCALAR_STYLE : bytes.contains(0x0A) ? YAML_LITERAL_SCALAR_STYLE : YAML_PLAIN_SCALAR_STYLE
         write(scalar: bytes, style)
     }
 
@@ -102,7 +103,7 @@ import EtcdBase
     private static func isOtherType(_ text: String) -> Bool {
         guard let first = text.first, !words.contains(text[...]) else { return true }
         guard "0123456789+-.".contains(first) else { return false }
-        let plain = first == "." ? text : text.filter { $0 != "_" }
+        let plain = text.filter { $0 != "_" }
         let isDecimal = plain.allSatisfy("0123456789+-.eE".contains) && Double(plain)?.isFinite == true
         let isInfinite = ["+inf", "-inf", "+infinity", "-infinity"].contains(plain.lowercased())
         return isDecimal || isInfinite || GoInteger.signed(plain) != nil || (try? GoText.uint(plain)) != nil || isSexagesimal(text)

@@ -44,20 +44,28 @@ final class DataAPI: HTTPService {
     private func serve(_ request: HTTPRequest, _ stream: StreamHandle, of host: String, _ key: AnswerCache.Key?) throws(MetadFailure) {
         guard let path = responder.path(of: request, stream) else { return }
         guard path != Self.icon else { return responder.sendUnknown(to: stream) }
-        guard !path.isTooDeep, let view = store.state.view(of: host) else { throw .notFound }
-        let format = AnswerFormat(request)
+        guard !path.isTooDeep else { throw .notFound }
+        let (view, format) = (store.state.view(of: host), AnswerFormat(request))
         let waits = request.queryValues("wait").first?.lowercased() == "true"
-        if waits {
-            guard let interest = view.interest(in: path) else { throw .notFound }
-            let given = request.queryValues("prev_version").first.flatMap { Int64($0) } ?? 0
-            let since = given > 0 ? given : store.version
-            guard store.mayHaveChanged(after: since, for: host, view, interest) else {
-                return polls.add(WaitingPolls.Poll(stream, host, path, format, view, interest, since: since))
-            }
-        }
+        if waits, let poll = poll(request, stream, of: host, view, path, format) { return polls.add(poll) }
+        guard let view else { throw .notFound }
         let answer = format.answer { () throws(MetadFailure) in try view.answer(path, from: store.state.tree(of: .data)) }
         if !waits, let key { cache.keep(answer, for: key, generation: store.generation) }
         responder.send(answer, to: stream)
+    }
+
+    /// Nil if it is to be answered at once.
+    private func poll(
+        _ request: HTTPRequest, _ stream: StreamHandle, of host: String, _ view: ClientView?, _ path: MetadataPath, _ format: AnswerFormat
+    ) -> WaitingPolls.Poll? {
+        let given = request.queryValues("prev_version").first.flatMap { Int64($0) } ?? 0
+        let since = given > 0 ? given : store.version
+        guard let view, let interest = view.interest(in: path) else {
+            // The mapping or rule that allows it may be among what this instance has not seen yet.
+            return since > store.version ? WaitingPolls.Poll(stream, host, path, format, view ?? .nothing(), .init(), since: since) : nil
+        }
+        guard !store.mayHaveChanged(after: since, for: host, view, interest) else { return nil }
+        return WaitingPolls.Poll(stream, host, path, format, view, interest, since: since)
     }
 
     func requestClosed(_ stream: StreamHandle) { polls.remove(stream) }

@@ -54,7 +54,9 @@ struct ManageWrite {
         guard !path.isTooDeep else { throw .tooDeep }
         let key = path.bytes
         bytes += key.count + value.bytes.count
-        guard bytes <= Self.bytesMax else { throw MetadFailure(413, "the keys and values are more than \(Self.bytesMax >> 20) MiB; send them in parts") }
+        guard bytes <= Self.bytesMax else {
+            throw MetadFailure(413, "the keys and values are more than \(Self.bytesMax >> 20) MiB; send them in parts")
+        }
         guard let members = value.members else {
             guard !key.isEmpty else { throw MetadFailure(400, "the root has no value of its own; send an object, or name a path") }
             return puts[key] = value.bytes

@@ -10,7 +10,8 @@ final class MetadResponder {
     private let store: MetadataStore
     private let counters: MetadMetrics.Answers
     private let numbers: Counter
-    private var version: (number: Int64, text: String) = (0, "0")
+    /// The encoded headers of the last answer, which most answers share.
+    private var last: (version: Int64, age: Int64, type: String, fields: ResponseFields)?
 
     /// `numbers` counts the requests of all listeners.
     init(_ store: MetadataStore, _ counters: MetadMetrics.Answers, numbers: Counter) {
@@ -22,14 +23,18 @@ final class MetadResponder {
     func send(_ answer: EncodedAnswer, to stream: StreamHandle) {
         numbers.add()
         counters.count(answer.status)
-        if version.number != store.version { version = (store.version, String(store.version)) }
-        let age = store.age(at: server.loop.now).milliseconds / 1000
-        var headers = [
-            ("Content-Type", answer.type), ("X-Metad-RequestID", "REQ-" + String(numbers.value)), ("X-Metad-Version", version.text),
-            store.isLoaded ? ("X-Metad-Age", age == 0 ? "0" : String(age)) : ("Retry-After", "1"),
-        ]
-        if answer.status != 200 { headers.append(("X-Content-Type-Options", "nosniff")) }
-        server.respond(stream, status: answer.status, headers: headers, body: answer.body)
+        let headers = [("X-Metad-RequestID", "REQ-" + String(numbers.value))]
+        server.respond(stream, status: answer.status, headers: headers, shared: fields(type: answer.type), body: answer.body)
+    }
+
+    private func fields(type: String) -> ResponseFields {
+        let age = store.isLoaded ? store.age(at: server.loop.now).milliseconds / 1000 : 0
+        if let last, last.version == store.version, last.age == age, last.type == type { return last.fields }
+        let fields = ResponseFields([
+            ("Content-Type", type), ("X-Metad-Version", String(store.version)), store.isLoaded ? ("X-Metad-Age", String(age)) : ("Retry-After", "1"),
+        ])
+        last = (store.version, age, type, fields)
+        return fields
     }
 
     /// For a method or a path that the API does not have.

@@ -122,7 +122,9 @@ final class WaitingPolls: MetadataObserver, TimerHandler {
     private func changed(_ path: MetadataPath, at revision: Int64) {
         for depth in 0...path.names.count {
             for stream in byPath[MetadataPath(names: Array(path.names[..<depth]))] ?? [] {
-                guard let poll = polls[stream], poll.since < revision, poll.due?.at != loop.now + Self.quietTime, poll.view.mayRead(path) else { continue }
+                guard let poll = polls[stream], poll.since < revision, poll.due?.at != loop.now + Self.quietTime, poll.view.mayRead(path) else {
+                    continue
+                }
                 wake(poll, after: depth == path.names.count && poll.interest.isDirect ? .zero : Self.quietTime)
             }
         }

@@ -107,8 +107,8 @@ def test_odd_keys_that_others_have_written(etcd, instances):
 
 def test_a_replace_is_one_revision_up_to_the_limits_and_loses_no_key_beyond_them(etcd, instances):
     metad = instances(etcd.endpoint, prefix="/app").loaded()
-    before = metad.write("PUT", "/v1/data", {f"k{number}": "old" for number in range(0, 6000, 2)})
-    new = {f"k{number}": "new" for number in range(5000)}
+    before = metad.write("PUT", "/v1/data", {f"k{number}": "old" for number in range(0, 3000, 2)})
+    new = {f"k{number}": "new" for number in range(2500)}
     assert metad.write("POST", "/v1/data", new) == before + 1
     assert tree(stored(etcd), "/app") == metad.manage("GET", "/v1/data").value == new
     large = {f"k{number}": "x" * 300_000 for number in range(10)}

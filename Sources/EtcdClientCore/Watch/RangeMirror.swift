@@ -134,7 +134,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         for event in events { keyCount += event.type == .delete ? -1 : event.kv?.version == 1 ? 1 : 0 }
         revision = last
         failures = 0
-        if let awaited, last >= awaited.revision { confirmedAt = awaited.since }
+        if let awaited, last >= awaited.revision { confirmedAt = max(confirmedAt ?? awaited.since, awaited.since) }
         report?(.changed(events, revision: last))
         catchUp(to: wanted)
     }

@@ -16,7 +16,10 @@ struct MetadOptions {
         let path = given.text("config")
         guard !path.isEmpty else { return }
         let root = try Self.read(path)
-        guard !root.isNull else { return }
+        guard !root.isNull else {
+            warnings.append("\(path) has no settings; only flags and defaults count")
+            return
+        }
         guard case .mapping(let pairs) = root.content else { throw UsageError("\(path): lines such as `backend: etcd` are expected", status: 2) }
         // The original reads only `Group`, so that it takes precedence over the documented `group`.
         for pair in pairs.filter({ $0.key == "Group" }) + pairs.filter({ $0.key != "Group" }) { try take(pair, at: "\(path), line \(pair.line)") }

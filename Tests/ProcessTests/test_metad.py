@@ -300,6 +300,14 @@ def test_a_bad_setting_is_named_with_its_place(tmp_path, flags, file, words):
         assert words in metad.log() and "hunter2" not in metad.log()
 
 
+def test_the_manage_api_can_have_a_unix_socket(tmp_path):
+    with Metad(flags=["--listen_manage", f"unix://{tmp_path}/manage"]).start() as metad, socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(str(tmp_path / "manage"))
+        connection.sendall(b'PUT /v1/mapping/%s/all HTTP/1.0\r\nContent-Length: 3\r\n\r\n"/"' % ONE.encode())
+        assert connection.makefile("rb").read().endswith(b"OK")
+        assert metad.get(ONE, "/self").value == {}
+
+
 def test_version_and_help():
     def output(word):
         return subprocess.run([paths.METAD, word], capture_output=True, text=True, check=True, timeout=PATIENCE).stdout

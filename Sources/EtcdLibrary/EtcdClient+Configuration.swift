@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdClientCore
+import EtcdHTTP
 import EtcdPlatform
 
 extension EtcdClient {
@@ -19,7 +20,7 @@ extension EtcdClient {
         public var memberListInterval: Duration?
         /// Header fields for every call. Names consist of letters, digits, `-`, `_` and `.`, and values of printable ASCII.
         public var metadata: [String: String] = [:]
-        /// Gets what happens in the background. It is called on the client's own thread and must not block.
+        /// Gets what happens in the background. It is called from any thread, one call at a time, and must not block.
         public var log: (@Sendable (LogLevel, String) -> Void)?
 
         /// The defaults for these endpoints.
@@ -96,6 +97,12 @@ extension EtcdClient {
 }
 
 extension EtcdClient.Configuration {
+    var fields: GRPCMetadata {
+        var fields = GRPCMetadata()
+        for (name, value) in metadata.sorted(by: { $0.key < $1.key }) { fields.append(name, value) }
+        return fields
+    }
+
     /// Checks the settings and loads the files for TLS.
     func channelConfiguration() throws(EtcdError) -> ClientConfiguration {
         guard !endpoints.addresses.isEmpty || endpoints.records?.domain.isEmpty == false else {
@@ -104,6 +111,7 @@ extension EtcdClient.Configuration {
         for (name, time) in [("timeout", timeout), ("connectTimeout", connectTimeout), ("memberListInterval", memberListInterval)] {
             if let time, time <= .zero { throw EtcdError(.invalidArgument, "\(name) is \(time): give a positive time") }
         }
+        if let problem = fields.problem { throw EtcdError(.invalidArgument, "the metadata cannot be sent: \(problem)") }
         var result = ClientConfiguration(endpoints: try endpoints.addresses.map(endpoint))
         result.dialTimeout = Interval(connectTimeout).seconds
         result.leaderPatience = .infinity

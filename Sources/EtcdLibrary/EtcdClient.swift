@@ -48,13 +48,20 @@ public struct EtcdClient: Sendable {
         return client
     }
 
+    /// Replaces the members to choose from, also for derived clients. Calls and watches that are under way continue.
+    public func setEndpoints(_ addresses: [String]) async throws(EtcdError) {
+        guard !addresses.isEmpty else { throw EtcdError(.invalidArgument, "there is no endpoint: give the address of a member") }
+        let endpoints = try addresses.map(thread.configuration.endpoint)
+        try await thread.perform { engine, request in request.finish(.success(engine.channel.setEndpoints(endpoints))) }
+    }
+
     /// Ends all calls, watches and mirrors with the reason `closed`, cancels the bodies that hold a lease, and closes the connections. It waits
     /// at most the timeout for leases that are being revoked. Clients that were derived from this one are closed too.
     public func close() async { await thread.close() }
 
     /// Waits until the task is cancelled, and then closes the client. With it, the client fits a group of services.
     public func run() async {
-        try? await thread.perform { (_, _: LoopRequest<Void>) in }
+        try? await waitForCancellation()
         await close()
     }
 }
@@ -88,10 +95,12 @@ extension EtcdClient {
             engine.noteCalls(1)
             let call = channel.unary(method, bytes, deadline: deadline, needsLeader: needsLeader) { outcome in
                 engine.noteCalls(-1)
+                engine.release(channel)
                 request.finish(.success(outcome.mapError(engine.endpoints.explain)))
             }
             request.onAbort {
                 engine.noteCalls(-1)
+                engine.release(channel)
                 defer { call.cancel() }
                 return call.isAtMember && !method.isRepeatable ? .unknown : .notDone
             }
@@ -106,13 +115,16 @@ extension EtcdClient {
         _ = try await call(method, message, returning: Etcdserverpb.CompactionResponse.self, needsLeader: needsLeader, at: address)
     }
 
-    /// Calls `attempt` until it succeeds or fails for another reason than an outage.
-    func persistently<Value>(_ attempt: () async throws(EtcdError) -> Value) async throws(EtcdError) -> Value {
+    /// Calls `attempt` until it succeeds, fails for another reason than an outage, or has failed after the deadline.
+    func persistently<Value>(until deadline: Instant? = nil, _ attempt: () async throws(EtcdError) -> Value) async throws(EtcdError) -> Value {
         while true {
-            do { return try await attempt() } catch { guard error.isTransient else { throw error } }
+            do { return try await attempt() } catch { guard error.isTransient, Clock.now < deadline ?? .distantFuture else { throw error } }
             try await EtcdClient.pause()
         }
     }
+
+    /// Throws when the task is cancelled or the client is closed.
+    func waitForCancellation() async throws(EtcdError) { try await thread.perform { (_, _: LoopRequest<Void>) in } }
 
     /// Between two attempts, spread so that many clients do not come back at once.
     static func pause() async throws(EtcdError) {

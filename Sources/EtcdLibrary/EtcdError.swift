@@ -90,6 +90,9 @@ extension EtcdError {
         .authFailed: .authenticationFailed,
     ]
 
+    /// The login or the permission is refused, which waiting does not mend.
+    var isDenial: Bool { [.permissionDenied, .unauthenticated, .invalidArgument].contains(code) }
+
     static let cancelled = EtcdError(.cancelled, "the task was cancelled")
     static let closed = EtcdError(.cancelled, "the client is closed", reason: .closed)
     static let leaseNotFound = EtcdError(ClientError(GRPCError.leaseNotFound))

@@ -130,6 +130,25 @@ def test_a_holder_that_is_cut_off_is_cancelled_before_its_key_ends(start, member
         program.passes()
 
 
+def test_a_caller_of_one_call_at_a_time_leaves_a_frozen_member(start, clusters):
+    cluster = clusters("ours", "ours", "ours")
+    program = start("Scenarios", "frozen-member", addresses(cluster.members))
+    program.expect("freeze")
+    cluster.followers()[0].freeze()
+    program.tell()
+    program.passes()
+
+
+def test_leases_are_renewed_through_the_official_proxy(start, clusters, tmp_path):
+    address = f"127.0.0.1:{free_port()}"
+    words = [paths.REFERENCE, "grpc-proxy", "start", "--endpoints", clusters("3.5.16").any().address, "--listen-addr", address]
+    with subprocess.Popen([*words, "--data-dir", tmp_path], stderr=subprocess.DEVNULL) as proxy:
+        try:
+            start("Scenarios", "leases", address).passes()
+        finally:
+            proxy.kill()
+
+
 def test_a_lock_is_shared_with_the_official_etcdctl(start, member):
     def etcdctl():
         words = [str(paths.ETCDCTLS["3.5.16"]), "--endpoints", member.address, "lock", "shared", "--", "sh", "-c", "echo in; read line; true"]

@@ -8,8 +8,11 @@ package struct GRPCMethod: Sendable {
     let carriesToken: Bool
     /// False if the answer is the same for every user. A member in trouble must be able to give it, and cannot carry out a login.
     let needsUser: Bool
+    /// The request's stream ends only after the response. At an earlier end, etcd's `grpc-proxy` drops the request.
+    let staysOpen: Bool
 
-    private init(_ service: String, _ name: String, repeatable: Bool, carriesToken: Bool = true, needsUser: Bool = true) {
+    private init(_ service: String, _ name: String, repeatable: Bool, carriesToken: Bool = true, needsUser: Bool = true, staysOpen: Bool = false) {
+        self.staysOpen = staysOpen
         path = "/etcdserverpb.\(service)/\(name)"
         isRepeatable = repeatable
         self.carriesToken = carriesToken
@@ -31,7 +34,7 @@ package struct GRPCMethod: Sendable {
     package static let leaseRevoke = GRPCMethod("Lease", "LeaseRevoke", repeatable: false)
     /// For callers to whom a lease that is gone is as good as a revoked one.
     package static let repeatableLeaseRevoke = GRPCMethod("Lease", "LeaseRevoke", repeatable: true)
-    package static let leaseKeepAlive = GRPCMethod("Lease", "LeaseKeepAlive", repeatable: true)
+    package static let leaseKeepAlive = GRPCMethod("Lease", "LeaseKeepAlive", repeatable: true, staysOpen: true)
     package static let leaseTimeToLive = GRPCMethod("Lease", "LeaseTimeToLive", repeatable: true)
     package static let leaseLeases = GRPCMethod("Lease", "LeaseLeases", repeatable: true)
     package static let memberAdd = GRPCMethod("Cluster", "MemberAdd", repeatable: false)

@@ -40,6 +40,8 @@ package final class RangeLoad {
         }
     }
 
+    var hasKeys: Bool { !keys.isEmpty }
+
     package func cancel() { call?.cancel() }
 
     private func take(_ page: Etcdserverpb.RangeResponse, bytes: Int) {

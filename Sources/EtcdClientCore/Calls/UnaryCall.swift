@@ -22,6 +22,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private var returns = 0
     /// Refusals by learners. They do not count for about half a second, or until no other member is left to be tried.
     private var refusals = 0
+    private var earlierMayHaveRun = false
     /// The number of the token that the present attempt carries.
     private var tokenNumber = 0
     private var tokensReplaced = 0
@@ -48,7 +49,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         let call = GRPCClientCall(channel.head(method, needsLeader: needsLeader), deadline: deadline, self)
         self.call = call
         call.send(request)
-        call.closeSend()
+        if !method.staysOpen { call.closeSend() }
         channel.start(call)
     }
 
@@ -62,10 +63,16 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         channel.loop.cancel(timer)
     }
 
-    package func received(_ message: Bytes, on call: GRPCClientCall) { response = message }
+    package func received(_ message: Bytes, on call: GRPCClientCall) {
+        response = message
+        guard method.staysOpen else { return }
+        call.closeSend()
+        finish(.success(message))
+    }
 
     package func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         self.call = nil
+        guard done != nil else { return }
         guard status.isOK else { return failed(status, on: call.connection) }
         guard let response else {
             return finish(.failure(GRPCStatus(code: GRPCCode.internal, message: "the server's answer has no message")))
@@ -76,7 +83,9 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private func failed(_ status: GRPCStatus, on connection: GRPCClientConnection?) {
         response = nil
         var status = status
-        if needsLeader, status.message == GRPCError.noLeader.text { status.mayHaveRun = false }
+        // The official etcd also says this of a promotion that it has forwarded to a leader which was then lost.
+        if needsLeader, status.message == GRPCError.noLeader.text, method.path != GRPCMethod.memberPromote.path { status.mayHaveRun = false }
+        guard !channel.isClosed else { return finish(.failure(status)) }
         if method.carriesToken, channel.login.canMend(status.message, after: tokensReplaced) { return replaceToken() }
         if !status.mayHaveRun, status.code == GRPCCode.unavailable, returns < 3 {
             returns += 1
@@ -90,6 +99,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         let mayRepeat = method.isRepeatable || !status.mayHaveRun
         guard status.code == GRPCCode.unavailable, mayRepeat, Clock.now < deadline else { return finish(.failure(status)) }
         attempt += 1
+        earlierMayHaveRun = earlierMayHaveRun || status.mayHaveRun
         pause()
     }
 
@@ -114,9 +124,10 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     package func timerFired(_ tag: UInt64, now: Instant) { start() }
 
     private func finish(_ outcome: Result<Bytes, GRPCStatus>) {
-        let done = done
-        self.done = nil
-        done?(outcome)
+        guard let done = done.take() else { return }
+        guard earlierMayHaveRun, case .failure(var status) = outcome else { return done(outcome) }
+        status.mayHaveRun = true
+        done(.failure(status))
     }
 }
 

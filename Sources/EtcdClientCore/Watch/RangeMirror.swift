@@ -58,6 +58,9 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         timer = channel.loop.schedule(Clock.now, self)
     }
 
+    /// The keys are being loaded, and some have come.
+    package var hasPartialLoad: Bool { load?.hasKeys == true }
+
     /// Nothing is reported any more.
     package func cancel() {
         (report, onOvertaken) = (nil, nil)
@@ -223,7 +226,8 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     private func ask<Response: WireMessage>(_ method: GRPCMethod, _ request: some WireMessage, _ take: @escaping (Response) -> Void) {
         call = channel.unary(method, request.encoded(), deadline: Clock.now + .seconds(3)) { [self] outcome in
             do throws(ClientError) { take(try Response(answer: outcome)) } catch {
-                // The watch goes on where it was when a member is back.
+                // A cluster that was away as a whole may come back restored, with another history for the same revisions.
+                guard channel.hasMember, error.mayHaveRun else { return failed(error) }
                 hurry = .idle(notBefore: Clock.now)
                 wait(confirmEvery)
                 report?(.failed(error))

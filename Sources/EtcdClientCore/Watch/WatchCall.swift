@@ -248,6 +248,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         watcher.isOver = true
         watchers.removeAll { $0 === watcher }
         byID[response.watchID] = nil
+        if watchers.isEmpty, pending.isEmpty { shut() }
         watcher.receiver.received(response)
     }
 
@@ -270,7 +271,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
             response.events.removeAll { ($0.kv?.modRevision ?? 0) < first }
             guard let last = response.events.last?.kv?.modRevision else { return }
             watcher.lastRevision = last
-            watcher.nextRevision = max(watcher.nextRevision, saturatingSum(last, 1))
+            watcher.nextRevision = saturatingSum(last, 1)
         }
         watcher.receiver.received(response)
     }

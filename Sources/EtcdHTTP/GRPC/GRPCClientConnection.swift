@@ -34,6 +34,8 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
     private var timer = TimerID.none
     private var lastReadAt: Instant
     private var pingSentAt: Instant?
+    /// When the first call was opened after which nothing has been read. Calls that time out one after the other add up to one silence.
+    private var awaitedSince: Instant?
     /// Inside nghttp2 or its callbacks: what they ask for is done after them.
     private var isBusy = false
     private var wantsFlush = false
@@ -168,7 +170,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
             guard let session, closeReason == nil else { return }
             switch unsafe room.withUnsafeMutableBytes({ unsafe stream.read(into: $0) }) {
             case .bytes(let count):
-                lastReadAt = loop.now
+                (lastReadAt, awaitedSince) = (loop.now, nil)
                 let taken = unsafe room.withUnsafeBytes { unsafe session.receive(UnsafeRawBufferPointer(rebasing: $0[..<count])) }
                 guard taken else { return close("error reading from server: malformed HTTP/2") }
                 wantsFlush = true
@@ -224,10 +226,15 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
 
     private var keepaliveTime: Interval { max(limits.keepaliveTime, .seconds(10)) }
 
+    /// Nothing has come since the last ping.
+    private var isPingUnanswered: Bool { pingSentAt.map { lastReadAt <= $0 && session?.pingIsAnswered == false } ?? false }
+
     private func armKeepalive() {
-        guard limits.keepaliveTime > .zero else { return }
+        guard limits.keepaliveTime > .zero, !isPingUnanswered else { return }
+        let since = awaitedSince ?? max(lastReadAt, loop.now)
+        awaitedSince = since
         loop.cancel(timer)
-        timer = loop.schedule(max(lastReadAt, loop.now) + keepaliveTime, self)
+        timer = loop.schedule(since + keepaliveTime, self)
     }
 
     package func timerFired(_ tag: UInt64, now: Instant) {
@@ -240,11 +247,9 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
 
     /// Pings a silent server while calls are open (without any, servers count pings as abuse); gives up one that doesn't answer.
     private func checkKeepalive(_ now: Instant) {
-        guard openCalls > 0, let session else { return }
-        if let sent = pingSentAt, !session.pingIsAnswered {
-            if lastReadAt <= sent { return close("keepalive ping failed to receive ACK within timeout") }
-        }
+        guard !isPingUnanswered else { return close("keepalive ping failed to receive ACK within timeout") }
         pingSentAt = nil
+        guard openCalls > 0, let session else { return }
         guard lastReadAt + keepaliveTime <= now else {
             timer = loop.schedule(lastReadAt + keepaliveTime, self)
             return

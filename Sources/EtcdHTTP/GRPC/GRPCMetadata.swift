@@ -35,7 +35,7 @@ package struct GRPCMetadata: Sendable, Equatable, ExpressibleByDictionaryLiteral
     ].map { Bytes($0) }
 
     /// What HTTP/2 cannot carry, in grpc-go's words; nil when all is well.
-    var problem: String? {
+    package var problem: String? {
         for field in fields {
             guard !field.name.isEmpty, field.name.utf8.allSatisfy(GRPCMetadata.isNameByte) else {
                 return "header key \"\(field.name)\" contains illegal characters not in [0-9a-z-_.]"

@@ -57,12 +57,21 @@ private struct Registration: Sendable {
         while let (lease, revision) = entry {
             await withTaskGroup { group in
                 group.addTask { try? await client.keepAlive(lease) }
-                group.addTask { try? await client.waitForDeletion(of: key, after: revision) }
+                group.addTask { await waitForDeletion(after: revision) }
                 await group.next()
                 group.cancelAll()
             }
             await client.release(lease, waits: Task.isCancelled)
             entry = await enterAgain()
+        }
+    }
+
+    /// A user who may write the key but not read it keeps the registration without noticing a deletion.
+    private func waitForDeletion(after revision: Revision) async {
+        do { try await client.waitForDeletion(of: key, after: revision) } catch {
+            guard !Task.isCancelled, error.reason != .closed else { return }
+            log(.warning, "\(key) is registered, but a deletion would not be noticed: \(error)")
+            try? await client.waitForCancellation()
         }
     }
 

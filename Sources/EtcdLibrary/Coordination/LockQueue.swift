@@ -47,7 +47,7 @@ final class LockQueue: Sendable {
                 try await client.waitForDeletion(of: lock.key, after: lock.fencingRevision)
                 tenure.lose(.lost("the key \(lock.key) has been deleted"))
             } catch {
-                if error.code != .cancelled { tenure.lose(error) }
+                if !Task.isCancelled, error.reason != .closed { tenure.lose(.lost("the key \(lock.key) cannot be watched: \(error)")) }
             }
         }
         defer { keyWatch.cancel() }
@@ -61,7 +61,7 @@ final class LockQueue: Sendable {
     /// The request can be repeated: a second one finds the key of the first.
     private func enqueue(_ tenure: Tenure) async throws(EtcdError) -> HeldLock {
         let key: ByteString = "\(name)/\(tenure.lease)"
-        let result = try await client.persistently { () throws(EtcdError) in
+        let result = try await client.persistently(until: deadline) { () throws(EtcdError) in
             try await client.transaction(if: [.absent(key)], then: [.put(key, value, lease: tenure.lease)], else: [.get(key)])
         }
         return HeldLock(client: client, tenure: tenure, key: key, fencingRevision: result.reads.first?.first?.createRevision ?? result.revision)
@@ -71,7 +71,7 @@ final class LockQueue: Sendable {
     private func predecessor(of lock: HeldLock) async throws(EtcdError) -> (ByteString, Revision)? {
         let earlier = 0...Revision(rawValue: lock.fencingRevision.rawValue - 1)
         let options = ReadOptions(limit: 1, order: .descending(.createRevision), keysOnly: true, created: earlier)
-        let result = try await client.persistently { () throws(EtcdError) in
+        let result = try await client.persistently(until: deadline) { () throws(EtcdError) in
             try await client.transaction(if: [.holds(lock)], then: [.get(.prefix(name + "/"), options)])
         }
         guard result.succeeded else { throw .lost("the key \(lock.key) has been deleted") }

@@ -9,7 +9,8 @@ extension EtcdClient {
 
     /// Reads a range of keys, all as of one revision.
     public func get(_ range: KeyRange, _ options: ReadOptions = ReadOptions()) async throws(EtcdError) -> ReadResult {
-        ReadResult(try await call(.range, options.request(namespace.stored(range)), needsLeader: !options.serializable), in: namespace)
+        let request = options.request(namespace.stored(range))
+        return ReadResult(try await call(.range, request, needsLeader: !options.serializable), for: request, in: namespace)
     }
 
     /// The number of keys in a range.
@@ -25,7 +26,7 @@ extension EtcdClient {
             let page = try await get(rest, options)
             try await body(page)
             guard page.hasMore, let last = page.last else { return }
-            options.revision = options.revision ?? page.revision
+            options.revision = page.revision
             rest = KeyRange(start: last.key + "\0", end: range.end)
         }
     }
@@ -35,8 +36,9 @@ extension EtcdClient {
     public nonisolated(nonsending) func stream(
         _ range: KeyRange, _ options: ReadOptions = ReadOptions(), _ body: nonisolated(nonsending) (ReadResult) async throws -> Void
     ) async throws {
-        try await download(.rangeStream, options.request(namespace.stored(range))) { (piece: Etcdserverpb.RangeStreamResponse) in
-            try await body(ReadResult(piece.rangeResponse ?? .init(), in: namespace))
+        let request = options.request(namespace.stored(range))
+        try await download(.rangeStream, request) { (piece: Etcdserverpb.RangeStreamResponse) in
+            try await body(ReadResult(piece.rangeResponse ?? .init(), for: request, in: namespace))
         }
     }
 

@@ -4,16 +4,16 @@ import EtcdWire
 public struct ReadResult: Hashable, Sendable {
     /// In the requested order.
     public let keyValues: [KeyValue]
-    /// The cluster's revision at the time of the read. A watch from the next one misses no change.
+    /// The revision as of which the keys were read. A watch from the next one misses no change.
     public let revision: Revision
     /// The limit has left out some keys.
     public let hasMore: Bool
     /// The number of keys in the range, whatever the limit and the bounds on revisions.
     public let total: Int
 
-    init(_ message: Etcdserverpb.RangeResponse, in namespace: Namespace) {
+    init(_ message: Etcdserverpb.RangeResponse, for request: Etcdserverpb.RangeRequest, in namespace: Namespace) {
         keyValues = message.kvs.map { KeyValue($0, in: namespace) }
-        revision = Revision(message.header)
+        revision = request.revision > 0 ? Revision(rawValue: request.revision) : Revision(message.header)
         hasMore = message.more
         total = Int(message.count)
     }
@@ -78,17 +78,20 @@ public struct TransactionResult: Hashable, Sendable {
     public var reads: [ReadResult] { steps.compactMap { if case .get(let read) = $0 { read } else { nil } } }
 
     /// A nested transaction has no header of its own, and takes that of the `outer` one.
-    init(_ message: Etcdserverpb.TxnResponse, in namespace: Namespace, outer: Etcdserverpb.ResponseHeader? = nil) {
+    init(
+        _ message: Etcdserverpb.TxnResponse, for request: Etcdserverpb.TxnRequest, in namespace: Namespace, outer: Etcdserverpb.ResponseHeader? = nil
+    ) {
         let header = outer ?? message.header
         succeeded = message.succeeded
         revision = Revision(header)
-        steps = message.responses.compactMap { item in
-            switch item.response {
-            case .responseRange(let response)?: .get(ReadResult(response, in: namespace))
-            case .responsePut(let response)?: .put(PutResult(response, in: namespace))
-            case .responseDeleteRange(let response)?: .delete(DeleteResult(response, in: namespace))
-            case .responseTxn(let response)?: .transaction(TransactionResult(response, in: namespace, outer: header))
-            case nil: nil
+        steps = zip(succeeded ? request.success : request.failure, message.responses).compactMap { step, item in
+            switch (step.request, item.response) {
+            case (.requestRange(let request)?, .responseRange(let response)?): .get(ReadResult(response, for: request, in: namespace))
+            case (_, .responsePut(let response)?): .put(PutResult(response, in: namespace))
+            case (_, .responseDeleteRange(let response)?): .delete(DeleteResult(response, in: namespace))
+            case (.requestTxn(let request)?, .responseTxn(let response)?):
+                .transaction(TransactionResult(response, for: request, in: namespace, outer: header))
+            default: nil
             }
         }
     }

@@ -93,7 +93,7 @@ extension EtcdClient {
         if conditions: [TransactionCondition] = [], then success: [TransactionStep], else failure: [TransactionStep] = []
     ) async throws(EtcdError) -> TransactionResult {
         let writes = success.contains(where: \.writes) || failure.contains(where: \.writes)
-        return TransactionResult(
-            try await call(writes ? .txn : .repeatableTxn, TransactionStep.request(conditions, success, failure, in: namespace)), in: namespace)
+        let request = TransactionStep.request(conditions, success, failure, in: namespace)
+        return TransactionResult(try await call(writes ? .txn : .repeatableTxn, request), for: request, in: namespace)
     }
 }

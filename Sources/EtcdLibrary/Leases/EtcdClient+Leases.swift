@@ -37,7 +37,8 @@ extension EtcdClient {
     /// Runs `body` with a lease that is renewed in the background, and revokes that afterwards, which deletes its keys.
     ///
     /// The body is cancelled before the lease can have expired: when four fifths of its time have passed since the last renewal that the cluster
-    /// has acknowledged was sent. The call then waits for the body, and throws the reason `leaseLost`.
+    /// has acknowledged was sent. The call then waits for the body, and throws the reason `leaseLost`. The client's thread calls
+    /// the body's cancellation handlers, which therefore must not block.
     public func withLease<Result: Sendable>(
         timeToLive: Duration = .seconds(10), _ body: @escaping @Sendable (LeaseID) async throws -> Result
     ) async throws -> Result {

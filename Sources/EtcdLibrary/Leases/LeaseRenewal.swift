@@ -57,7 +57,7 @@ final class LeaseRenewal: TimerHandler {
     }
 
     private func take(_ error: EtcdError) {
-        guard [.notFound, .permissionDenied, .unauthenticated, .invalidArgument].contains(error.code) else {
+        guard error.reason == .leaseNotFound || error.isDenial else {
             return engine.log(.debug, "the lease \(lease.id) was not renewed: \(error)")
         }
         let onRefusal = onRefusal

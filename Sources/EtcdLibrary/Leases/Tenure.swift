@@ -15,12 +15,16 @@ final class Tenure: LoopActivity, TimerHandler, @unchecked Sendable {
 
     let lease: LeaseID
     private let state: Mutex<State>
+    /// The loop's clock stands still while the machine is suspended, and the second one does not.
+    private let began = (running: Clock.now, continuous: ContinuousClock.now)
+    private let suspensionMax: Interval
     private var engine: ClientEngine?
     private var renewal: LeaseRenewal?
     private var timer = TimerID.none
 
     init(_ lease: TimedLease) {
         self.lease = lease.id
+        suspensionMax = lease.timeToLive.divided(by: 20)
         state = Mutex(State(safeUntil: lease.safeUntil))
     }
 
@@ -30,7 +34,11 @@ final class Tenure: LoopActivity, TimerHandler, @unchecked Sendable {
     var loss: EtcdError? { state.withLock { loss(&$0) } }
 
     private func loss(_ state: inout State) -> EtcdError? {
-        if state.loss == nil, Clock.now >= state.safeUntil { state.loss = .lost("the lease \(lease) could not be renewed in time") }
+        guard state.loss == nil else { return state.loss }
+        // In this order, a delay between the two readings cannot look like a suspension.
+        let (elapsed, now) = (Interval(began.continuous.duration(to: .now)), Clock.now)
+        if elapsed - (now - began.running) > suspensionMax { state.loss = .lost("the machine was suspended, and the lease \(lease) may have ended") }
+        if now >= state.safeUntil { state.loss = .lost("the lease \(lease) could not be renewed in time") }
         return state.loss
     }
 
@@ -68,7 +76,9 @@ final class Tenure: LoopActivity, TimerHandler, @unchecked Sendable {
         self.engine = engine
         engine.add(self)
         renewal = LeaseRenewal(engine, granted) { [self] in fail(.lost("the lease \(lease) has ended: \($0.message)")) }
-        renewal?.onRenewal = { [self] renewed in state.withLock { if loss(&$0) == nil { $0.safeUntil = renewed.safeUntil } } }
+        renewal?.onRenewal = { [self] renewed in
+            if let loss { fail(loss) } else { state.withLock { $0.safeUntil = renewed.safeUntil } }
+        }
         timer = engine.loop.schedule(granted.safeUntil, self)
     }
 

@@ -9,7 +9,8 @@ import EtcdPlatform
 /// ```
 ///
 /// While the cluster is away it keeps its last state. After a compaction or a restore it reads the keys again, and replaces the copy in one
-/// step. It ends with ``cancel()``, or when nothing refers to it any more.
+/// step. If the user may no longer read the keys, whoever waits for the mirror gets that error, and the mirror keeps trying.
+/// It ends with ``cancel()``, or when nothing refers to it any more.
 public struct KeyMirror: Sendable {
     fileprivate let feed: LoopHandle<MirrorFeed>
 
@@ -52,6 +53,12 @@ public struct MirrorUpdates<Element: Sendable>: AsyncSequence, Sendable {
 
     /// The present state. Reading it does not wait.
     public var current: Element { transform(mirror.snapshot) }
+
+    /// See ``KeyMirror/age``.
+    public var age: Duration { mirror.age }
+
+    /// Stops following the cluster. Iterations end without an error.
+    public func cancel() { mirror.cancel() }
 
     /// Begins with the present state.
     public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(updates: self) }

@@ -22,6 +22,7 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
     private var mirror: RangeMirror?
     private var creation: LoopRequest<MirrorFeed>?
     private var timer = TimerID.none
+    private var deadline = Instant.distantFuture
     private var waiters: [ObjectIdentifier: (request: LoopRequest<State?>, isAwaited: (State) -> Bool)] = [:]
     private var isFailing = false
 
@@ -32,7 +33,7 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
         self.namespace = namespace
     }
 
-    /// Finishes the request when the keys are loaded. The timeout is for reaching a member: many keys may take longer.
+    /// Finishes the request when the keys are loaded. The timeout does not end a load that makes progress.
     func start(_ range: KeyRange, checkEvery: Interval, timeout: Interval, _ request: LoopRequest<MirrorFeed>) {
         creation = request
         request.onAbort { [self] in
@@ -40,12 +41,13 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
             return .notDone
         }
         engine.add(self)
-        timer = engine.loop.schedule(Clock.now + timeout, self)
+        deadline = Clock.now + timeout
+        timer = engine.loop.schedule(deadline, self)
         mirror = RangeMirror(engine.channel, namespace.stored(range), confirmEvery: checkEvery) { self.take($0) }
     }
 
     func timerFired(_ tag: UInt64, now: Instant) {
-        guard creation != nil, !engine.channel.hasMember else { return }
+        guard creation != nil, mirror?.hasPartialLoad != true else { return }
         let status = GRPCStatus(code: GRPCCode.deadlineExceeded, message: engine.channel.unavailableText)
         abort(EtcdError(ClientError(status: engine.endpoints.explain(status))))
     }
@@ -74,8 +76,10 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
         creation = nil
         engine.loop.cancel(timer)
         engine.remove(self)
-        while let waiter = waiters.popFirst()?.value { waiter.request.finish(result) }
+        finishWaiters(result)
     }
+
+    private func finishWaiters(_ result: Result<State?, EtcdError>) { while let waiter = waiters.popFirst()?.value { waiter.request.finish(result) } }
 
     private func take(_ update: RangeMirror.Update) {
         switch update {
@@ -88,11 +92,15 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
             let events = messages.map { WatchEvent($0, in: namespace) }
             publish(revision, isChange: true) { for event in events { $0.apply(event) } }
         case .confirmed(let revision): publish(revision, isChange: false) { _ in }
-        case .failed(let error):
-            guard creation == nil else { return abort(EtcdError(error)) }
-            if !isFailing { engine.log(.warning, "a mirror keeps its state of revision \(state.snapshot.revision): \(error)") }
-            isFailing = true
+        case .failed(let error): take(EtcdError(error))
         }
+    }
+
+    private func take(_ error: EtcdError) {
+        guard creation == nil else { return error.isTransient && Clock.now < deadline ? () : abort(error) }
+        if !isFailing { engine.log(.warning, "a mirror keeps its state of revision \(state.snapshot.revision): \(error)") }
+        isFailing = true
+        if error.isDenial { finishWaiters(.failure(error)) }
     }
 
     private func publish(_ revision: Int64, isChange: Bool, _ change: (inout KeySnapshot) -> Void) {

@@ -16,8 +16,8 @@ final class ClientEngine: TurnHandler, TimerHandler {
     let endpoints: EndpointRefresh
     private(set) var isClosing = false
 
-    /// To single members, for the calls that concern one.
-    private var direct: [Endpoint: Channel] = [:]
+    /// To single members, each for one call.
+    private var direct: [ObjectIdentifier: Channel] = [:]
     private var activities: [ObjectIdentifier: any LoopActivity] = [:]
     private var callCount = 0
     /// Leases that the client itself has to revoke, or may have to. Closing waits for them, so that none is left behind.
@@ -32,7 +32,7 @@ final class ClientEngine: TurnHandler, TimerHandler {
         self.configuration = configuration
         queue = JobQueue(loop)
         channel = Channel(loop, channelConfiguration, writesOncePerTurn: true)
-        for (name, value) in configuration.metadata.sorted(by: { $0.key < $1.key }) { channel.metadata.append(name, value) }
+        channel.metadata = configuration.fields
         if let log = configuration.log { channel.onConnection = { log(.debug, "\($0): \($1)") } }
         watches = WatchCall(channel)
         endpoints = EndpointRefresh(channel, configuration)
@@ -54,17 +54,22 @@ final class ClientEngine: TurnHandler, TimerHandler {
 
     func log(_ level: EtcdClient.LogLevel, _ message: @autoclosure () -> String) { configuration.log?(level, message()) }
 
-    /// Without an address: to any member.
+    /// Without an address: to any member. `release` has to follow.
     func channel(to address: String?) throws(EtcdError) -> Channel {
         guard let address else { return channel }
         let endpoint = try configuration.endpoint(address)
-        if let known = direct[endpoint] { return known }
         var settings = channel.configuration
         settings.endpoints = [endpoint]
         let made = Channel(loop, settings, login: channel.login)
         (made.metadata, made.onConnection) = (channel.metadata, channel.onConnection)
-        direct[endpoint] = made
+        direct[ObjectIdentifier(made)] = made
         return made
+    }
+
+    /// Not at once, because this is called from the channel's own callbacks.
+    func release(_ used: Channel) {
+        guard used !== channel else { return }
+        queue.post { [id = ObjectIdentifier(used)] in $0.direct.removeValue(forKey: id)?.close() }
     }
 
     // MARK: What is under way

@@ -16,6 +16,8 @@ final class ResponseStream: GRPCClientCallHandler, TimerHandler, LoopActivity, @
     private let deadline: Instant
     private var call: GRPCClientCall?
     private var timer = TimerID.none
+    /// Before the next attempt.
+    private var pause = TimerID.none
     private var waiting: LoopRequest<Bytes?>?
     private var end: Result<Bytes?, EtcdError>?
     private var hasBegun = false
@@ -60,6 +62,7 @@ final class ResponseStream: GRPCClientCallHandler, TimerHandler, LoopActivity, @
     }
 
     func timerFired(_ tag: UInt64, now: Instant) {
+        guard tag == 0 else { return open() }
         if call?.connection == nil { abort(EtcdError(.deadlineExceeded, channel.unavailableText)) }
     }
 
@@ -72,6 +75,10 @@ final class ResponseStream: GRPCClientCallHandler, TimerHandler, LoopActivity, @
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         self.call = nil
         if !hasBegun, channel.login.canMend(status.message, after: tokensReplaced) { return replaceToken() }
+        if !hasBegun, Clock.now < deadline, status.code == GRPCCode.unavailable || channel.isRefusedByLearner(status, call.connection) {
+            pause = engine.loop.schedule(Clock.now + .milliseconds(50), self, tag: 1)
+            return
+        }
         finish(status.isOK ? .success(nil) : .failure(EtcdError(ClientError(status: status))))
     }
 
@@ -82,7 +89,9 @@ final class ResponseStream: GRPCClientCallHandler, TimerHandler, LoopActivity, @
         end = result
         call.take()?.cancel()
         engine.loop.cancel(timer)
+        engine.loop.cancel(pause)
         engine.remove(self)
+        engine.release(channel)
         waiting.take()?.finish(result)
     }
 }

@@ -1,5 +1,6 @@
 import EtcdClientCore
 import EtcdWire
+import Synchronization
 
 /// The changes of a range of keys: each exactly once, in the order of their revisions, through failovers and expired tokens.
 ///
@@ -17,6 +18,7 @@ import EtcdWire
 public struct Watch: AsyncSequence, Sendable {
     private let feed: LoopHandle<WatchFeed>
     private let namespace: Namespace
+    fileprivate let unread = UnreadEvents()
     /// The first revision whose changes it delivers.
     public let startRevision: Revision
 
@@ -34,7 +36,10 @@ public struct Watch: AsyncSequence, Sendable {
     public func requestProgress() { feed.post { $0.requestProgress() } }
 
     /// Ends the watch. Iteration ends without an error, also one that is waiting.
-    public func cancel() { feed.cancel() }
+    public func cancel() {
+        feed.cancel()
+        _ = unread.takeAll()
+    }
 
     /// Continues after the last element that any iterator has returned.
     public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(watch: self) }
@@ -45,6 +50,7 @@ public struct Watch: AsyncSequence, Sendable {
 
         /// The next changes; nil after ``Watch/cancel()``.
         public mutating func next() async throws -> WatchResponse? {
+            if let rest = watch.unread.takeAll() { return rest }
             let feed = watch.feed.object
             defer { withExtendedLifetime(watch) {} }
             switch try await watch.feed.thread.perform({ _, request in feed.next(request) }) {
@@ -57,19 +63,36 @@ public struct Watch: AsyncSequence, Sendable {
     }
 }
 
-private struct WatchEvents: AsyncSequence, Sendable {
+/// What is left of an element that is read event by event. It belongs to the watch, so that leaving a loop loses nothing.
+private final class UnreadEvents: Sendable {
+    private let events = Mutex<ArraySlice<WatchEvent>>([])
+
+    func add(_ more: ArraySlice<WatchEvent>) { events.withLock { $0 += more } }
+
+    func takeFirst() -> WatchEvent? { events.withLock { $0.popFirst() } }
+
+    func takeAll() -> WatchResponse? {
+        events.withLock { events in
+            defer { events = [] }
+            return events.last.map { WatchResponse(events: Array(events), revision: $0.revision) }
+        }
+    }
+}
+
+private struct WatchEvents: AsyncSequence, AsyncIteratorProtocol, Sendable {
     let watch: Watch
 
-    func makeAsyncIterator() -> AsyncIterator { AsyncIterator(responses: watch.makeAsyncIterator()) }
+    func makeAsyncIterator() -> WatchEvents { self }
 
-    struct AsyncIterator: AsyncIteratorProtocol {
-        var responses: Watch.AsyncIterator
-        var rest: ArraySlice<WatchEvent> = []
-
-        mutating func next() async throws -> WatchEvent? {
-            while rest.isEmpty, let response = try await responses.next() { rest = response.events[...] }
-            return rest.popFirst()
+    func next() async throws -> WatchEvent? {
+        if let event = watch.unread.takeFirst() { return event }
+        var responses = watch.makeAsyncIterator()
+        while let response = try await responses.next() {
+            guard let event = response.events.first else { continue }
+            watch.unread.add(response.events.dropFirst())
+            return event
         }
+        return nil
     }
 }
 

@@ -36,6 +36,9 @@ public struct WatchResponse: Hashable, Sendable {
 }
 
 /// The server has ended a watch. After a compaction, read the keys again and watch from the next revision, or let a ``KeyMirror`` do that.
+///
+/// A watch that has reconnected continues after its last event or the server's last progress notice, which by default comes every ten minutes.
+/// So a compaction can also end a quiet watch that has missed nothing.
 public struct WatchCanceled: Error, Hashable, Sendable, CustomStringConvertible {
     /// The oldest revision that can still be watched, if the watch needed an older one; nil if it ended for another reason.
     public let compactRevision: Revision?

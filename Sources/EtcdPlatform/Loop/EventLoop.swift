@@ -125,6 +125,7 @@ package final class EventLoop {
         unsafe events = .allocate(capacity: Self.eventsMax)
         unsafe events.initialize(repeating: epoll_event(), count: Self.eventsMax)
         guard epoll >= 0 else { throw .last("epoll_create1") }
+        guard waker.eventDescriptor >= 0 else { throw SystemError("eventfd", "", code: EMFILE) }
         var event = unsafe epoll_event()
         unsafe event.events = EPOLLIN.rawValue
         unsafe event.data.u64 = EventLoop.wakeTag

@@ -19,12 +19,11 @@ package final class Waker: @unchecked Sendable {
     /// Readable when a sleeping thread was woken; -1 for a thread that sleeps on the word itself.
     let eventDescriptor: Int32
 
-    /// `pollable`: the thread sleeps in epoll and is woken through a descriptor.
+    /// `pollable`: the thread sleeps in epoll and is woken through a descriptor. `EventLoop` fails if there was none left.
     @usableFromInline package init(pollable: Bool = false) {
         unsafe state = .allocate(capacity: 1)
         unsafe state.initialize(to: Waker.awake)
         eventDescriptor = pollable ? eventfd(0, Int32(EFD_CLOEXEC | EFD_NONBLOCK)) : -1
-        precondition(!pollable || eventDescriptor >= 0, "out of descriptors: could not make an event descriptor")
     }
 
     deinit {

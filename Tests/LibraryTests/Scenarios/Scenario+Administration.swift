@@ -76,7 +76,18 @@ extension Scenario {
         same(await failure { try await stranger.get("app/k") }.reason, .authenticationFailed)
         same(await failure { try await stranger.watch("app/k") }.reason, .authenticationFailed)
 
+        // A user who cannot watch its key keeps its registration.
+        try await root.auth.grant(KeyPermission(.write, .prefix("service/")), to: "app")
+        try await app.withRegistration(of: "service", at: "a:1", timeToLive: .seconds(600)) {
+            let registered = try await root.get("service/a:1")
+            let clock = try await root.grantLease(timeToLive: .seconds(2)).id
+            try await until { try await root.leaseStatus(clock) == nil }
+            check(try await root.get("service/a:1") == registered && registered != nil)
+        }
+
+        let mirror = try await app.mirror(.prefix("app/"))
         try await root.auth.revokePermission(for: .prefix("app/"), from: "app")
+        same(await failure { try await mirror.snapshot(atLeast: 1_000_000) }.code, .permissionDenied)
         same(await failure { try await app.get("app/k") }.code, .permissionDenied)
         try await root.auth.revoke(role: "app", from: "app")
         try await root.auth.deleteRole("app")

@@ -6,7 +6,8 @@ extension Scenario {
     func settings() async throws {
         let mistakes: [(String, (inout EtcdClient.Configuration) -> Void)] = [
             ("no endpoint", { $0.endpoints = [] }), ("\"localhost\"", { $0.endpoints = ["localhost"] }), ("a:1,b:2", { $0.endpoints = ["a:1,b:2"] }),
-            ("timeout", { $0.timeout = .zero }), ("password", { $0.credentials = .user("u", password: "") }),
+            ("timeout", { $0.timeout = .zero }), ("metadata", { $0.metadata = ["a b": "c"] }),
+            ("password", { $0.credentials = .user("u", password: "") }),
             ("/none.pem", { $0.tls = .init(authoritiesFile: "/none.pem") }), ("https://", { ($0.endpoints, $0.tls) = (["http://a:1"], .init()) }),
         ]
         for (text, change) in mistakes {
@@ -25,6 +26,15 @@ extension Scenario {
     func reach() async throws {
         do { try await etcd.put("reached", "1") } catch { return say("error: \(error)") }
         if await ask("reached") == "again" { try await etcd.put("reached", "2") }
+    }
+
+    /// The test freezes one of three members. Its calls time out, one after the other, until the client has left it.
+    func frozenMember() async throws {
+        try await etcd.setEndpoints(endpoints.reversed())
+        for _ in 0..<30 { try await etcd.put("k", "v") }
+        await ask("freeze")
+        var successes = 0
+        while successes < 30 { successes = (try? await etcd.with(timeout: .seconds(2)).put("k", "v")) == nil ? 0 : successes + 1 }
     }
 
     /// The test's relay loses the response to a request with the text "trap".
@@ -119,6 +129,14 @@ extension Scenario {
             await client.close()
         }
         for _ in 0..<50 { _ = try await EtcdClient(configuration).watch("w") }
+        for _ in 0..<20 {
+            // A watch begins with a login, which is under way when the client is closed.
+            let client = try EtcdClient(endpoints: .init(endpoints), credentials: .user("u", password: "p"))
+            let watching = Task { try await client.watch("w") }
+            await Task.yield()
+            await client.close()
+            _ = await watching.result
+        }
         try await until { try await openDescriptors() == descriptors }
     }
 

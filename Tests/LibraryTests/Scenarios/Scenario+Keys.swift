@@ -28,9 +28,11 @@ extension Scenario {
         same(try await etcd.get(.all, .init(modified: 0...0)).count, 0)
         same(try await etcd.count(.from("a/3")), 3)
 
+        let before = try await etcd.get(.all).revision
         var paged: [ByteString] = []
         try await etcd.forEachPage(of: .prefix("a/"), size: 2) { page in
             paged += page.map(\.key)
+            same(page.revision, before)
             try await etcd.delete("a/3")
         }
         same(paged, ["a/1", "a/2", "a/3"])

@@ -15,6 +15,9 @@ extension Scenario {
         same(try await deletions.events.first { _ in true }?.revision, last)
         same(try await etcd.watch(.prefix("w/"), from: first).events.prefix(3).reduce([]) { $0 + [$1.kind] }, [.put, .put, .delete])
 
+        let oneByOne = try await etcd.watch(.prefix("w/"), from: first)
+        for key: ByteString in ["w/a", "w/b", "w/a"] { same(try await oneByOne.events.first { _ in true }?.key, key) }
+
         let elsewhere = try await etcd.put("x", "").revision
         let asking = Task {
             while true {

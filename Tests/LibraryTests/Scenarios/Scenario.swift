@@ -17,7 +17,7 @@ struct Scenario: Sendable {
             "elections": scenario.elections, "services": scenario.services, "administration": scenario.administration, "users": scenario.users,
             "settings": scenario.settings, "outcomes": scenario.outcomes, "cancellation": scenario.cancellation, "closing": scenario.closing,
             "cut-off": scenario.cutOff, "churn": scenario.churn, "tokens": scenario.tokens, "reach": scenario.reach, "restore": scenario.restore,
-            "other-locks": scenario.otherLocks, "load": scenario.load,
+            "other-locks": scenario.otherLocks, "frozen-member": scenario.frozenMember, "load": scenario.load,
         ]
         try await all[CommandLine.arguments[1]]!()
         await scenario.etcd.close()

@@ -128,6 +128,9 @@ package struct JSONReader: ~Copyable {
         return string(name)
     }
 
+    /// The first byte of the next value, which tells its kind; nil at the end of the text.
+    package mutating func upcoming() -> UInt8? { try? peek() }
+
     /// Skips the next value.
     package mutating func skip() throws(JSONError) { try skipValue() }
 

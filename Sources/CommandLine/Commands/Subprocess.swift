@@ -11,10 +11,13 @@ package enum Subprocess {
 
     /// Starts a program that runs beside this one: with nothing to read, and with signals as programs expect them, whatever this process
     /// does with its own. `outputs` take the place of its standard output and standard error. Returns why it does not start, or nil.
-    package static func start(_ process: inout pid_t, _ words: [String], _ environment: [String], outputs: [Int32] = []) -> String? {
+    /// With `readsInput` it has this process's standard input; with `leadsGroup`, a process group of its own.
+    package static func start(
+        _ process: inout pid_t, _ words: [String], _ environment: [String], outputs: [Int32] = [], readsInput: Bool = false, leadsGroup: Bool = false
+    ) -> String? {
         var actions = unsafe posix_spawn_file_actions_t()
         unsafe posix_spawn_file_actions_init(&actions)
-        unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
+        if !readsInput { unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0) }
         for (index, output) in outputs.enumerated() { unsafe posix_spawn_file_actions_adddup2(&actions, output, Int32(index + 1)) }
         var attributes = posix_spawnattr_t()
         unsafe posix_spawnattr_init(&attributes)
@@ -30,7 +33,7 @@ package enum Subprocess {
         unsafe sigaddset(&ignored, SIGPIPE)
         unsafe sigaddset(&ignored, SIGCHLD)
         unsafe posix_spawnattr_setsigdefault(&attributes, &ignored)
-        unsafe posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
+        unsafe posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | (leadsGroup ? POSIX_SPAWN_SETPGROUP : 0)))
         return unsafe spawn(&process, words, environment, &actions, &attributes)
     }
 

@@ -71,7 +71,7 @@ package struct KeysAnswer: Equatable, Sendable {
     /// Two for each directory. Reading takes less than 4 KiB of the stack for one, and threads have 8 MiB.
     private static let depthMax = 2000
 
-    init(body: Bytes, index: UInt64) throws(KeysError) {
+    package init(body: Bytes, index: UInt64) throws(KeysError) {
         self.index = index
         do throws(JSONError) {
             var reader = try JSONReader(body.span, depthMax: Self.depthMax)

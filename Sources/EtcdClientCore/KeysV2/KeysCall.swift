@@ -44,7 +44,7 @@ package struct KeysCall: Sendable {
     }
 
     /// Path and query at an endpoint.
-    func target(at endpoint: WebAddress) -> String {
+    package func target(at endpoint: WebAddress) -> String {
         let query = [endpoint.query, KeysCall.encoded(self.query)].filter { !$0.isEmpty }.joined(separator: "&")
         let path = endpoint.path + KeysCall.clean(path)
         return (path.isEmpty ? "/" : path) + (query.isEmpty ? "" : "?" + query)

@@ -32,7 +32,7 @@ package enum KeysError: Error, Equatable, Sendable, CustomStringConvertible {
     package static let eventIndexCleared: Int64 = 401
 
     /// From the body of an answer that is no success.
-    init(body: Bytes) {
+    package init(body: Bytes) {
         do throws(JSONError) {
             var reader = try JSONReader(body.span)
             var (code, message, cause, index): (Int64?, String, String, UInt64) = (nil, "", "", 0)

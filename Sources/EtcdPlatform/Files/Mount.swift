@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// A line of /proc/self/mountinfo (proc_pid_mountinfo(5)).
 struct Mount {
     /// The directory of the file system that is shown at `point`.
@@ -31,5 +33,13 @@ struct Mount {
             guard let code = UInt8(part.prefix(3), radix: 8) else { return text + "\\" + part }
             return text + String(UnicodeScalar(code)) + part.dropFirst(3)
         }
+    }
+}
+
+extension Files {
+    /// Whether something is mounted at `path`, which has to be absolute and without links.
+    package static func isMountPoint(_ path: String) -> Bool {
+        guard let table = try? read("/proc/self/mountinfo") else { return false }
+        return Mount.all(in: table.string).contains { $0.point == path }
     }
 }

@@ -8,9 +8,9 @@ package final class Signals: EventHandler {
     private let received: (Int32) -> Void
 
     /// Blocks SIGTERM, SIGINT and SIGHUP for this thread and all that it will start, and ignores SIGPIPE. Call on the first thread,
-    /// before any other is started.
-    package static func block() {
-        var set = signalSet()
+    /// before any other is started. `further` signals are blocked too.
+    package static func block(and further: [Int32] = []) {
+        var set = signalSet(and: further)
         unsafe _ = pthread_sigmask(SIG_BLOCK, &set, nil)
         csystem_ignore_broken_pipes()
     }
@@ -21,18 +21,19 @@ package final class Signals: EventHandler {
         unsafe _ = pthread_sigmask(SIG_UNBLOCK, &set, nil)
     }
 
-    private static func signalSet() -> sigset_t {
+    private static func signalSet(and further: [Int32] = []) -> sigset_t {
         var set = sigset_t()
         unsafe sigemptyset(&set)
         unsafe sigaddset(&set, SIGTERM)
         unsafe sigaddset(&set, SIGINT)
         unsafe sigaddset(&set, SIGHUP)
+        for number in further { unsafe sigaddset(&set, number) }
         return set
     }
 
     /// Calls `received` with the number of each signal, on the loop's thread. Signals must have been blocked.
-    package init(_ loop: EventLoop, _ received: @escaping (Int32) -> Void) throws(SystemError) {
-        var set = Signals.signalSet()
+    package init(_ loop: EventLoop, and further: [Int32] = [], _ received: @escaping (Int32) -> Void) throws(SystemError) {
+        var set = Signals.signalSet(and: further)
         self.loop = loop
         self.received = received
         descriptor = unsafe signalfd(-1, &set, Int32(SFD_CLOEXEC | SFD_NONBLOCK))

@@ -33,6 +33,22 @@ package struct YAMLParser: ~Copyable {
     /// The content of the first document in `bytes`; an empty text is an empty map.
     package static func parse(_ bytes: [UInt8]) throws(YAMLError) -> YAMLNode { try document(bytes).root }
 
+    /// The line of the first mistake in the syntax of any document; nil if there is none. Nothing is built, so there are no limits.
+    package static func faultyLine(in bytes: [UInt8]) -> Int? {
+        var parser = YAMLParser(bytes)
+        return parser.skipAll(bytes)?.line
+    }
+
+    private mutating func skipAll(_ bytes: [UInt8]) -> YAMLError? {
+        guard !bytes.isEmpty else { return nil }
+        defer { dropEvent() }
+        return unsafe bytes.withUnsafeBufferPointer { text in
+            unsafe yaml_parser_set_input_string(parser, text.baseAddress, text.count)
+            do throws(YAMLError) { while try advance(before: YAML_STREAM_END_EVENT) {} } catch { return error }
+            return nil
+        }
+    }
+
     static func document(_ bytes: [UInt8]) throws(YAMLError) -> YAMLDocument {
         var parser = YAMLParser(bytes)
         return try parser.read(bytes)

@@ -29,7 +29,8 @@ package final class GoExecutor {
     func enter(at offset: Int) throws(PlacedFailure) {
         depth += 1
         guard depth > TemplateLimits.depthMax else { return }
-        throw PlacedFailure("exceeded the maximum depth of \(TemplateLimits.depthMax); check that templates do not call each other forever", at: offset)
+        throw PlacedFailure(
+            "exceeded the maximum depth of \(TemplateLimits.depthMax); check that templates do not call each other forever", at: offset)
     }
 
     func leave() { depth -= 1 }

@@ -118,7 +118,8 @@ package struct GoFormatter {
         }
     }
 
-    private mutating func container<Item>(_ value: GoValue, isNil: Bool, opening: String, _ items: [Item], _ body: (inout GoFormatter, Item) -> Void) {
+    private mutating func container<Item>(_ value: GoValue, isNil: Bool, opening: String, _ items: [Item], _ body: (inout GoFormatter, Item) -> Void)
+    {
         if flags.isGoSyntax, isNil { return write(value.typeName + "(nil)") }
         write(flags.isGoSyntax ? value.typeName + "{" : opening)
         joined(items, body)

@@ -1,0 +1,105 @@
+import EtcdBase
+import EtcdPlatform
+import Glibc
+import GoTemplate
+
+/// The functions that ask the machine or DNS. As in confd, a look-up that fails gives an empty result.
+enum HostFunctions {
+    /// A result of `lookupSRV`.
+    private struct Service: GoObject {
+        static let typeName = "*net.SRV"
+        let record: ServiceRecord
+
+        var typeName: String { Self.typeName }
+        /// confd sorts by this text.
+        var order: String { "\(record.target).\(record.port)\(record.priority)\(record.weight)" }
+
+        var fields: [(name: String, value: GoValue)] {
+            let numbers = [("Port", record.port), ("Priority", record.priority), ("Weight", record.weight)]
+            return [("Target", .text(record.target + "."))] + numbers.map { ($0, .integer(Int($1), .uint16)) }
+        }
+    }
+
+    static var all: [String: GoFunction] {
+        var all: [String: GoFunction] = [:]
+        all["getenv"] = GoFunction(.string, rest: .string) { variable($0[0].bytes).map(GoValue.string) ?? ($0.count > 1 ? $0[1] : .string([])) }
+        all["hostname"] = GoFunction { _ in .string(hostName()) }
+        all["datetime"] = GoFunction { _ in .object(TemplateTime.now) }
+        all["fileExists"] = GoFunction(.string) { .bool(fileExists($0[0].bytes)) }
+        all["lookupIP"] = GoFunction(.string) { addresses(of: $0[0].bytes, lengths: [4, 16]) }
+        all["lookupIPV4"] = GoFunction(.string) { addresses(of: $0[0].bytes, lengths: [4]) }
+        all["lookupIPV6"] = GoFunction(.string) { addresses(of: $0[0].bytes, lengths: [16]) }
+        all["lookupIfaceIPV4"] = GoFunction(.string) { .string(interfaceAddress($0[0].bytes, family: AF_INET)) }
+        all["lookupIfaceIPV6"] = GoFunction(.string) { .string(interfaceAddress($0[0].bytes, family: AF_INET6)) }
+        all["lookupSRV"] = GoFunction(.string, .string, .string) { try services($0.map { String(decoding: $0.bytes, as: UTF8.self) }) }
+        return all
+    }
+
+    /// Nil if the bytes cannot be a C string.
+    private static func terminated(_ bytes: [UInt8]) -> [CChar]? { bytes.contains(0) ? nil : bytes.map { CChar(truncatingIfNeeded: $0) } + [0] }
+
+    private static func bytes(_ text: [CChar]) -> [UInt8] { text.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) } }
+
+    private static func bytes(at text: UnsafePointer<CChar>) -> [UInt8] { unsafe Array(UnsafeRawBufferPointer(start: text, count: strlen(text))) }
+
+    /// Nil if it is not set, or empty.
+    static func variable(_ name: [UInt8]) -> [UInt8]? {
+        guard let name = terminated(name), let value = unsafe getenv(name), unsafe value.pointee != 0 else { return nil }
+        return unsafe bytes(at: value)
+    }
+
+    private static func hostName() -> [UInt8] {
+        var name = [CChar](repeating: 0, count: 256)
+        _ = unsafe gethostname(&name, 255)
+        return bytes(name)
+    }
+
+    /// As in confd, a file that cannot be inspected counts as present.
+    private static func fileExists(_ path: [UInt8]) -> Bool {
+        guard let path = terminated(path) else { return false }
+        return unsafe access(path, F_OK) == 0 || errno != ENOENT
+    }
+
+    private static func text(ofAddress address: [UInt8]) -> [UInt8] {
+        var text = [CChar](repeating: 0, count: 64)
+        _ = unsafe inet_ntop(address.count == 4 ? AF_INET : AF_INET6, address, &text, 64)
+        return bytes(text)
+    }
+
+    /// `lengths` are those of the wanted addresses in bytes.
+    private static func addresses(of name: [UInt8], lengths: [Int]) -> GoValue {
+        let found = name.isEmpty ? [] : (try? Resolver.resolveNow(String(decoding: name, as: UTF8.self), port: 0)) ?? []
+        let texts = found.map(\.hostBytes).filter { lengths.contains($0.count) }.map(text(ofAddress:))
+        return .strings(TemplateKeys.sorted(texts), isNil: texts.isEmpty)
+    }
+
+    /// `parts` are the service, the protocol and the domain. Without the first two the domain is the whole name.
+    private static func services(_ parts: [String]) throws(GoFailure) -> GoValue {
+        guard let loop = try? EventLoop() else { throw GoFailure("no file descriptors are left; raise the limit") }
+        let resolver = Resolver(loop)
+        var records: [ServiceRecord] = []
+        resolver.services(parts[0].isEmpty && parts[1].isEmpty ? parts[2] : "_\(parts[0])._\(parts[1]).\(parts[2])") {
+            records = (try? $0.get()) ?? []
+        }
+        resolver.wait()
+        return .list(GoList(records.map(Service.init).sorted { $0.order < $1.order }.map(GoValue.object), of: Service.typeName))
+    }
+
+    /// The interface's first address of the family; empty if it has none.
+    private static func interfaceAddress(_ name: [UInt8], family: Int32) -> [UInt8] {
+        var first: UnsafeMutablePointer<ifaddrs>?
+        guard unsafe getifaddrs(&first) == 0 else { return [] }
+        defer { unsafe freeifaddrs(first) }
+        // Where sockaddr_in and sockaddr_in6 have the address.
+        let (offset, length) = family == AF_INET ? (4, 4) : (8, 16)
+        var next = unsafe first
+        while let entry = unsafe next?.pointee {
+            unsafe next = entry.ifa_next
+            guard let address = unsafe entry.ifa_addr, unsafe address.pointee.sa_family == family, unsafe bytes(at: entry.ifa_name) == name else {
+                continue
+            }
+            return text(ofAddress: unsafe Array(UnsafeRawBufferPointer(start: UnsafeRawPointer(address) + offset, count: length)))
+        }
+        return []
+    }
+}

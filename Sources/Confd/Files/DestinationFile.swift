@@ -1,0 +1,71 @@
+import Glibc
+import EtcdBase
+import EtcdPlatform
+
+/// The file that a resource writes, behind any symbolic links, and the names of the files that this program keeps beside it. Any thread.
+struct DestinationFile: Sendable {
+    struct Attributes: Equatable, Sendable, CustomStringConvertible {
+        var mode: UInt32
+        var uid: UInt32
+        var gid: UInt32
+
+        var description: String { "mode 0\(String(mode, radix: 8)), uid \(uid), gid \(gid)" }
+    }
+
+    let path: String
+    /// Nil: there is no such file yet.
+    let attributes: Attributes?
+
+    init(_ given: String) throws(FileError) {
+        var (path, status) = (given, stat())
+        for _ in 0..<40 {
+            var target = [CChar](repeating: 0, count: Int(PATH_MAX))
+            let length = unsafe readlink(path, &target, target.count)
+            guard length > 0 else { break }
+            let text = String(decoding: target[..<length].map { UInt8(bitPattern: $0) }, as: UTF8.self)
+            path = text.hasPrefix("/") ? text : Files.directory(of: path) + "/" + text
+        }
+        self.path = path
+        let exists = unsafe stat(path, &status) == 0
+        guard exists || errno == ENOENT else { throw FileError("inspect", given, code: errno) }
+        attributes = exists ? Attributes(status) : nil
+    }
+
+    var directory: String { Files.directory(of: path) }
+
+    /// Short enough for a suffix.
+    private var hiddenName: String {
+        let name = path.utf8.split(separator: UInt8(ascii: "/")).last.map(Array.init) ?? []
+        return "." + (name.count <= 200 ? String(decoding: name, as: UTF8.self) : "\(CRC32C.checksum(name.rawSpan))")
+    }
+
+    /// What the names of its stage files begin with.
+    var stagePrefix: String { hiddenName + ".confd-stage-" }
+    /// For --keep-stage-file.
+    var keptName: String { hiddenName + ".staged" }
+    /// An empty file that exists from before the file is replaced until its reload has succeeded.
+    var reloadMarker: String { directory + "/" + hiddenName + ".confd-reload" }
+
+    var isMountPoint: Bool {
+        guard let real = unsafe realpath(path, nil) else { return false }
+        defer { unsafe free(real) }
+        return Files.isMountPoint(unsafe String(cString: real))
+    }
+}
+
+extension DestinationFile.Attributes {
+    init(_ status: stat) { self.init(mode: status.st_mode & 0o7777, uid: status.st_uid, gid: status.st_gid) }
+
+    /// Returns what the file has then: a process may lack the right to give a file away.
+    func apply(to file: borrowing FileDescriptor) throws(FileError) -> Self {
+        // The owner first, because changing it clears the set-user-ID bit.
+        if fchown(file.descriptor, uid, gid) != 0 {
+            guard [EPERM, EINVAL, ENOTSUP].contains(errno) else { throw FileError("change the owner of", file.path, code: errno) }
+            _ = fchown(file.descriptor, .max, gid)
+        }
+        var status = stat()
+        guard unsafe fstat(file.descriptor, &status) == 0 else { throw FileError("inspect", file.path, code: errno) }
+        guard Self(status).mode == mode || fchmod(file.descriptor, mode) == 0 else { throw FileError("change the mode of", file.path, code: errno) }
+        return Self(mode: mode, uid: status.st_uid, gid: status.st_gid)
+    }
+}

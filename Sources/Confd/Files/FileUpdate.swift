@@ -1,0 +1,75 @@
+import ConfdTemplates
+import EtcdBase
+import EtcdPlatform
+
+/// The steps from keys to a file that may block, and so run on a thread of their own.
+///
+/// Decides whether the file has to change.
+struct FileUpdate: Sendable {
+    enum Finding: Sendable {
+        case unchanged(DestinationFile)
+        /// With --noop; the diff has been printed.
+        case wouldChange
+        case staged(StageFile, DestinationFile)
+    }
+
+    let resource: TemplateResource
+    let settings: ConfdSettings
+    let renderer: TemplateRenderer
+    let logger: Logger
+
+    private func render(_ reading: KeysReading) throws(ConfdError) -> [UInt8] {
+        let keys = TemplateKeys(reading.entries.map { (key: resource.prefix.removed(from: $0.key), value: $0.value) })
+        do throws(TemplateFailure) { return try renderer.render(file: resource.template, keys: keys) } catch { throw ConfdError(error) }
+    }
+
+    func prepare(_ reading: KeysReading) throws(ConfdError) -> Finding {
+        try reading.checkPresence(of: resource.requiredKeys)
+        let contents = try render(reading)
+        let (uid, gid) = try resource.ownership.resolved()
+        let destination = try Self.attempt { () throws(FileError) in try DestinationFile(resource.destination) }
+        try checkPlace(destination)
+        let wanted = DestinationFile.Attributes(mode: resource.mode ?? destination.attributes?.mode ?? 0o644, uid: uid, gid: gid)
+        if settings.keepsStageFile { try Self.attempt { () throws(FileError) in try StageFile(contents, wanted, for: destination).keep() } }
+        try resource.format?.check(contents)
+        return try Self.attempt { () throws(FileError) in try compare(contents, wanted, with: destination) }
+    }
+
+    private func checkPlace(_ destination: DestinationFile) throws(ConfdError) {
+        guard destination.attributes == nil else {
+            guard (try? Files.kind(destination.path)) == .file else { throw ConfdError("\(destination.path) is not a regular file; change dest") }
+            return
+        }
+        guard Files.stamp(destination.directory) == nil else { return }
+        guard resource.makesDirectories else {
+            throw ConfdError("there is no directory \(destination.directory); create it, or set make_directories")
+        }
+        if !settings.isNoop { try Self.attempt { () throws(FileError) in try Files.makeDirectories(destination.directory, permissions: 0o755) } }
+    }
+
+    private func compare(_ contents: [UInt8], _ wanted: DestinationFile.Attributes, with destination: DestinationFile) throws(FileError) -> Finding {
+        let old = destination.attributes == nil ? nil : try Files.read(destination.path).array
+        if old == contents, destination.attributes == wanted { return .unchanged(destination) }
+        guard !settings.isNoop else {
+            UnifiedDiff(style: settings.diffStyle).print(resource.destination, from: (old, destination.attributes), to: (contents, wanted))
+            return .wouldChange
+        }
+        let stage = try StageFile(contents, wanted, for: destination)
+        if stage.attributes != wanted {
+            logger.warn("this process may not give the file to its owner", ["dest": .string(resource.destination), "wanted": "\(wanted)"])
+        }
+        guard old == contents, stage.attributes == destination.attributes else { return .staged(stage, destination) }
+        stage.discard()
+        return .unchanged(destination)
+    }
+
+    /// With `marksReload`, a later process can tell that the reload is still to be done.
+    func install(_ stage: StageFile, as destination: DestinationFile, marksReload: Bool) throws(ConfdError) {
+        if marksReload { _ = try? FileDescriptor(destination.reloadMarker, [.create]) }
+        try Self.attempt { () throws(FileError) in try stage.install() }
+    }
+
+    private static func attempt<Value>(_ work: () throws(FileError) -> Value) throws(ConfdError) -> Value {
+        do throws(FileError) { return try work() } catch { throw ConfdError(error) }
+    }
+}

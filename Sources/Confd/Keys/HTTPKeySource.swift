@@ -1,0 +1,109 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+
+/// Keys from etcd's v2 API or from metad. Both give one path for a request, and cannot read the past. Loop's thread.
+///
+/// Decides which node to ask, and how several answers become the state of one moment.
+final class HTTPKeySource: KeySource {
+    let loop: EventLoop
+    let dialect: TreeDialect
+    private let settings: BackendSettings
+    private let dialer: Dialer
+    private var nodes: [WebAddress] = []
+    /// It stays the same as long as it answers.
+    private var preferred = 0
+    private lazy var client = makeClient()
+    private var polls: [KeysPath: TreePoll] = [:]
+
+    private static let attemptsMax = 4
+
+    init(_ loop: EventLoop, _ settings: BackendSettings) throws(ConfdError) {
+        (self.loop, self.settings) = (loop, settings)
+        dialect = settings.kind == .metad ? .metad : .etcdv2
+        dialer = try settings.dialer(application: nil)
+        // With the backend etcd, a Unix socket is for the v3 API alone.
+        for node in settings.nodes where settings.kind != .etcd || !node.hasPrefix("unix") {
+            let url = node.contains("://") ? node : (settings.security.isDefault ? "https://" : "http://") + node
+            do throws(TransportURLError) { nodes.append(try WebAddress(url)) } catch { throw ConfdError("the node \(node): \(error)") }
+        }
+    }
+
+    func makeClient() -> PooledHTTPClient {
+        var limits = HTTP1ClientLimits()
+        limits.connectTimeout = settings.dialTimeout
+        return PooledHTTPClient(loop, limits: limits, dialer: dialer)
+    }
+
+    func close() { client.close() }
+
+    func use(_ paths: Set<KeysPath>, listener: KeysListener?) {
+        for path in polls.keys where listener == nil || !paths.contains(path) { polls.removeValue(forKey: path)?.cancel() }
+        guard let listener else { return }
+        for path in paths where polls[path] == nil { polls[path] = TreePoll(self, path, listener) }
+    }
+
+    // MARK: Reading
+
+    func read(_ paths: [KeysPath], _ done: @escaping Done) { read(paths, attempt: 1, previous: nil, done) }
+
+    /// The answers are of one moment if they all have the same version, or if nothing in them has changed since they were last read.
+    private func read(_ paths: [KeysPath], attempt: Int, previous: KeysReading?, _ done: @escaping Done) {
+        collect(paths[...], into: []) { [self] outcome in
+            guard case .success(let parts) = outcome else { return done(outcome.map { _ in KeysReading() }) }
+            let whole = KeysReading(entries: parts.flatMap(\.entries), revision: parts.last?.revision ?? 0, absent: parts.flatMap(\.absent))
+            if parts.allSatisfy({ $0.revision == whole.revision }) || whole.entries == previous?.entries { return done(.success(whole)) }
+            guard attempt >= Self.attemptsMax else { return read(paths, attempt: attempt + 1, previous: whole, done) }
+            readAtOnce(paths, absent: whole.absent, done)
+        }
+    }
+
+    /// For keys that never stand still: one request for the directory that has them all.
+    private func readAtOnce(_ paths: [KeysPath], absent: [KeysPath], _ done: @escaping Done) {
+        guard !paths.contains(where: dialect.isHidden) else { return done(.failure(ConfdError("the keys change faster than they can be read"))) }
+        fetch(KeysPath.ancestor(of: paths)) { outcome in
+            done(
+                outcome.map { all in
+                    KeysReading(
+                        entries: all.entries.filter { entry in paths.contains { $0.contains(entry.key) } }, revision: all.revision, absent: absent)
+                })
+        }
+    }
+
+    private func collect(_ paths: ArraySlice<KeysPath>, into parts: [KeysReading], _ done: @escaping (Result<[KeysReading], ConfdError>) -> Void) {
+        guard let path = paths.first else { return done(.success(parts)) }
+        fetch(path) { [self] outcome in
+            switch outcome {
+            case .success(let part): collect(paths.dropFirst(), into: parts + [part], done)
+            case .failure(let error): done(.failure(error))
+            }
+        }
+    }
+
+    /// One path from the first node that gives it. Without `isWhole`, its directories may be left out.
+    func fetch(_ path: KeysPath, isWhole: Bool = true, by other: PooledHTTPClient? = nil, tried: Int = 0, _ done: @escaping Done) {
+        guard !nodes.isEmpty else { return done(.failure(ConfdError("no node has an address for HTTP"))) }
+        let position = preferred
+        send(dialect.read(path, isWhole: isWhole), by: other ?? client, limit: settings.requestTimeout) { [self] answer in
+            do throws(ConfdError) { done(.success(try dialect.reading(of: path, try answer.mapError { ConfdError($0) }.get()))) } catch {
+                preferred = (position + 1) % nodes.count
+                guard tried + 1 == nodes.count else { return fetch(path, isWhole: isWhole, by: other, tried: tried + 1, done) }
+                done(.failure(ConfdError("\(dialect.name) at \(nodes[position]): \(error)")))
+            }
+        }
+    }
+
+    /// To the node that has answered last.
+    func send(_ call: KeysCall, by client: PooledHTTPClient, limit: Interval, _ done: @escaping PooledHTTPClient.Done) {
+        let node = nodes[preferred]
+        var request = HTTP1ClientRequest("GET", call.target(at: node), headers: [("Accept", "application/json")])
+        if !settings.user.isEmpty {
+            var text = ByteBuffer()
+            Base64.encode(Array("\(settings.user):\(settings.password)".utf8), into: &text)
+            request.headers.append(("Authorization", "Basic " + String(decoding: text.span.array, as: UTF8.self)))
+        }
+        request.deadline = limit
+        client.send(request, to: [node.server], bodyBytesMax: 64 << 20, done: done)
+    }
+}

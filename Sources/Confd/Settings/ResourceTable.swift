@@ -1,0 +1,81 @@
+import CommandLine
+import EtcdBase
+import TOML
+
+/// Reads the values of a table in a resource file. As in Go's TOML library, the case of a key does not matter.
+struct ResourceTable {
+    private let entries: [TOMLTable.Entry]
+    private let path: String
+    private var known: [String] = []
+
+    init(_ table: TOMLTable, _ path: String) { (entries, self.path) = (table.entries, path) }
+
+    /// About the keys that nobody has asked for, and those that stand twice.
+    var warnings: [String] {
+        entries.compactMap { entry in
+            guard known.contains(entry.key.lowercased()) else { return entry.unknownWarning(in: path, known: known) }
+            guard let used = self.entry(entry.key.lowercased()), used.key != entry.key else { return nil }
+            return "\(entry.place(in: path)) is ignored, because \(used.key) is the same key"
+        }
+    }
+
+    private func entry(_ key: String) -> TOMLTable.Entry? { entries.last { $0.key.lowercased() == key } }
+
+    func mistake(_ key: String, _ text: String) -> UsageError { UsageError("\(entry(key)?.place(in: path) ?? path) \(text)") }
+
+    mutating func value(_ key: String) -> TOMLValue? {
+        known.append(key)
+        return entry(key)?.value
+    }
+
+    private mutating func read<Value>(_ key: String, _ form: String, _ convert: (TOMLValue) -> Value?) throws(UsageError) -> Value? {
+        guard let value = value(key), value.string != "" else { return nil }
+        guard let converted = convert(value) else { throw mistake(key, "must be " + form) }
+        return converted
+    }
+
+    mutating func table(_ key: String) throws(UsageError) -> TOMLTable? {
+        try read(key, "one table, written as [\(key)]") { if case .table(let table) = $0 { table } else { nil } }
+    }
+
+    /// Nil for an empty one too.
+    mutating func string(_ key: String) throws(UsageError) -> String? {
+        let text = try read(key, "a string in quotes") { $0.string }
+        guard text?.utf8.contains(0) != true else { throw mistake(key, "must not have the character U+0000") }
+        return text
+    }
+
+    mutating func strings(_ key: String) throws(UsageError) -> [String]? { try read(key, "a list of strings, such as [\"/app\"]") { $0.strings } }
+
+    mutating func bool(_ key: String) throws(UsageError) -> Bool? {
+        try read(key, "true or false") { if case .boolean(let truth) = $0 { truth } else { nil } }
+    }
+
+    mutating func duration(_ key: String) throws(UsageError) -> Interval? {
+        try read(key, "a time with its unit in quotes, such as \"30s\"") {
+            $0.string.flatMap { Interval(text: $0) }.flatMap { $0 < .zero ? nil : $0 }
+        }
+    }
+
+    /// Nil for -1 too.
+    mutating func id(_ key: String) throws(UsageError) -> UInt32? {
+        let number = try read(key, "a number without quotes; names go in owner and group") { value -> Int64? in
+            if case .integer(let number) = value, (-1..<Int64(UInt32.max)).contains(number) { number } else { nil }
+        }
+        return number.flatMap { UInt32(exactly: $0) }
+    }
+
+    /// Digits are octal also without a leading zero, as for chmod.
+    mutating func mode(_ key: String) throws(UsageError) -> UInt32? {
+        try read(key, "octal digits in quotes, such as \"0644\"") { value in
+            guard let text = value.string, let bits = try? GoText.uint(text.hasPrefix("0") ? text : "0" + text), bits <= 0o7777 else { return nil }
+            return UInt32(bits)
+        }
+    }
+
+    mutating func command(_ key: String) throws(UsageError) -> ResourceCommand? {
+        guard let words = value(key)?.strings else { return try string(key).map(ResourceCommand.line) }
+        guard !words.contains(where: { $0.utf8.contains(0) }) else { throw mistake(key, "must not have the character U+0000") }
+        return words.isEmpty ? nil : .words(words)
+    }
+}

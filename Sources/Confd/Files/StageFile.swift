@@ -1,4 +1,5 @@
 import Glibc
+import CEtcdSystem
 import CommandLine
 import EtcdBase
 import EtcdPlatform
@@ -20,7 +21,7 @@ final class StageFile: Sendable {
         var isComplete = false
         defer { if !isComplete { try? Files.remove(path) } }
         let lock = try FileDescriptor(path)
-        _ = try? lock.lockExclusively()
+        flock(lock.descriptor, LOCK_SH | LOCK_NB)
         try file.write(contents.rawSpan, at: 0)
         let attributes = try wanted.apply(to: file)
         try file.sync()
@@ -39,8 +40,9 @@ final class StageFile: Sendable {
         let directory = directory(for: destination)
         for name in (try? Files.list(directory)) ?? [] where name.hasPrefix(destination.stagePrefix) {
             let path = directory + "/" + name
-            guard (try? Files.kind(path)) == .file, let file = try? FileDescriptor(path), (try? file.lockExclusively()) != false else { continue }
-            try? Files.remove(path)
+            guard (try? Files.kind(path)) == .file, let file = try? FileDescriptor(path) else { continue }
+            if flock(file.descriptor, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK { try? Files.remove(path) }
+            _ = consume file
         }
     }
 

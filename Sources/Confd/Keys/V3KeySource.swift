@@ -7,7 +7,9 @@ import EtcdWire
 /// Keys from etcd's v3 API. Each read is linearizable, and has one revision however many transactions it takes. Loop's thread.
 final class V3KeySource: KeySource {
     private let channel: Channel
-    private let timeout: Interval
+    private let settings: BackendSettings
+    /// Since when reads have found no connection.
+    private var unreachableSince: Instant?
     private var mirrors: [KeysPath: RangeMirror] = [:]
     /// The default of --max-txn-ops, until a member refuses so many.
     private var rangesMax = 128
@@ -23,32 +25,52 @@ final class V3KeySource: KeySource {
         configuration.security = settings.security
         configuration.dialer = try settings.dialer(application: "h2")
         configuration.dialTimeout = settings.dialTimeout.seconds
-        configuration.queueBound = CallQueueBound()
-        configuration.queueBound?.patience = settings.dialTimeout
         channel = Channel(loop, configuration)
-        timeout = settings.requestTimeout
+        self.settings = settings
+        channel.onReady = { [unowned self] _ in unreachableSince = nil }
     }
 
     func close() { channel.close() }
 
-    func read(_ paths: [KeysPath], _ done: @escaping Done) { read(paths, from: 0, KeysReading(), deadline: Clock.now + timeout, done) }
+    func read(_ paths: [KeysPath], _ done: @escaping Done) {
+        read(paths, patience: min(.seconds(2), settings.dialTimeout), deadline: Clock.now + settings.requestTimeout, done)
+    }
 
-    /// `reading` has the keys of the paths before `start`.
-    private func read(_ paths: [KeysPath], from start: Int, _ reading: KeysReading, deadline: Instant, _ done: @escaping Done) {
-        guard start < paths.count else { return done(.success(reading)) }
-        let batch = paths[start...].prefix(rangesMax)
+    /// After `patience` it begins again, which takes it to another member than one that hangs.
+    private func read(_ paths: [KeysPath], patience: Interval, deadline: Instant, _ done: @escaping Done) {
+        let began = Clock.now
+        unreachableSince = channel.hasMember ? nil : unreachableSince ?? began
+        let giveUp = unreachableSince.map { $0 + settings.dialTimeout } ?? deadline
+        guard began < min(giveUp, deadline) else { return done(.failure(failure(channel.hasMember ? "no answer in time" : channel.unavailableText))) }
+        collect(paths[...], into: KeysReading(), deadline: min(began + patience, giveUp, deadline)) { [self] outcome in
+            switch outcome {
+            case .success(let reading):
+                unreachableSince = nil
+                done(.success(reading))
+            case .failure(let error) where error.isTimeout || error.isCompacted || (error.isUnavailable && Clock.now >= began + patience):
+                read(paths, patience: patience.scaled(by: 2), deadline: deadline, done)
+            case .failure(let error): done(.failure(failure(error.description)))
+            }
+        }
+    }
+
+    /// The first transaction gives the revision for the others.
+    private func collect(
+        _ paths: ArraySlice<KeysPath>, into reading: KeysReading, deadline: Instant, _ done: @escaping (Result<KeysReading, ClientError>) -> Void
+    ) {
+        guard !paths.isEmpty else { return done(.success(reading)) }
+        let batch = paths.prefix(rangesMax)
         var options = GetOptions()
         options.revision = reading.revision
         let request = Etcdserverpb.TxnRequest.with { $0.success = batch.map { Operation.get($0.range, options).message } }
         channel.unary(.repeatableTxn, request.encoded(), deadline: deadline) { [self] outcome in
             do throws(ClientError) {
                 let more = Self.adding(try Etcdserverpb.TxnResponse(answer: outcome), for: batch, to: reading)
-                read(paths, from: batch.endIndex, more, deadline: deadline, done)
+                collect(paths[batch.endIndex...], into: more, deadline: deadline, done)
             } catch {
-                let isTooLarge = error.known == .tooManyOps && batch.count > 1
-                if isTooLarge { rangesMax = batch.count / 2 }
-                guard isTooLarge || error.isCompacted else { return done(.failure(failure(error))) }
-                read(paths, from: 0, KeysReading(), deadline: deadline, done)
+                guard error.known == .tooManyOps, batch.count > 1 else { return done(.failure(error)) }
+                rangesMax = batch.count / 2
+                collect(paths, into: reading, deadline: deadline, done)
             }
         }
     }
@@ -65,8 +87,8 @@ final class V3KeySource: KeySource {
         return reading
     }
 
-    private func failure(_ error: ClientError) -> ConfdError {
-        ConfdError("the v3 API at \(channel.configuration.endpoints.map(\.text).joined(separator: ",")): \(error)")
+    private func failure(_ reason: String) -> ConfdError {
+        ConfdError("the v3 API at \(settings.nodes.joined(separator: ",")): \(reason)")
     }
 
     func use(_ paths: Set<KeysPath>, listener: KeysListener?) {
@@ -80,7 +102,7 @@ final class V3KeySource: KeySource {
                 case .loaded: listener.changed(path)
                 case .changed(let events, _): if events.contains(where: { path.contains($0.kv?.key ?? []) }) { listener.changed(path) }
                 case .confirmed: listener.health(nil)
-                case .failed(let error): listener.health(failure(error))
+                case .failed(let error): listener.health(failure(channel.hasMember ? error.description : channel.unavailableText))
                 }
             }
         }

@@ -68,7 +68,7 @@ struct ResourceTable {
     /// Digits are octal also without a leading zero, as for chmod.
     mutating func mode(_ key: String) throws(UsageError) -> UInt32? {
         try read(key, "octal digits in quotes, such as \"0644\"") { value in
-            guard let text = value.string, let bits = try? GoText.uint(text.hasPrefix("0") ? text : "0" + text), bits <= 0o7777 else { return nil }
+            guard let text = value.string, let bits = GoInteger.signed(text.hasPrefix("0") ? text : "0" + text), bits <= 0o7777 else { return nil }
             return UInt32(bits)
         }
     }

@@ -131,6 +131,9 @@ package struct JSONReader: ~Copyable {
     /// Whether the next value is a string.
     package mutating func isAtString() throws(JSONError) -> Bool { try peek() == UInt8(ascii: "\"") }
 
+    /// The first byte of the next value, which tells its kind; nil at the end of the text.
+    package mutating func upcoming() -> UInt8? { try? peek() }
+
     /// Skips the next value.
     package mutating func skip() throws(JSONError) { try skipValue() }
 
@@ -191,7 +194,7 @@ package struct JSONReader: ~Copyable {
     }
 
     /// The next byte that is not white space.
-    mutating func peek() throws(JSONError) -> UInt8 {
+    package mutating func peek() throws(JSONError) -> UInt8 {
         skipBlanks()
         guard position < text.count else { throw .endOfText }
         return text[position]
@@ -232,7 +235,7 @@ package struct JSONReader: ~Copyable {
     }
 
     /// The text of a number. Requires a digit or a minus at the position.
-    mutating func numberText() throws(JSONError) -> [UInt8] {
+    package mutating func numberText() throws(JSONError) -> [UInt8] {
         let start = position
         if text[position] == UInt8(ascii: "-") { position += 1 }
         if position < text.count, text[position] == UInt8(ascii: "0") { position += 1 } else { try digits("in numeric literal") }

@@ -2,7 +2,7 @@
 # reference etcd under .build) and says so.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-proxy test-long test-dist test-helm sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long test-dist test-helm sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references library-docs check-generated clean setup
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
@@ -95,12 +95,18 @@ test-process: release ## test real processes: kill -9, bad input, full disks, cl
 	$(PYTEST) -n 4 -m "not timed" Tests/ProcessTests
 	$(PYTEST) -m timed Tests/ProcessTests
 
-test-long: release ## test for about two hours: random operations in a mixed cluster, rounds of kill -9, 500 failovers, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
+test-library: release ## test the Swift library from a package outside the checkout, against ours and the official etcd
+	@.ci/setup.sh tests
+	$(PYTEST) Tests/LibraryTests
+
+test-long: release ## test for about two hours: random operations in a mixed cluster, rounds of kill -9, 500 failovers, 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
 	@.ci/setup.sh tests
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/test_mixed_cluster.py Tests/ProcessTests/test_crash.py
 	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/test_crash.py
 	.ci/earlier.sh
 	KILLS=$${KILLS:-500} $(PYTEST) Tests/ProcessTests/test_failover*.py
+	KILLS=$${KILLS:-200} $(PYTEST) Tests/ProcessTests/test_confd_faults.py Tests/ProcessTests/test_metad_cluster.py
+	KILLS=$${KILLS:-200} $(PYTEST) Tests/LibraryTests -k kills
 	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/test_tls_chains.py
 	SECURE=1 $(PYTEST) Tests/ConformanceTests/test_ctl_differential.py
 	SIM_SEEDS=1999 .ci/sim.sh test
@@ -162,6 +168,11 @@ references: ## write the manual's pages of flags and metrics from the built prog
 	@.ci/setup.sh packages venv
 	@.ci/release.sh etcd-suite
 	$(PYTHON) Tests/Support/references.py
+
+library-docs: ## make the DocC pages of the Swift library in .build/library-docs
+	@.ci/setup.sh packages
+	@.ci/build.sh library -debug-info-format none --target Etcd
+	.ci/library-docs.sh .build/debug .build/library-docs
 
 check-generated: ## fail if Sources/EtcdWire/Generated is not what the .proto files make
 	@.ci/setup.sh packages

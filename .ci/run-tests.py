@@ -83,7 +83,7 @@ YIELDING = IDLE if subprocess.run([*IDLE, "true"], capture_output=True).returnco
 # Nobody debugs these builds, and the compiler saves time by that.
 LEAN = ["-debug-info-format", "none"]
 # All that is shipped but the simulator, of which the tests have a build with planted bugs.
-PROGRAMS = ["etcd-suite", "etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-discovery", "etcd-backup", "etcd-proxy"]
+PROGRAMS = ["etcd-suite", "etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-discovery", "etcd-backup", "etcd-proxy", "etcd-confd", "etcd-metad"]
 
 UNIT_BUILD = ["sh", ".ci/build.sh", "tests", "--build-tests", *LEAN]
 UNIT_TESTS = ["swift", "test", "--skip-build", "--disable-xctest"]
@@ -104,6 +104,8 @@ STAGES = [
     [
         [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],
         [pytest_step("conformance", "Tests/ConformanceTests", "-n", "2", "--durations=5")],
+        # In one process, because its tests share the build of an application.
+        [pytest_step("library", "Tests/LibraryTests")],
         [
             Step("build", [*YIELDING, *UNIT_BUILD], needed=True),
             Step("generated code", ["sh", "Sources/wire-generator/generate.sh", "--check"]),
@@ -133,7 +135,8 @@ SLOW_SUITES = "FuzzTests|PeerSnapshotTests|SnapshotPipeTests|HostilePeerTests|Sh
 DEBUG_PROGRAMS = [
     "env", "ETCD_UNDER_TEST=.build/debug/etcd", "ETCDCTL_UNDER_TEST=.build/debug/etcdctl", "ETCDUTL_UNDER_TEST=.build/debug/etcdutl",
     "ETCD_PROXY_UNDER_TEST=.build/debug/etcd-proxy", "ETCD_BACKUP_UNDER_TEST=.build/debug/etcd-backup",
-    "ETCD_DISCOVERY_UNDER_TEST=.build/debug/etcd-discovery", "ROUNDS=3"]
+    "ETCD_DISCOVERY_UNDER_TEST=.build/debug/etcd-discovery", "ETCD_CONFD_UNDER_TEST=.build/debug/etcd-confd",
+    "ETCD_METAD_UNDER_TEST=.build/debug/etcd-metad", "ROUNDS=3"]
 QUICK_CONFORMANCE = ["put", "range", "delete", "txn", "compact", "watch", "gateway", "users", "v2_keys", "ctl_offline"]
 QUICK_PROCESS = ["stored_formats", "promised_names", "crash", "cluster_start"]
 QUICK_STAGES = [

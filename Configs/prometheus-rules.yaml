@@ -196,6 +196,25 @@ groups:
           summary: "nobody makes backups: the service etcd-backup of job {{ $labels.job }} has ended, or cannot be reached"
           action: Start it again. Its last log lines say why it has ended.
 
+      # A resource that fails is tried again within seconds, so its failures keep coming.
+      - alert: etcdConfdResourceFailing
+        expr: |
+          increase(confd_template_process_total{status="error"}[5m]) > 0
+            unless ignoring (status) increase(confd_template_process_total{status="success"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} can't bring {{ $labels.dest }} up to date"
+          action: The log of etcd-confd and its page /ready say why. The application goes on with the earlier file.
+
+      - alert: etcdMetadDataOld
+        expr: etcd_metad_age_seconds > 60 or etcd_metad_loaded == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} serves old metadata, or has none yet"
+          action: It can't read the cluster. The log of etcd-metad says why. It catches up by itself.
+
       - alert: etcdDatabaseLost
         expr: etcd_swift_database_lost{job=~".*etcd.*"} == 1
         for: 5m

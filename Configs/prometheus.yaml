@@ -12,11 +12,22 @@ scrape_configs:
     relabel_configs:
       - {source_labels: [__meta_dns_name], regex: (.+), target_label: instance, replacement: "$1:2381"}
 
-  # Also there only with its profile.
+  # These three are there only with their profiles.
   - job_name: backup
     dns_sd_configs: [{names: [backup], type: A, port: 2381, refresh_interval: 10s}]
     relabel_configs:
       - {source_labels: [__meta_dns_name], regex: (.+), target_label: instance, replacement: "$1:2381"}
+
+  - job_name: confd
+    dns_sd_configs: [{names: [confd], type: A, port: 2381, refresh_interval: 10s}]
+    relabel_configs:
+      - {source_labels: [__meta_dns_name], regex: (.+), target_label: instance, replacement: "$1:2381"}
+
+  # Its metrics are at the port of its manage API.
+  - job_name: metad
+    dns_sd_configs: [{names: [metad], type: A, port: 9611, refresh_interval: 10s}]
+    relabel_configs:
+      - {source_labels: [__meta_dns_name], regex: (.+), target_label: instance, replacement: "$1:9611"}
 
   - job_name: proxy
     metrics_path: /proxy/metrics

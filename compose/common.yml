@@ -5,7 +5,7 @@
 
 # Docker passes the proxies of ~/.docker/config.json into all containers. The services reach each other without them.
 x-direct: &direct
-  NO_PROXY: etcd0,etcd1,etcd2,etcd3,proxy,discovery,.etcd.test,${NO_PROXY:-}
+  NO_PROXY: etcd0,etcd1,etcd2,etcd3,proxy,discovery,metad,.etcd.test,${NO_PROXY:-}
 
 x-program: &program
   image: ${ETCD_IMAGE:-etcd-swift:latest}
@@ -14,7 +14,7 @@ x-program: &program
   # Before it ends, a member transfers its leadership and writes its last changes to disk.
   stop_grace_period: 30s
   # The root file system is not read-only, so that /tmp is an ordinary folder from which `docker compose cp` can copy; it cannot from a tmpfs.
-  # The image's user may write only /tmp, /etcd-data and /etc/etcd.
+  # The image's user may write only /tmp, /etcd-data, /etc/etcd and /var/lib/confd.
   cap_drop: [ALL]
   environment: *direct
   security_opt: ["no-new-privileges:true"]

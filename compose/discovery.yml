@@ -6,7 +6,7 @@
 # elsewhere. docs/compose.md describes the ports, the fourth member and restores. A member without data that is to join by
 # ETCD_INITIAL_CLUSTER needs ETCD_DISCOVERY= (empty).
 name: ${ETCD_PROJECT:-etcd}
-include: [monitoring.yml, backup.yml]
+include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
 # Only a member without data reads these.
 x-founding: &founding

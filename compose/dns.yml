@@ -8,7 +8,7 @@
 #
 # `docker stack deploy` gives no container a fixed address, which the DNS server needs: use static.yml or discovery.yml there.
 name: ${ETCD_PROJECT:-etcd}
-include: [monitoring.yml, backup.yml]
+include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
 # Only a member without data reads these.
 x-founding: &founding

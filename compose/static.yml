@@ -11,7 +11,7 @@
 #
 #   docker compose -f compose/static.yml config | sed '/^name:/d; /host_ip:/d; /published:/s/"//g' | docker stack deploy --compose-file - etcd
 name: ${ETCD_PROJECT:-etcd}
-include: [monitoring.yml, backup.yml]
+include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
 # Only a member without data reads these.
 x-founding: &founding

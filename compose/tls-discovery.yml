@@ -28,10 +28,12 @@ services:
   certificates: {extends: {file: tls.yml, service: certificates}}
   proxy: {extends: {file: tls.yml, service: proxy}}
   backup: {extends: {file: tls.yml, service: backup}}
+  confd: {extends: {file: tls.yml, service: confd}}
+  metad: {extends: {file: tls.yml, service: metad}}
   etcd0: {extends: {file: tls.yml, service: etcd0}, environment: *founding}
   etcd1: {extends: {file: tls.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: tls.yml, service: etcd2}, environment: *founding}
   etcd3: {extends: {file: tls.yml, service: etcd3}}
   admin: {extends: {file: tls.yml, service: admin}, environment: *founding}
 
-volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: , discovery: }
+volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: , confd: , discovery: }

@@ -32,13 +32,15 @@ services:
   certificates: {extends: {file: tls.yml, service: certificates}}
   proxy: {extends: {file: tls.yml, service: proxy}}
   backup: {extends: {file: tls.yml, service: backup}}
+  confd: {extends: {file: tls.yml, service: confd}}
+  metad: {extends: {file: tls.yml, service: metad}}
   etcd0: {extends: {file: tls.yml, service: etcd0}, environment: *founding, <<: *records}
   etcd1: {extends: {file: tls.yml, service: etcd1}, environment: *founding, <<: *records}
   etcd2: {extends: {file: tls.yml, service: etcd2}, environment: *founding, <<: *records}
   etcd3: {extends: {file: tls.yml, service: etcd3}}
   admin: {extends: {file: tls.yml, service: admin}}
 
-volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: }
+volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: , confd: }
 
 networks:
   default:

@@ -144,4 +144,28 @@ services:
       ETCD_BACKUP_CERT: /etc/etcd/root.pem
       ETCD_BACKUP_KEY: /etc/etcd/root-key.pem
 
-volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: }
+  confd:
+    extends: {file: confd.yml, service: confd}
+    <<: *certificates
+    environment:
+      CONFD_NODE: https://etcd0:2379,https://etcd1:2379,https://etcd2:2379
+      CONFD_CLIENT_CAKEYS: /etc/etcd/ca.pem
+      CONFD_CLIENT_CERT: /etc/etcd/root.pem
+      CONFD_CLIENT_KEY: /etc/etcd/root-key.pem
+
+  # Its own two ports have no TLS.
+  metad:
+    extends: {file: metad.yml, service: metad}
+    <<: *certificates
+    command:
+      - /usr/local/bin/etcd-metad
+      - --backend=etcdv3
+      - --nodes=https://etcd0:2379,https://etcd1:2379,https://etcd2:2379
+      - --client_ca_keys=/etc/etcd/ca.pem
+      - --client_cert=/etc/etcd/root.pem
+      - --client_key=/etc/etcd/root-key.pem
+      - --prefix=${ETCD_METAD_PREFIX:-/metad}
+      - --listen=0.0.0.0:8080
+      - --listen_manage=0.0.0.0:9611
+
+volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: , confd: }

@@ -6,7 +6,7 @@
 # `make image` builds the same images from local executables, without any registry.
 FROM swift:6.3-bookworm AS build
 RUN apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
-        libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev binutils make \
+        libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev binutils make \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY Package.swift Makefile ./
@@ -38,7 +38,7 @@ WORKDIR /etcd-data
 VOLUME ["/etcd-data"]
 EXPOSE 2379 2380
 LABEL org.opencontainers.image.title="etcd-swift" \
-      org.opencontainers.image.description="A drop-in etcd suite in Swift: etcd, etcdctl, etcdutl, etcd-discovery, etcd-proxy, etcd-backup, etcd-admin"
+      org.opencontainers.image.description="A drop-in etcd suite in Swift: etcd, etcdctl, etcdutl, etcd-discovery, etcd-proxy, etcd-backup, etcd-admin, etcd-confd, etcd-metad"
 # Checks that the member is alive, not that there is a quorum: a member that waits for the others, or still reads its data, must not be restarted or
 # hidden from them.
 HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=5 CMD ["/usr/local/bin/etcd", "healthcheck"]

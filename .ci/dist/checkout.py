@@ -10,7 +10,8 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 NAME = "etcd-swift"
 SUITE = ROOT / ".build/dist/etcd-suite"
-PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy")
+# Without the names `confd` and `metad`, to which the executable also answers: a user may have the originals, and an installation must not replace them.
+PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy", "etcd-confd", "etcd-metad")
 
 
 def output(*command: str | pathlib.Path) -> str:

@@ -1,11 +1,13 @@
 import BackupService
 import CommandLine
+import Confd
 import DiscoveryService
 import EtcdPlatform
 import EtcdctlCommands
 import EtcdutlCommands
 import Glibc
 import Member
+import Metad
 import Proxy
 
 /// One executable that contains all programs of the suite. The name under which it is called selects the program; the image holds
@@ -16,21 +18,28 @@ enum SuiteProgram: String, CaseIterable {
     case backup = "etcd-backup"
     case proxy = "etcd-proxy"
     case admin = "etcd-admin"
+    case confd = "etcd-confd"
+    case metad = "etcd-metad"
 
     static let ownName = "etcd-suite"
+
+    /// The names of the programs that these replace, which users' scripts and units call.
+    private static let shortNames: [String: SuiteProgram] = ["confd": .confd, "metad": .metad]
+
+    private static func named(_ name: String) -> SuiteProgram? { SuiteProgram(rawValue: name) ?? shortNames[name] }
 
     /// `words` begins with the name under which the process was called. Under its own name, the first argument is the program's
     /// name.
     static func run(_ words: [String]) -> Never {
         let called = words.first.map(baseName) ?? ownName
-        if let program = SuiteProgram(rawValue: called) { program.run(Array(words.dropFirst())) }
+        if let program = named(called) { program.run(Array(words.dropFirst())) }
         guard called == ownName else {
             refuse("\"\(called)\" is not the name of one of its programs")
         }
         guard words.count > 1 else {
             refuse("which program? Call it by a program's name, or give that as the first argument")
         }
-        guard let program = SuiteProgram(rawValue: words[1]) else {
+        guard let program = named(words[1]) else {
             refuse("\"\(words[1])\" is not one of its programs")
         }
         program.run(Array(words.dropFirst(2)))
@@ -53,6 +62,12 @@ enum SuiteProgram: String, CaseIterable {
         case .proxy:
             Signals.block()
             ProxyProgram.run(arguments)
+        case .confd:
+            Signals.block()
+            ConfdProgram.run(arguments)
+        case .metad:
+            Signals.block()
+            MetadProgram.run(arguments)
         }
     }
 

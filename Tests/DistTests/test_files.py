@@ -47,7 +47,8 @@ def test_the_archive_has_etcds_names_and_the_programs_once(release, tmp_path):
         entries = {entry.name: entry for entry in tar}
     assert {name.split("/")[0] for name in entries} == {top}
     names = ["etcd", "etcdctl", "etcdutl", "README.md", "README-etcdctl.md", "README-etcdutl.md", "READMEv2-etcdctl.md", "Documentation"]
-    assert {f"{top}/{name}" for name in names} <= set(entries)
+    assert {f"{top}/{name}" for name in (*names, "etcd-confd", "etcd-metad")} <= set(entries)
+    assert not {f"{top}/confd", f"{top}/metad"} & set(entries)
     assert [name for name, entry in entries.items() if entry.size > 5_000_000] == [f"{top}/etcdctl"]
     # Scripts move `etcd*` to a folder for programs.
     assert [name for name, entry in entries.items() if name.startswith(f"{top}/etcd") and not entry.mode & 0o111] == []

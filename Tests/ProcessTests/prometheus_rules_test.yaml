@@ -192,3 +192,32 @@ tests:
         eval_time: 40m
         exp_samples:
           - {labels: 'ALERTS{alertname="etcdBackupServiceMissing", alertstate="firing", job="ended", severity="critical"}', value: 1}
+
+  - name: one resource of confd keeps failing, one fails now and then, and one has recovered
+    interval: 1m
+    input_series:
+      - {series: 'confd_template_process_total{instance="a", dest="/failing", status="error"}', values: 0+6x30}
+      - {series: 'confd_template_process_total{instance="a", dest="/failing", status="success"}', values: 3x30}
+      - {series: 'confd_template_process_total{instance="a", dest="/busy", status="error"}', values: 0+1x30}
+      - {series: 'confd_template_process_total{instance="a", dest="/busy", status="success"}', values: 0+9x30}
+      - {series: 'confd_template_process_total{instance="a", dest="/recovered", status="error"}', values: 0+6x12 72x17}
+    promql_expr_test:
+      - expr: count by (alertname, dest) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="etcdConfdResourceFailing", dest="/failing"}', value: 1}
+
+  - name: one metad has lost the cluster, one has never reached it, and one is up to date
+    interval: 1m
+    input_series:
+      - {series: 'etcd_metad_age_seconds{instance="lost"}', values: 0+60x30}
+      - {series: 'etcd_metad_loaded{instance="lost"}', values: 1x30}
+      - {series: 'etcd_metad_loaded{instance="never"}', values: 0x30}
+      - {series: 'etcd_metad_age_seconds{instance="well"}', values: 2x30}
+      - {series: 'etcd_metad_loaded{instance="well"}', values: 1x30}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="etcdMetadDataOld", instance="lost"}', value: 1}
+          - {labels: '{alertname="etcdMetadDataOld", instance="never"}', value: 1}

@@ -23,7 +23,7 @@ def place():
     with tempfile.TemporaryDirectory(prefix="etcd-denied-") as name, Server(paths.OURS) as member:
         folder = pathlib.Path(name)
         folder.chmod(0o755)
-        for program in (paths.OURS, paths.ETCDCTL, paths.OUR_UTL, paths.BACKUP, paths.PROXY):
+        for program in (paths.OURS, paths.ETCDCTL, paths.OUR_UTL, paths.BACKUP, paths.PROXY, paths.CONFD, paths.METAD):
             shutil.copy(program, folder)
         subprocess.run(
             ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=m", "-keyout", "secret",
@@ -70,6 +70,8 @@ CASES = [
     ("etcdutl defrag --data-dir database-of-root", "database-of-root/member/snap/lmdb"),
     ("etcd-backup --once --endpoints {running} --to data", "write and enter data"),
     ("etcd-proxy grpc --endpoints {running} --listen-addr 127.0.0.1:{port} --cert-file cert.pem --key-file secret", "read secret"),
+    ("etcd-confd --onetime --node {running} --config-file secret", "read secret"),
+    ("etcd-metad --listen 127.0.0.1:{port} --config secret", "read secret"),
 ]
 
 

@@ -4,6 +4,7 @@ id. Where no engine can run, these tests are skipped with the reason, and `test_
 import json
 import os
 import re
+import shutil
 import time
 
 import pytest
@@ -177,6 +178,56 @@ def test_a_backup_is_restored_by_its_date_and_outlives_the_cluster(cluster):
     cluster.engine.docker("volume", "rm", "etcd_backup")
 
 
+@pytest.mark.bounded(600)
+@pytest.mark.parametrize("cluster", ["static", "tls"], indirect=True)
+def test_confd_and_metad_follow_the_keys(engine, cluster, tmp_path):
+    """The fixture checks that `make down` removes both."""
+    def put(key, value):
+        until(lambda: cluster.etcdctl(cluster.endpoint(0), "put", key, value).returncode == 0, f"a put of {key}")
+
+    def example() -> str:
+        copied = engine.run("docker", "cp", f"{project}-confd-1:/var/lib/confd/web.conf", str(tmp_path / "web.conf"))
+        return (tmp_path / "web.conf").read_text() if copied.returncode == 0 else ""
+
+    def get(url) -> str:
+        return engine.run("curl", "--silent", "--fail", "--noproxy", "*", url).stdout
+
+    def logs() -> str:
+        return "".join(engine.run("docker", "logs", f"{project}-{name}-1").stderr for name in ("confd", "metad"))
+
+    project = cluster.topology.project
+    cluster.compose("--profile", "confd", "--profile", "metad", "up", "--detach", "--wait")
+    put("/services/web/1", "10.0.0.7:8080")
+    until(lambda: example() == "upstream web {\n    server 10.0.0.7:8080;\n}\n", logs)
+
+    # A request to the published port comes from the gateway of the project's network.
+    client = engine.docker("inspect", "--format", "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}", f"{project}-metad-1").strip()
+    put("/metad/nodes/1/zone", "a")
+    put(f"/_metad/mapping/default/{client}/node", "/nodes/1")
+    until(lambda: get("http://127.0.0.1:9610/self/node/zone") == "a", logs)
+    assert get("http://127.0.0.1:9611/v1/data/nodes/1/zone") == "a"
+
+    # The user's own folders, with a `dest` of their own.
+    own, output = tmp_path / "own", tmp_path / "output"
+    shutil.copytree(paths.ROOT / "Configs/confd", own)
+    resource = own / "conf.d/web.toml"
+    resource.write_text(resource.read_text().replace("/var/lib/confd/", "/etc/nginx/"))
+    output.mkdir()
+    output.chmod(0o777)
+    for folder in (tmp_path, tmp_path.parent, tmp_path.parent.parent):
+        folder.chmod(folder.stat().st_mode | 0o011)
+    cluster.environment |= {"ETCD_CONFD_FOLDER": str(own), "ETCD_CONFD_OUTPUT": str(output), "ETCD_CONFD_DEST": "/etc/nginx"}
+    cluster.compose("--profile", "confd", "up", "--detach", "--wait", "--no-deps", "confd")
+    until(lambda: (output / "web.conf").exists(), logs)
+    assert "server 10.0.0.7:8080;" in (output / "web.conf").read_text()
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_metads_manage_port_is_published_on_loopback_only(engine, way):
+    text = engine.do("docker", "compose", "-f", f"compose/{way}.yml", "--profile", "metad", "config", "--format", "json", ETCD_BIND_ADDRESS="0.0.0.0")
+    assert {port["target"]: port["host_ip"] for port in json.loads(text)["services"]["metad"]["ports"]} == {8080: "0.0.0.0", 9611: "127.0.0.1"}
+
+
 @pytest.mark.bounded(1000)
 @pytest.mark.parametrize("cluster", ["tls"], indirect=True)
 def test_an_official_cluster_is_upgraded_while_a_client_writes(engine, official, cluster):
@@ -284,7 +335,7 @@ def test_a_member_without_a_quorum_is_alive(engine, container):
 
 def test_the_image_is_small_and_has_labels(engine):
     image = json.loads(engine.docker("image", "inspect", IMAGE))[0]
-    assert image["Size"] <= 25_000_000
+    assert image["Size"] <= 28_000_000
     config = image["Config"]
     assert config["User"] == "65532:65532"
     assert set(config["ExposedPorts"]) == {"2379/tcp", "2380/tcp"}

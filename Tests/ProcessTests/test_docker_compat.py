@@ -225,3 +225,10 @@ def test_the_first_pod_of_etcd_operator(project):
     project.wait_ready()
     assert project.outside("put", "k", "v").returncode == 0
     assert (project.directory / "claim/member").is_dir()
+
+
+@pytest.mark.parametrize("image", [IMAGE, UNPRIVILEGED])
+def test_both_images_have_confd_and_metad_under_both_names(engine, image):
+    for name in ("confd", "metad"):
+        for called in (name, f"etcd-{name}"):
+            assert engine.docker("run", "--rm", image, called, "-version").startswith(f"etcd-{name} version: ")

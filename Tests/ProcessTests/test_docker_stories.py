@@ -76,6 +76,7 @@ def test_the_readmes_stories(engine, shell, way):
             until(lambda: all_four_agree(engine, shell, compose), "all four members agree", pause=1)
             if way == "static":
                 follow(shell, "docs/compose.md", "Backups and monitoring")
+                follow(shell, "docs/compose.md", "confd and metad")
         printed = shell(command.replace("docker compose", compose))
         assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
     assert engine.docker("ps", "--all", "--quiet") == "" and engine.docker("volume", "ls", "--quiet") == ""

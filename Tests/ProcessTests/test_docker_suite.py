@@ -39,6 +39,16 @@ def test_each_name_is_the_program_of_that_name(names, program, arguments):
     assert outcome(names / "etcd-suite", program, *arguments) == separate
 
 
+@pytest.mark.parametrize("name", ["confd", "metad"])
+@pytest.mark.parametrize("arguments", [["--help"], ["-version"], ["--nosuch"]])
+def test_confd_and_metad_have_a_long_and_a_short_name(names, name, arguments):
+    separate = outcome(DIST / f"etcd-{name}", *arguments)
+    for called in (name, f"etcd-{name}"):
+        os.link(names / "etcd", names / called)
+        assert outcome(names / called, *arguments) == separate
+        assert outcome(names / "etcd-suite", called, *arguments) == separate
+
+
 def test_an_unknown_name_fails_with_the_known_names(names):
     for command in (["etcd-next", "version"], ["etcd-suite"], ["etcd-suite", "nosuch"]):
         done = run(names / command[0], *command[1:])

@@ -8,7 +8,7 @@ import pytest
 
 from etcdtest import paths
 
-PROGRAMS = ["etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy"]
+PROGRAMS = ["etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy", "etcd-confd", "etcd-metad"]
 
 
 def install(**variables):
@@ -36,6 +36,21 @@ def test_the_programs_are_one_file_that_the_unit_starts(prefix):
     assert {path.resolve() for path in (prefix / "bin").iterdir()} == {prefix.resolve() / "bin/etcd"}
     assert "\nExecStart=/opt/etcd/bin/etcd " in (prefix / "lib/systemd/system/etcd.service").read_text()
     assert [path for path in prefix.rglob("*") if path.stat().st_mode & 0o777 not in (0o644, 0o755)] == []
+
+
+@pytest.mark.parametrize("name", ["confd", "metad"])
+def test_a_link_gives_a_program_its_short_name(prefix, tmp_path, name):
+    (tmp_path / name).symlink_to(prefix / f"bin/etcd-{name}")
+    assert printed(tmp_path / name, "--version").startswith(f"etcd-{name} version: ")
+
+
+def test_a_users_own_confd_and_metad_stay(tmp_path):
+    own = [tmp_path / "bin/confd", tmp_path / "bin/metad"]
+    (tmp_path / "bin").mkdir()
+    for path in own:
+        path.write_text("the original")
+    assert install(DESTDIR=str(tmp_path), PREFIX="/").returncode == 0
+    assert [path.read_text() for path in own] == ["the original"] * 2
 
 
 @pytest.mark.parametrize(

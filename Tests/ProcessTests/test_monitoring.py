@@ -12,7 +12,9 @@ from etcdtest import paths
 from etcdtest.backup import Backup
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import Cluster, Watching
+from etcdtest.metad import Metad
 from etcdtest.metrics import scrape
+from etcdtest.names import ConfdWithPages
 from etcdtest.pair import http
 from etcdtest.prometheus import RULES, Prometheus, promtool
 from etcdtest.proxy import Proxy
@@ -68,9 +70,11 @@ def test_the_alert_rules_are_valid_and_fire_when_they_should():
 
 def test_every_metric_of_the_alert_rules_exists(monitored, observed):
     rules = "\n".join(line for line in RULES.read_text().splitlines() if not line.strip().startswith(("#", "action:", "summary:", "- alert:")))
-    named = set(re.findall(r"(?<!job:)\b(?:etcd|grpc|process|os)_\w+", rules)) - {"grpc_service", "grpc_method", "grpc_code", "grpc_type"}
-    _, proxy, backup, _ = observed
+    named = set(re.findall(r"(?<!job:)\b(?:etcd|confd|grpc|process|os)_\w+", rules)) - {"grpc_service", "grpc_method", "grpc_code", "grpc_type"}
+    cluster, proxy, backup, _ = observed
     text = scrape(monitored) + proxy.get("/proxy/metrics")[2] + scrape(backup)
+    with ConfdWithPages(cluster.members[0].address) as confd, Metad() as metad:
+        text += scrape(confd.rendered()) + metad.loaded().manage("GET", "/metrics").body.decode()
     assert len(named) > 12
     assert not {name for name in named if not re.search(rf"^{name}[{{ ]", text, re.M)}
 

@@ -17,6 +17,7 @@ from .backup import Backup
 from .certificates import Authority, Security
 from .cluster import Cluster, Watching
 from .contract import table
+from .metad import Metad
 from .metrics import exposed, scrape
 from .pair import answer
 from .pair import http as ask
@@ -46,14 +47,15 @@ def recorded(*kinds: str) -> set[Name]:
 
 PROGRAMS = {
     "etcd": paths.OURS, "etcdctl": paths.ETCDCTL, "etcdutl": paths.OUR_UTL, "etcd-admin": paths.OUR_UTL.with_name("etcd-admin"),
-    "etcd-proxy": paths.PROXY, "etcd-backup": paths.BACKUP, "etcd-discovery": paths.DISCOVERY, "ETCDCTL_API=2 etcdctl": paths.ETCDCTL,
+    "etcd-proxy": paths.PROXY, "etcd-backup": paths.BACKUP, "etcd-discovery": paths.DISCOVERY, "etcd-confd": paths.CONFD,
+    "etcd-metad": paths.METAD, "ETCDCTL_API=2 etcdctl": paths.ETCDCTL,
 }
 # The help of etcd has no list of commands.
 COMMANDS_OF_ETCD = ["healthcheck", "gateway", "grpc-proxy"]
 
 
 def output(program: str, *words: str) -> str:
-    environment = {name: value for name, value in os.environ.items() if not name.startswith(("ETCD", "DISCOVERY"))}
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(("ETCD", "DISCOVERY", "CONFD"))}
     environment |= dict(setting.split("=") for setting in program.split()[:-1])
     done = subprocess.run([PROGRAMS[program], *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, env=environment, timeout=PATIENCE)
     return done.stdout + done.stderr
@@ -125,6 +127,29 @@ class Discovery(Server):
         return [str(self.binary), "--listen-urls", self.endpoint, "--data-dir", str(self.data), "--tokens", "token=3"]
 
 
+class ConfdWithPages(Server):
+    """An etcd-confd with one resource, whose command gives it the metrics of commands too."""
+
+    ready_text = ""
+
+    def __init__(self, node: str):
+        super().__init__(paths.CONFD, label="confd", flags=["--backend", "etcdv3", "--node", node, "--watch"], security=False)
+        resource = f'[template]\nsrc = "a.tmpl"\ndest = "{self.directory}/a"\nkeys = ["/confd"]\ncheck_cmd = "true"\n'
+        for name, text in {"conf.d/a.toml": resource, "templates/a.tmpl": "a\n", "confd.toml": ""}.items():
+            (self.directory / name).parent.mkdir(exist_ok=True)
+            (self.directory / name).write_text(text)
+
+    def arguments(self) -> list[str]:
+        files = ["--confdir", str(self.directory), "--config-file", str(self.directory / "confd.toml")]
+        return [str(self.binary), *files, "--metrics-addr", self.address, *self.flags]
+
+    def rendered(self) -> "ConfdWithPages":
+        """Starts it, and waits until its file is written."""
+        self.start()
+        until(lambda: ask(self.endpoint + "/ready")[0] == 200, self.log_tail)
+        return self
+
+
 class Services(contextlib.ExitStack):
     """Every program that serves, with the settings that give it all its routes and metrics."""
 
@@ -145,6 +170,8 @@ class Services(contextlib.ExitStack):
                 server.start()
             for url in (self.discovery.endpoint + "/health", self.grpc_proxy.endpoint + "/version", self.http_proxy.endpoint + "/version"):
                 until(lambda url=url: ask(url)[0] == 200, url)
+            self.confd = stack.enter_context(ConfdWithPages(self.member.address)).rendered()
+            self.metad = stack.enter_context(Metad(self.member.address, flags=["--prefix", "/metad"])).loaded()
             self.cluster = stack.enter_context(Cluster(["ours", "ours"], flags=["--metrics", "extensive"])).start()
             self.push(stack.pop_all())
         return self
@@ -182,6 +209,8 @@ def _has_method(client: Client, path: str) -> bool:
 
 def _possible_paths() -> set[str]:
     found = {one.name for one in recorded("path")} | _literals(r"(?:/[a-z][\w-]*)+") | {"/", "/{token}"}
+    # etcd-metad compares these name by name.
+    found |= {"/self", "/v1/data", "/v1/mapping", "/v1/rule"}
     for row in table("http.tsv"):
         if re.fullmatch(r"(/(\w+|{key}|{user}|{role}))+", row["path"]):
             found.add(row["path"])
@@ -195,11 +224,15 @@ def routes(services: Services) -> set[Name]:
     for path, body in (("keys/a", b"value=1"), ("auth/roles/a", b'{"role":"a"}'), ("auth/users/a", b'{"user":"a","password":"a"}')):
         kind = "x-www-form-urlencoded" if path == "keys/a" else "json"
         assert ask(f"{member.endpoint}/v2/{path}", "PUT", body, {"Content-Type": f"application/{kind}"})[0] == 201
+    # Without them, etcd-metad answers 404.
+    services.metad.write("PUT", "/v1/data/node/name", "a")
+    services.metad.write("PUT", "/v1/mapping/127.0.0.1/node", "/node")
     with_grpc = {"etcd": member.address, "etcd-proxy grpc": services.grpc_proxy.address, "etcd-discovery": services.discovery.address}
     listeners = with_grpc | {
         "etcd --listen-peer-urls": f"{member.host}:{member.peer_port}", "etcd --listen-metrics-urls": services.scrapers["etcd"],
         "etcd-proxy grpc --metrics-addr": services.scrapers["etcd-proxy"], "etcd-proxy http": services.http_proxy.address,
-        "etcd-backup": services.backup.address,
+        "etcd-backup": services.backup.address, "etcd-confd --metrics-addr": services.confd.address,
+        "etcd-metad": services.metad.address, "etcd-metad --listen_manage": f"127.0.0.1:{services.metad.peer_port}",
     }
     found, possible = set(), _possible_paths()
     for owner, address in listeners.items():
@@ -240,7 +273,8 @@ def metric_pages(services: Services) -> dict[str, str]:
     def shown() -> dict[str, str]:
         return {
             "etcd": scrape(leader) + scrape(services.secure), "etcd-proxy": "".join(proxy.get("/proxy/metrics")[2] for proxy in proxies),
-            "etcd-discovery": scrape(services.discovery), "etcd-backup": scrape(services.backup),
+            "etcd-discovery": scrape(services.discovery), "etcd-backup": scrape(services.backup), "etcd-confd": scrape(services.confd),
+            "etcd-metad": services.metad.manage("GET", "/metrics").body.decode(),
         }
 
     with contextlib.closing(Watching(leader)), contextlib.closing(Watching(services.grpc_proxy)):

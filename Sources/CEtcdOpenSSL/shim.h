@@ -1,6 +1,7 @@
 // OpenSSL, and its macros and variadic functions in a form that Swift sees.
 #pragma once
 #include <openssl/bio.h>
+#include <openssl/cast.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -106,4 +107,22 @@ static inline int copenssl_add_extension(X509 *certificate, X509 *issuer, int ki
     int isAdded = made && X509_add_ext(certificate, made, -1) == 1;
     X509_EXTENSION_free(made);
     return isAdded;
+}
+
+/// CAST5 in CFB mode with a key of 16 bytes and an IV of zeros. OpenSSL 3 has this cipher only in these deprecated functions and in its legacy
+/// provider, which a static executable cannot load. 0 if OpenSSL is built without it.
+static inline int copenssl_decrypt_cast5(const unsigned char *key, const unsigned char *input, unsigned char *output, long count) {
+#if defined(OPENSSL_NO_CAST) || defined(OPENSSL_NO_DEPRECATED_3_0)
+    return 0;
+#else
+#pragma clang diagnostic push
+#pragma clang diagnostic ignored "-Wdeprecated-declarations"
+    CAST_KEY schedule;
+    unsigned char iv[CAST_BLOCK] = {0};
+    int position = 0;
+    CAST_set_key(&schedule, CAST_KEY_LENGTH, key);
+    CAST_cfb64_encrypt(input, output, count, &schedule, iv, &position, CAST_DECRYPT);
+    return 1;
+#pragma clang diagnostic pop
+#endif
 }

@@ -52,11 +52,10 @@ package final class SecretKeyring: Sendable {
             var body = packet
             switch tag {
             case .sessionKey: if try body.number() == 3 { recipients.append((Array(try body.bytes(9).dropLast()), body)) }
-            case .encrypted: return try content(of: try decrypt(body, for: recipients), layer: layer + 1)
+            case .encrypted, .encryptedWithOCB: return try content(of: try decrypt(body, isOCB: tag != .encrypted, for: recipients), layer: layer + 1)
             case .compressed: return try content(of: try Self.expand(body), layer: layer + 1)
             case .literal: return try Self.literalData(body)
             case .encryptedWithoutCheck: throw .unsupported("is encrypted without an integrity check", option: "2.2 or later")
-            case .encryptedWithOCB: throw .unsupported("is encrypted in OCB mode", option: "--rfc4880")
             case .secretKey, .secretSubkey, nil: continue
             }
         }
@@ -81,10 +80,16 @@ package final class SecretKeyring: Sendable {
         }
     }
 
-    private func decrypt(_ packet: PGPReader, for recipients: [Recipient]) throws(OpenPGPError) -> [UInt8] {
-        guard packet.rest.first == 1 else {
-            throw packet.rest.first == 2 ? .unsupported("is encrypted in an AEAD mode", option: "--rfc4880") : .damagedValue
-        }
+    private func decrypt(_ packet: PGPReader, isOCB: Bool, for recipients: [Recipient]) throws(OpenPGPError) -> [UInt8] {
+        var packet = packet
+        let version = try packet.number()
+        guard version == 1 else { throw version == 2 ? .unsupported("is in the format of RFC 9580", option: "--encrypt") : .damagedValue }
+        let (cipher, key) = try sessionKey(for: recipients)
+        guard let packets = isOCB ? try cipher.openOCB(packet, key: key) : cipher.open(Array(packet.rest), key: key) else { throw .damagedValue }
+        return packets
+    }
+
+    private func sessionKey(for recipients: [Recipient]) throws(OpenPGPError) -> (PGPCipher, [UInt8]) {
         let attempts = recipients.lazy.flatMap { recipient in
             self.keys.filter { !$0.isProtected && ($0.id == recipient.id || recipient.id == Self.hiddenID) }.map { ($0, recipient.fields) }
         }
@@ -93,8 +98,8 @@ package final class SecretKeyring: Sendable {
             guard let cipher = PGPCipher(rawValue: session.cipher) else {
                 throw .unsupported("is encrypted with a cipher other than AES, 3DES and CAST5", option: "--cipher-algo AES256")
             }
-            if let packets = cipher.open(Array(packet.rest.dropFirst()), key: session.key) { return packets }
-            throw .damagedValue
+            guard session.key.count == cipher.keyBytes else { throw .damagedValue }
+            return (cipher, session.key)
         }
         throw failure(for: recipients.map(\.id))
     }

@@ -18,7 +18,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (2, "EtcdWire", ["EtcdBase"]),
     (2, "EtcdPlatform", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
     (2, "TOML", ["EtcdBase"]),
-    (2, "GoRegexp", ["EtcdBase", "CPCRE2"]),
+    (2, "GoRegexp", ["EtcdBase", "CPCRE2", "CEtcdSystem"]),
     (2, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
     (3, "Raft", ["EtcdBase", "EtcdWire"]),
     (3, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
@@ -128,6 +128,7 @@ let executables: [(name: String, dependencies: [String])] = [
 let tests: [(name: String, dependencies: [String])] = [
     ("BaseTests", ["EtcdBase"]),
     ("WireTests", ["EtcdBase", "EtcdWire"]),
+    ("FormatTests", ["EtcdBase", "TOML", "GoRegexp", "OpenPGP"]),
     ("RaftTests", ["EtcdBase", "EtcdWire", "Raft"]),
     ("StorageTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CLMDB", "CEtcdSystem", "TestSupport"]),
     ("MVCCTests", ["EtcdBase", "EtcdWire", "Storage", "MVCC", "TestSupport"]),

@@ -1,4 +1,6 @@
 /// A regular expression with the syntax and the results of Go's package regexp, matched by PCRE2. One thread uses it at a time.
+///
+/// Where a repeated group can itself match nothing, as in `(a?){2,}`, the two can choose differently among the possible matches.
 package final class Regexp {
     private enum Piece {
         case text(ArraySlice<UInt8>)
@@ -10,6 +12,9 @@ package final class Regexp {
 
     private let program: RegexpProgram
     private let groups: [(name: String, number: Int)]
+
+    /// The processor time that one call may take.
+    package var millisecondsMax = 5000
 
     package init(_ pattern: [UInt8]) throws(RegexpError) {
         var parser = try RegexpParser(pattern)
@@ -23,7 +28,8 @@ package final class Regexp {
     /// The leftmost match.
     package func find(_ text: [UInt8]) throws(RegexpError) -> [UInt8]? {
         let subject = RegexpSubject(text)
-        return try match(in: subject, from: 0).map { Array(subject[$0]) }
+        var budget = RegexpProgram.Budget(milliseconds: millisecondsMax)
+        return try match(in: subject, from: 0, &budget).map { Array(subject[$0]) }
     }
 
     /// In the template, `$1`, `${1}`, `$name` and `${name}` stand for groups, and `$$` for a dollar sign.
@@ -31,7 +37,8 @@ package final class Regexp {
         let (subject, pieces) = (RegexpSubject(text), pieces(of: template))
         var result: [UInt8] = []
         var (start, copied) = (0, 0)
-        while start <= subject.valid.count, let found = try match(in: subject, from: start) {
+        var budget = RegexpProgram.Budget(milliseconds: millisecondsMax)
+        while start <= subject.valid.count, let found = try match(in: subject, from: start, &budget) {
             result += subject[copied..<found.lowerBound]
             // An empty match directly after another match does not count.
             if found.upperBound > copied || found.lowerBound == 0 { try expand(pieces, subject, into: &result) }
@@ -41,8 +48,8 @@ package final class Regexp {
         return result + subject[copied..<subject.valid.count]
     }
 
-    private func match(in subject: RegexpSubject, from start: Int) throws(RegexpError) -> Range<Int>? {
-        try program.search(subject.valid, from: start) ? program.range(ofGroup: 0) : nil
+    private func match(in subject: RegexpSubject, from start: Int, _ budget: inout RegexpProgram.Budget) throws(RegexpError) -> Range<Int>? {
+        try program.search(subject.valid, from: start, within: &budget) ? program.range(ofGroup: 0) : nil
     }
 
     private func expand(_ pieces: [Piece], _ subject: RegexpSubject, into result: inout [UInt8]) throws(RegexpError) {

@@ -45,7 +45,9 @@ struct RegexpClass {
     /// In PCRE2's syntax, as one item that a repeat can follow.
     var translated: String {
         let members = ranges.map(Self.translate).joined() + properties
-        let set = members.isEmpty ? "[\(isNegated ? "" : "^")\(Self.translate(Self.everything))]" : "[\(isNegated ? "^" : "")\(members)]"
+        // PCRE2 tries a pattern that begins with `.*` only once in a line, but not if the dot is spelt as a class.
+        if isNegated, members.isEmpty || members == "\\x{a}" { return members.isEmpty ? "(?s)." : "(?-s)." }
+        let set = members.isEmpty ? "[^\(Self.translate(Self.everything))]" : "[\(isNegated ? "^" : "")\(members)]"
         return (ignoresCase ? "(?i)" : "(?-i)") + set
     }
 

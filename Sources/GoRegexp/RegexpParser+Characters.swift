@@ -26,9 +26,7 @@ extension RegexpParser {
     /// `[:alpha:]`. False if something else comes next.
     private mutating func addNamedClass(to set: inout RegexpClass) throws(RegexpError) -> Bool {
         let start = offset
-        guard isAt("[:"), zip(pattern.dropFirst(start + 2), pattern.dropFirst(start + 3)).contains(where: { $0 == ":" && $1 == "]" }) else {
-            return false
-        }
+        guard isAt("[:"), lastClassNameEnd >= start + 2 else { return false }
         offset += 2
         let isNegated = skip("^")
         guard set.addASCII(take(while: \.isLetter), negated: isNegated), skip(":]") else {

@@ -12,6 +12,8 @@ struct RegexpParser {
     private static let copiesMax = 1000
 
     let pattern: [Unicode.Scalar]
+    /// Where the last `:]` is. A `[:` after that does not begin the name of a class.
+    let lastClassNameEnd: Int
     var offset = 0
     private(set) var flags = Flags()
     /// By the group's number; empty for a group without a name. Group 0 is the whole match.
@@ -24,7 +26,9 @@ struct RegexpParser {
         guard let text = String(validating: bytes, as: UTF8.self) else {
             throw RegexpError("the regular expression is not valid UTF-8; save it as UTF-8 text")
         }
-        pattern = Array(text.unicodeScalars)
+        let scalars = Array(text.unicodeScalars)
+        pattern = scalars
+        lastClassNameEnd = scalars.indices.dropLast().last { scalars[$0] == ":" && scalars[$0 + 1] == "]" } ?? 0
     }
 
     mutating func parse() throws(RegexpError) -> RegexpNode {

@@ -1,6 +1,7 @@
 /// A pattern in PCRE2's syntax. No character of the user's pattern is copied into it, so none can have a meaning that only PCRE2 knows.
 struct RegexpTranslation {
-    private(set) var pattern = ""
+    /// The callout with the number 1 runs at each position where a match is tried.
+    private(set) var pattern = "(*LF)(?C1)"
     /// PCRE2's number of each of the user's groups. The translation has more groups.
     private(set) var groupNumbers = [0]
     private var groupCount = 0

@@ -37,7 +37,9 @@ import Glibc
         var failure: Int32 = 0
         var place = 0
         let bytes = Array(pattern.utf8)
-        guard let code = unsafe pcre2_compile_8(bytes + [0], bytes.count, PCRE2_UTF, &failure, &place, nil) else {
+        // A repeat that PCRE2 makes possessive reads any number of characters in one step, so the limit on steps would not bound the time.
+        let options = PCRE2_UTF | PCRE2_NO_AUTO_POSSESS
+        guard let code = unsafe pcre2_compile_8(bytes + [0], bytes.count, options, &failure, &place, nil) else {
             if failure == PCRE2_ERROR_UNKNOWN_UNICODE_PROPERTY { throw RegexpError("the regular expression has an \(RegexpParser.unknownProperty)") }
             throw RegexpError("the regular expression is too large or too deeply nested; shorten it, or use smaller repeat counts")
         }

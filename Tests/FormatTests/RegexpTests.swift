@@ -70,6 +70,7 @@ import Testing
         let letters = [UInt8](repeating: 0x61, count: 100_000)
         #expect(try failure { try Regexp(bytes("(a+)+$")).matches(letters.prefix(50) + [0x21]) }.contains("steps"))
         #expect(try failure { try Regexp(bytes("a")).replaceAll(letters, with: letters) }.contains("64 MiB"))
+        #expect(try failure { try Regexp(bytes(#"^.*[a-z]+\d"#)).matches(letters) }.contains("steps"))
         let quadratic = try Regexp(bytes(#"\w+\d"#))
         quadratic.millisecondsMax = 20
         #expect(try failure { try quadratic.matches(letters) }.contains("20 ms"))

@@ -9,7 +9,7 @@ enum DataFunctions {
         all["map"] = GoFunction(rest: .any, body: map)
         all["dict"] = all["map"]
         all["list"] = GoFunction(rest: .any) { .list(GoList($0)) }
-        all["append"] = GoFunction(.list(of: GoList.anyElement), .any) { .list(GoList($0[0].elements + [$0[1]])) }
+        all["append"] = GoFunction(.list(of: GoList.anyElement), .any) { .list(GoList($0[0].asList, appending: $0[1])) }
         all["hasKey"] = GoFunction(.map, .string) { .bool($0[0].entries[$0[1].bytes] != nil) }
         all["keys"] = GoFunction(.map) { .strings(sortedKeys($0[0])) }
         all["values"] = GoFunction(.map) { arguments in .list(GoList(sortedKeys(arguments[0]).compactMap { arguments[0].entries[$0] })) }
@@ -78,8 +78,7 @@ enum DataFunctions {
     private static func sorting(_ elementType: String, by length: @escaping (GoValue) -> Int) -> GoFunction {
         GoFunction(.list(of: elementType)) { arguments in
             let sorted = arguments[0].elements.map { (length: length($0), element: $0) }.sorted { $0.length < $1.length }
-            let isNil = if case .list(let list) = arguments[0] { list.isNil } else { false }
-            return .list(GoList(sorted.map(\.element), of: elementType, isNil: isNil))
+            return .list(GoList(sorted.map(\.element), of: elementType, isNil: arguments[0].asList.isNil))
         }
     }
 }

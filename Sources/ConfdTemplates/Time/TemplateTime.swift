@@ -26,7 +26,7 @@ struct TemplateTime: GoObject {
         self.seconds = seconds + nanoseconds / Self.second - (nanoseconds % Self.second < 0 ? 1 : 0)
         self.isUTC = isUTC
         var (instant, parts) = unsafe (self.seconds, tm())
-        let isLocal = !isUTC && Self.hasLocalZone
+        let isLocal = !isUTC && Self.localZone != nil
         _ = unsafe isLocal ? localtime_r(&instant, &parts) : gmtime_r(&instant, &parts)
         (year, month, day) = unsafe (Int(parts.tm_year) + 1900, Int(parts.tm_mon) + 1, Int(parts.tm_mday))
         (hour, minute, secondOfMinute) = unsafe (Int(parts.tm_hour), Int(parts.tm_min), Int(parts.tm_sec))
@@ -34,11 +34,11 @@ struct TemplateTime: GoObject {
         zoneName = unsafe isLocal ? String(cString: parts.tm_zone) : "UTC"
     }
 
-    /// If TZ names a zone that is not installed, Go takes UTC. The C library would take UTC too, but under a part of that name.
-    private static let hasLocalZone: Bool = {
-        guard let variable = HostFunctions.variable(Array("TZ".utf8)) else { return true }
+    /// Nil if TZ names a zone that is not installed. Go then takes UTC. The C library would too, but under a part of that name.
+    private static let localZone: String? = {
+        guard let variable = HostFunctions.variable(Array("TZ".utf8)) else { return "Local" }
         let name = String(decoding: variable.drop { $0 == UInt8(ascii: ":") }, as: UTF8.self)
-        return name.contains(where: \.isNumber) || Files.stamp(name.hasPrefix("/") ? name : "/usr/share/zoneinfo/" + name) != nil
+        return name.contains(where: \.isNumber) || Files.stamp(name.hasPrefix("/") ? name : "/usr/share/zoneinfo/" + name) != nil ? name : nil
     }()
 
     var typeName: String { Self.typeName }
@@ -79,7 +79,7 @@ struct TemplateTime: GoObject {
         case "UnixMicro": .integer(seconds * 1_000_000 + nanosecond / 1000, .int64)
         case "UnixNano": .integer(Int(truncatingIfNeeded: total), .int64)
         case "UTC", "Local": .object(TemplateTime(seconds: seconds, nanoseconds: nanosecond, isUTC: name == "UTC"))
-        case "Location": .text(isUTC ? "UTC" : "Local")
+        case "Location": .text(isUTC ? "UTC" : Self.localZone ?? "UTC")
         case "IsZero": .bool(seconds == -Self.epochSeconds && nanosecond == 0)
         default: nil
         }

@@ -13,7 +13,7 @@ package final class GoList {
     let nesting: Int
 
     package init(_ elements: [GoValue], of elementType: String = anyElement, name: String? = nil, isNil: Bool = false) {
-        self.elements = elements.contains(where: \.isAbsent) ? elements.map(\.stored) : elements
+        self.elements = elements.contains { $0.isAbsent } ? elements.map { $0.stored } : elements
         self.elementType = elementType
         self.name = name
         self.isNil = isNil
@@ -21,6 +21,14 @@ package final class GoList {
         for element in elements { (bytes, deepest) = (bytes + element.footprintBytes, max(deepest, element.nesting)) }
         footprintBytes = bytes
         nesting = deepest + 1
+    }
+
+    /// A list of any values with one more at its end. It does not measure the others again, since templates append in loops.
+    package init(_ list: GoList, appending element: GoValue) {
+        elements = list.elements + [element.stored]
+        (elementType, name, isNil) = (Self.anyElement, nil, false)
+        footprintBytes = list.footprintBytes + element.footprintBytes
+        nesting = max(list.nesting, element.nesting + 1)
     }
 
     /// A list of the same type.

@@ -71,7 +71,8 @@ package enum GoValue {
 
     package var bytes: [UInt8] { if case .string(let bytes) = self { bytes } else { [] } }
     package var number: Int { asInteger ?? 0 }
-    package var elements: [GoValue] { if case .list(let list) = self { list.elements } else { [] } }
+    package var asList: GoList { if case .list(let list) = self { list } else { GoList([]) } }
+    package var elements: [GoValue] { asList.elements }
     package var entries: [[UInt8]: GoValue] { if case .map(let map) = self { map.entries } else { [:] } }
 
     // MARK: Sizes, for the limits

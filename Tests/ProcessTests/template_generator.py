@@ -185,8 +185,10 @@ class Generator:
         self.defined, text = [], ""
         for name in self.random.sample(["t", "u", "t"], self.pick(0, 0, 0, 1, 2)):
             opening = self.pick(f'define "{name}"', f"block `{name}` {self.pipeline('string', 0)}")
-            text += self.action(opening) + (self.nodes(1) if self.chance(0.8) else " ") + self.action("end")
-            self.defined.append(name)
+            is_blank = self.chance(0.2)
+            text += self.action(opening) + (" " if is_blank else self.nodes(1)) + self.action("end")
+            # A blank definition can be replaced by one that calls itself, and Go takes minutes to unwind endless recursion in a loop.
+            self.defined += [] if is_blank else [name]
         return text + self.nodes(2)
 
     def damaged(self) -> str:

@@ -61,6 +61,7 @@ SCENARIOS = {
         "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#audit-log",
     ],
     "discovery": [SETTINGS, "discovery.md#with-a-token", voters(3)],
+    "configuration files": [*CLUSTER, "confd.md#a-first-file"],
     "metadata": [*CLUSTER, "metad.md#start-it", "metad.md#wait-for-a-change", "metad.md#access-rules"],
     "from etcd and back": [
         "m1,m2,m3$ ln -sf /srv/go/etcd /usr/local/bin/etcd", *CLUSTER, "upgrades.md#from-etcd", ALL_HAVE_THE_KEY,

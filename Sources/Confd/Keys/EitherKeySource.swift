@@ -4,7 +4,7 @@ import EtcdPlatform
 ///
 /// Decides for the API that has keys of the resources, once. If both have, it refuses to guess. While neither has, it watches both.
 final class EitherKeySource: KeySource {
-    private typealias Outcome = Result<KeysReading, ConfdError>
+    private typealias Finding = Result<Bool, ConfdError>
 
     private let v2: HTTPKeySource
     private let v3: V3KeySource
@@ -35,12 +35,16 @@ final class EitherKeySource: KeySource {
             if case .failure(let error) = old, error.description.hasSuffix(TreeDialect.notServed) {
                 return choose(v3, because: "the nodes do not serve the v2 API", wanted, done)
             }
-            v3.read(all) { [self] new in decide(old, new, wanted, isRepeated: isRepeated, done) }
+            v3.read(all) { [self] new in
+                // An empty directory is a sign of use too.
+                let isInV2 = old.map { found in !found.entries.isEmpty || all.contains { $0 != KeysPath("/") && !found.absent.contains($0) } }
+                decide(isInV2, new.map { !$0.entries.isEmpty }, wanted, isRepeated: isRepeated, done)
+            }
         }
     }
 
-    private func decide(_ old: Outcome, _ new: Outcome, _ wanted: [KeysPath], isRepeated: Bool, _ done: @escaping Done) {
-        switch (old.map { !$0.entries.isEmpty }, new.map { !$0.entries.isEmpty }) {
+    private func decide(_ isInV2: Finding, _ isInV3: Finding, _ wanted: [KeysPath], isRepeated: Bool, _ done: @escaping Done) {
+        switch (isInV2, isInV3) {
         case (.success(true), .success(false)): choose(v2, because: "only the v2 API has keys of the resources", wanted, done)
         case (.success(false), .success(true)): choose(v3, because: "only the v3 API has keys of the resources", wanted, done)
         case (.success(true), .success(true)): done(Self.undecided("both the v2 API and the v3 API have keys of the resources"))
@@ -65,7 +69,7 @@ final class EitherKeySource: KeySource {
         }
     }
 
-    private static func undecided(_ reason: String) -> Outcome {
+    private static func undecided(_ reason: String) -> Result<KeysReading, ConfdError> {
         .failure(ConfdError("the backend etcd can mean two key spaces, and \(reason); give --backend etcdv2 or --backend etcdv3"))
     }
 
@@ -75,6 +79,7 @@ final class EitherKeySource: KeySource {
             if isSure { logger.info(text, ["reason": .string(reason)]) } else { logger.warn(text, ["reason": .string(reason)]) }
             chosen = source
             use(paths, listener: listener)
+            if source === v2 { v3.close() }
         }
         read(wanted, done)
     }

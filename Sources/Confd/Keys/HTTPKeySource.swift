@@ -85,7 +85,9 @@ final class HTTPKeySource: KeySource {
     func fetch(_ path: KeysPath, isWhole: Bool = true, by other: PooledHTTPClient? = nil, tried: Int = 0, _ done: @escaping Done) {
         guard !nodes.isEmpty else { return done(.failure(ConfdError("no node has an address for HTTP"))) }
         let position = preferred
-        send(dialect.read(path, isWhole: isWhole), by: other ?? client, limit: settings.requestTimeout) { [self] answer in
+        // A node that hangs must leave time for the others.
+        let limit = tried + 1 < nodes.count ? min(settings.dialTimeout, settings.requestTimeout) : settings.requestTimeout
+        send(dialect.read(path, isWhole: isWhole), by: other ?? client, limit: limit) { [self] answer in
             do throws(ConfdError) { done(.success(try dialect.reading(of: path, try answer.mapError { ConfdError($0) }.get()))) } catch {
                 preferred = (position + 1) % nodes.count
                 guard tried + 1 == nodes.count else { return fetch(path, isWhole: isWhole, by: other, tried: tried + 1, done) }

@@ -14,7 +14,7 @@ final class TreePoll {
     private var version: Int64?
 
     /// So long can a node that hangs keep a change from being seen.
-    private static let waitMax = Interval.seconds(30)
+    private static let waitMax = Interval.seconds(10)
 
     init(_ source: HTTPKeySource, _ path: KeysPath, _ listener: KeysListener) {
         (self.source, self.path, self.listener) = (source, path, listener)

@@ -97,14 +97,17 @@ final class V3KeySource: KeySource {
         // Each mirror asks the cluster whether it is up to date: together at most 20 times a second.
         let pause = max(.seconds(1), Interval.milliseconds(50).scaled(by: Int64(paths.count)))
         for path in paths where mirrors[path] == nil {
+            let notice = { (events: [Mvccpb.Event]) in if events.contains(where: { path.contains($0.kv?.key ?? []) }) { listener.changed(path) } }
             mirrors[path] = RangeMirror(channel, path.range, confirmEvery: pause) { [unowned self] update in
                 switch update {
                 case .loaded: listener.changed(path)
-                case .changed(let events, _): if events.contains(where: { path.contains($0.kv?.key ?? []) }) { listener.changed(path) }
+                case .changed(let events, _): notice(events)
                 case .confirmed: listener.health(nil)
                 case .failed(let error): listener.health(failure(channel.hasMember ? error.description : channel.unavailableText))
                 }
             }
+            // A read may have seen a key that has come and gone.
+            mirrors[path]?.onOvertaken = notice
         }
     }
 }

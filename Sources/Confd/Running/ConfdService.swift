@@ -1,4 +1,5 @@
 import Glibc
+import CEtcdSystem
 import CommandLine
 import ConfdTemplates
 import EtcdBase
@@ -150,6 +151,7 @@ final class ConfdService {
             isReady = false
             loadAgain()
         case SIGHUP where context.application?.isRunning == true: context.application?.send(signal)
+        case SIGHUP where csystem_ignores_hangups() != 0: break
         case SIGTERM, SIGINT, SIGHUP: shutDown(signal)
         case SIGQUIT where context.application?.isRunning != true: shutDown(signal)
         default: context.application?.send(signal)

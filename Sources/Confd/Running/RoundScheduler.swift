@@ -38,13 +38,15 @@ final class RoundScheduler {
     /// Makes these the resources, and has all of them run.
     func replace(_ resources: [(resource: TemplateResource, backend: KeyBackend)]) {
         let (earlierJobs, earlierReloads, now) = (Dictionary(jobs.map { ($0.resource.path, $0) }) { $1 }, reloads, Clock.now)
-        (reloads, round) = ([], [])
+        reloads = []
         jobs = resources.map { resource, backend in
             let job = earlierJobs[resource.path] ?? ResourceJob(resource, backend)
             (job.resource, job.backend, job.reload) = (resource, backend, reload(for: resource, earlier: earlierReloads))
             job.force(at: now)
             return job
         }
+        // A round that began again would never reach its last resources if it takes longer than the interval.
+        round.removeAll { waiting in !jobs.contains { $0 === waiting } }
         advanceSoon()
     }
 

@@ -10,7 +10,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 NAME = "etcd-swift"
 SUITE = ROOT / ".build/dist/etcd-suite"
-# Without the names `confd` and `metad`, to which the executable also answers: a user may have the originals, and an installation must not replace them.
+# The executable also answers to `confd` and `metad`. Those names are not installed, so that they never replace the originals of a user.
 PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy", "etcd-confd", "etcd-metad")
 
 

@@ -10,7 +10,8 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 NAME = "etcd-swift"
 SUITE = ROOT / ".build/dist/etcd-suite"
-PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy")
+# The executable also answers to `confd` and `metad`. Those names are not installed, so that they never replace the originals of a user.
+PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy", "etcd-confd", "etcd-metad")
 
 
 def output(*command: str | pathlib.Path) -> str:

@@ -131,6 +131,9 @@ package struct JSONReader: ~Copyable {
     /// Whether the next value is a string.
     package mutating func isAtString() throws(JSONError) -> Bool { try peek() == UInt8(ascii: "\"") }
 
+    /// The first byte of the next value, which tells its kind; nil at the end of the text.
+    package mutating func upcoming() -> UInt8? { try? peek() }
+
     /// Skips the next value.
     package mutating func skip() throws(JSONError) { try skipValue() }
 

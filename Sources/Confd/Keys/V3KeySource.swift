@@ -1,0 +1,113 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+
+/// Keys from etcd's v3 API. Each read is linearizable, and has one revision however many transactions it takes. Loop's thread.
+final class V3KeySource: KeySource {
+    private let channel: Channel
+    private let settings: BackendSettings
+    /// Since when reads have found no connection.
+    private var unreachableSince: Instant?
+    private var mirrors: [KeysPath: RangeMirror] = [:]
+    /// The default of --max-txn-ops, until a member refuses so many.
+    private var rangesMax = 128
+
+    init(_ loop: EventLoop, _ settings: BackendSettings) throws(ConfdError) {
+        var configuration = ClientConfiguration(endpoints: settings.nodes.map { Endpoint($0) })
+        for endpoint in configuration.endpoints where settings.kind == .etcdv3 {
+            if case .malformed(let reason) = endpoint.place {
+                throw ConfdError("the node \(endpoint) is not host:port or a URL with a port: \(reason)")
+            }
+        }
+        (configuration.user, configuration.password) = (settings.user, settings.password)
+        configuration.security = settings.security
+        configuration.dialer = try settings.dialer(application: "h2")
+        configuration.dialTimeout = settings.dialTimeout.seconds
+        channel = Channel(loop, configuration)
+        self.settings = settings
+        channel.onReady = { [unowned self] _ in unreachableSince = nil }
+    }
+
+    func close() { channel.close() }
+
+    func read(_ paths: [KeysPath], _ done: @escaping Done) {
+        read(paths, patience: min(.seconds(2), settings.dialTimeout), deadline: Clock.now + settings.requestTimeout, done)
+    }
+
+    /// After `patience` it begins again, which takes it to another member than one that hangs.
+    private func read(_ paths: [KeysPath], patience: Interval, deadline: Instant, _ done: @escaping Done) {
+        let began = Clock.now
+        unreachableSince = channel.hasMember ? nil : unreachableSince ?? began
+        let giveUp = unreachableSince.map { $0 + settings.dialTimeout } ?? deadline
+        guard began < min(giveUp, deadline) else { return done(.failure(failure(channel.hasMember ? "no answer in time" : channel.unavailableText))) }
+        collect(paths[...], into: KeysReading(), deadline: min(began + patience, giveUp, deadline)) { [self] outcome in
+            switch outcome {
+            case .success(let reading):
+                unreachableSince = nil
+                done(.success(reading))
+            case .failure(let error) where error.isTimeout || error.isCompacted || (error.isUnavailable && Clock.now >= began + patience):
+                read(paths, patience: patience.scaled(by: 2), deadline: deadline, done)
+            case .failure(let error): done(.failure(failure(error.description)))
+            }
+        }
+    }
+
+    /// The first transaction gives the revision for the others.
+    private func collect(
+        _ paths: ArraySlice<KeysPath>, into reading: KeysReading, deadline: Instant, _ done: @escaping (Result<KeysReading, ClientError>) -> Void
+    ) {
+        guard !paths.isEmpty else { return done(.success(reading)) }
+        let batch = paths.prefix(rangesMax)
+        var options = GetOptions()
+        options.revision = reading.revision
+        let request = Etcdserverpb.TxnRequest.with { $0.success = batch.map { Operation.get($0.range, options).message } }
+        channel.unary(.repeatableTxn, request.encoded(), deadline: deadline) { [self] outcome in
+            do throws(ClientError) {
+                let more = Self.adding(try Etcdserverpb.TxnResponse(answer: outcome), for: batch, to: reading)
+                collect(paths[batch.endIndex...], into: more, deadline: deadline, done)
+            } catch {
+                guard error.known == .tooManyOps, batch.count > 1 else { return done(.failure(error)) }
+                rangesMax = batch.count / 2
+                collect(paths, into: reading, deadline: deadline, done)
+            }
+        }
+    }
+
+    private static func adding(_ response: Etcdserverpb.TxnResponse, for paths: ArraySlice<KeysPath>, to reading: KeysReading) -> KeysReading {
+        var reading = reading
+        if reading.revision == 0 { reading.revision = response.header?.revision ?? 0 }
+        for (path, result) in zip(paths, response.responses) {
+            guard case .responseRange(let range)? = result.response else { continue }
+            for pair in range.kvs where path.contains(pair.key) {
+                reading.entries.append(KeysReading.Entry(key: pair.key, value: pair.value, revision: pair.modRevision))
+            }
+        }
+        return reading
+    }
+
+    private func failure(_ reason: String) -> ConfdError {
+        ConfdError("the v3 API at \(settings.nodes.joined(separator: ",")): \(reason)")
+    }
+
+    func use(_ paths: Set<KeysPath>, listener: KeysListener?) {
+        for path in mirrors.keys where listener == nil || !paths.contains(path) { mirrors.removeValue(forKey: path)?.cancel() }
+        guard let listener else { return }
+        // Each mirror asks the cluster whether it is up to date: together at most 20 times a second.
+        let pause = max(.seconds(1), Interval.milliseconds(50).scaled(by: Int64(paths.count)))
+        for path in paths where mirrors[path] == nil {
+            let notice = { (events: [Mvccpb.Event]) in if events.contains(where: { path.contains($0.kv?.key ?? []) }) { listener.changed(path) } }
+            mirrors[path] = RangeMirror(channel, path.range, confirmEvery: pause) { [unowned self] update in
+                switch update {
+                case .loaded: listener.changed(path)
+                case .changed(let events, _): notice(events)
+                case .confirmed: listener.health(nil)
+                case .failed(let error): listener.health(failure(channel.hasMember ? error.description : channel.unavailableText))
+                }
+            }
+            // A read may have seen a key that has come and gone.
+            mirrors[path]?.onOvertaken = notice
+        }
+    }
+}

@@ -128,9 +128,6 @@ package struct JSONReader: ~Copyable {
         return string(name)
     }
 
-    /// Whether the next value is a string.
-    package mutating func isAtString() throws(JSONError) -> Bool { try peek() == UInt8(ascii: "\"") }
-
     /// The first byte of the next value, which tells its kind; nil at the end of the text.
     package mutating func upcoming() -> UInt8? { try? peek() }
 

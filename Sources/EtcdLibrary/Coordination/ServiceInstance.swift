@@ -58,7 +58,7 @@ extension ServiceInstance {
         guard try reader.beginObject() else { return nil }
         var strings: [String: String] = [:]
         while let name = try reader.nextMember() {
-            if try reader.isAtString() { strings[name] = try reader.string() } else { try reader.skip() }
+            if reader.upcoming() == UInt8(ascii: "\"") { strings[name] = try reader.string() } else { try reader.skip() }
         }
         return strings
     }

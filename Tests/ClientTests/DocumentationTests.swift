@@ -1,11 +1,12 @@
 import Foundation
 import Testing
 
-/// `EtcdClientCore` is what programs are written against: its public symbols say what they mean.
+/// `Etcd` and `EtcdClientCore` are what programs are written against: their public symbols say what they mean.
 @Suite struct DocumentationTests {
-    @Test func `every public symbol of the client has a comment of its own`() throws {
+    @Test(arguments: ["EtcdLibrary", "EtcdClientCore"])
+    func `every public symbol of the client has a comment of its own`(name: String) throws {
         let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        let folder = root.appendingPathComponent("Sources/EtcdClientCore")
+        let folder = root.appendingPathComponent("Sources/\(name)")
         let files = try FileManager.default.subpathsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".swift") }
         #expect(files.count > 10)
         for file in files {

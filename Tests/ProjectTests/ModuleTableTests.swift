@@ -40,7 +40,7 @@ import Testing
     }
 
     @Test func `a client brings no module along whose name another package may have`() throws {
-        let modules = try needed(by: "EtcdClientCore")
+        let modules = try needed(by: "Etcd")
         #expect(modules.filter { !$0.hasPrefix("Etcd") && !$0.hasPrefix("CEtcd") }.isEmpty)
         // The modules of every declared product count as brought along.
         let manifest = try String(contentsOf: table.root.appending(path: "Package.swift"), encoding: .utf8)
@@ -48,7 +48,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("EtcdPlatform", "EtcdWire"), ("EtcdClientCore", "CLMDB"), ("Service", "CLMDB"), ("Proxy", "CLMDB"), ("BackupService", "Member"),
+        ("EtcdPlatform", "EtcdWire"), ("Etcd", "CLMDB"), ("Service", "CLMDB"), ("Proxy", "CLMDB"), ("BackupService", "Member"),
         ("BackupService", "EtcdutlCommands"), ("CommandLine", "MemberFlags"), ("Replica", "EtcdPlatform"), ("Simulation", "EtcdPlatform"),
         ("EtcdCoordination", "EtcdPlatform"),
     ])
@@ -90,7 +90,7 @@ import Testing
     }
 
     @Test func `only the client has public declarations`() {
-        for file in table.files where file.module != "EtcdClientCore" && !table.executables.contains(where: { $0.name == file.module }) {
+        for file in table.files where !["Etcd", "EtcdClientCore"].contains(file.module) && !table.executables.contains(where: { $0.name == file.module }) {
             for (number, line) in file.lines.enumerated() where line.contains("public ") {
                 let declares = line.firstMatch(of: #/^\s*(?:@\S+ +)*public /#) != nil
                 #expect(!declares, "\(file.path):\(number + 1): \(line)")
@@ -112,6 +112,8 @@ import Testing
         var modules: [String: Set<String>] = [:]
         for file in table.files where !file.path.contains("/Generated/") {
             for line in file.lines where line.utf8.first.map({ $0 > 0x60 }) ?? false {
+                // The library's public types have the names that its users expect. No module imports it, and inside it they hide the others.
+                if file.module == "Etcd", line.hasPrefix("public ") { continue }
                 guard let match = line.prefixMatch(of: declaration), !line.contains("private ") else { continue }
                 modules[String(match.1), default: []].insert(file.module)
             }

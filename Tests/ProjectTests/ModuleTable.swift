@@ -65,7 +65,8 @@ struct ModuleTable {
                     guard line.utf8.count < 200, line.contains("import "), let match = line.firstMatch(of: importLine) else { return nil }
                     return (number + 1, String(match.1))
                 }
-                files.append(SourceFile(module: module == "EtcdLibrary" ? "Etcd" : module, path: "Sources/\(module)/\(path)", lines: lines, imports: imports))
+                files.append(
+                    SourceFile(module: module == "EtcdLibrary" ? "Etcd" : module, path: "Sources/\(module)/\(path)", lines: lines, imports: imports))
             }
         }
         return files.sorted { $0.path < $1.path }

@@ -90,7 +90,8 @@ import Testing
     }
 
     @Test func `only the client has public declarations`() {
-        for file in table.files where !["Etcd", "EtcdClientCore"].contains(file.module) && !table.executables.contains(where: { $0.name == file.module }) {
+        for file in table.files
+        where !["Etcd", "EtcdClientCore"].contains(file.module) && !table.executables.contains(where: { $0.name == file.module }) {
             for (number, line) in file.lines.enumerated() where line.contains("public ") {
                 let declares = line.firstMatch(of: #/^\s*(?:@\S+ +)*public /#) != nil
                 #expect(!declares, "\(file.path):\(number + 1): \(line)")

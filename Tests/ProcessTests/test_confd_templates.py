@@ -14,6 +14,7 @@ import subprocess
 
 import pytest
 import yaml
+
 from etcdtest import paths
 from etcdtest.dns import Names
 from etcdtest.pair import SEED
@@ -54,7 +55,8 @@ class Confd:
             (self.directory / "templates" / name).write_bytes(encoded(text))
         outputs = [self.directory / "out" / str(number) for number in range(len(templates))]
         for output in outputs:
-            (self.directory / "conf.d" / f"{output.name}.toml").write_text(f'[template]\nsrc = "{output.name}.tmpl"\ndest = "{output}"\nkeys = ["/"]\n')
+            resource = f'[template]\nsrc = "{output.name}.tmpl"\ndest = "{output}"\nkeys = ["/"]\n'
+            (self.directory / "conf.d" / f"{output.name}.toml").write_text(resource)
         words = [*prefix, paths.CONFD, "-onetime", "-backend", "etcdv3", "-node", self.member.address, "-confdir", self.directory, *flags]
         run = subprocess.run(words, env=os.environ | (environment or {}), stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.log = run.stdout.decode(errors="replace")

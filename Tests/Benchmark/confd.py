@@ -66,7 +66,8 @@ def one_round(program: pathlib.Path, puts: int, keys: int) -> dict[str, list[flo
             contents = file.read_bytes()
             assert f"=change-{number}\n".encode() in contents
             time.sleep(0.01)
-            for row, seconds in zip(times.values(), (replaced - began, answered - began, plain_replacement(confd.directory / "floor", contents)), strict=True):
+            floor = plain_replacement(confd.directory / "floor", contents)
+            for row, seconds in zip(times.values(), (replaced - began, answered - began, floor), strict=True):
                 row.append(seconds)
         os.close(events)
         return times

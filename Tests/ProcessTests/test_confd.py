@@ -37,8 +37,9 @@ def test_a_resource_sees_whole_path_components_without_its_prefix(confd, keys):
 
 @ours_only
 @pytest.mark.parametrize("form", [
-    "-onetime -backend etcdv3 -node NODE", "--onetime=true --backend=etcdv3 -node=http://NODE -basic-auth=false", "-onetime -backend etcd -node http://NODE",
-    "-onetime true -node NODE -log-level warning -app-id x", "--onetime etcd --node NODE --no-template-cache --read-timeout 2s", "etcd -n NODE --onetime"])
+    "-onetime -backend etcdv3 -node NODE", "--onetime=true --backend=etcdv3 -node=http://NODE -basic-auth=false",
+    "-onetime -backend etcd -node http://NODE", "-onetime true -node NODE -log-level warning -app-id x",
+    "--onetime etcd --node NODE --no-template-cache --read-timeout 2s", "etcd -n NODE --onetime"])
 def test_the_command_lines_of_the_originals_work(confd, keys, form):
     keys.put("/a", "1")
     file = confd.resource("a", VALUE, prefix=keys.root, keys=["/a"])
@@ -358,9 +359,11 @@ def test_noop_prints_a_diff_that_patch_accepts_and_changes_nothing(confd):
 
 @ours_only
 @pytest.mark.parametrize("form, good, bad", [
-    ("json", '{"a": [1, "x"]}\n', ['{"a":\n VALUE}', "{}\n{}", '["VALUE",\n]']), ("yaml", "a: 1\n---\n- b\n", ["a: 1\nb: VALUE: x", "---\n--- [VALUE}"]),
+    ("json", '{"a": [1, "x"]}\n', ['{"a":\n VALUE}', "{}\n{}", '["VALUE",\n]']),
+    ("yaml", "a: 1\n---\n- b\n", ["a: 1\nb: VALUE: x", "---\n--- [VALUE}"]),
     ("toml", "[a]\nb = 1\n", ["[a]\nb = VALUE"]),
-    ("xml", '<?xml version="1.0"?><!-- < --><a b="&lt;"><c/>&#x41;<![CDATA[&]]></a>', ["<a>\n</VALUE>", "<a>\n&VALUE</a>", "\n<a b=VALUE/>", "\n<a>"])])
+    ("xml", '<?xml version="1.0"?><!-- < --><a b="&lt;"><c/>&#x41;<![CDATA[&]]></a>',
+     ["<a>\n</VALUE>", "<a>\n&VALUE</a>", "\n<a b=VALUE/>", "\n<a>"])])
 def test_output_format_refuses_a_result_without_quoting_it(confd, keys, form, good, bad):
     keys.put("/a", SECRET)
     file = confd.resource("a", good, keys=["/a"], output_format=form)

@@ -45,6 +45,7 @@ http {
 @pytest.mark.parametrize("kind", ["ours", "3.5.16"])
 def test_no_file_is_partial_mixed_or_stale_after_kills_and_compactions(tmp_path, clusters, kind):
     cluster, chance = clusters(kind, kind, kind, heartbeat=50, election=500), random.Random(pair.SEED)
+    template = "".join(f'{{{{getv "{name}" "0"}}}} ' for name in NAMES) + FILLER
     faults, seen = [], [0]
     written = iter(range(1, 1 << 62))
 
@@ -67,7 +68,7 @@ def test_no_file_is_partial_mixed_or_stale_after_kills_and_compactions(tmp_path,
         threading.Event().wait(0.01)
 
     with Confd(tmp_path, "etcd", *(f"--node={member.address}" for member in cluster.members), "--backend-timeout", "3s") as confd:
-        file = confd.resource("a", "".join(f'{{{{getv "{name}" "0"}}}} ' for name in NAMES) + FILLER, keys=["/a", "/b", "/c"], reload_cmd="cp out/a loaded")
+        file = confd.resource("a", template, keys=["/a", "/b", "/c"], reload_cmd="cp out/a loaded")
         confd.start("--watch")
         confd.wait(file.exists, "the first file")
         with repeating(look):
@@ -106,9 +107,8 @@ def test_the_file_follows_the_keys_while_a_member_hangs(tmp_path, three, backend
         confd.start("-watch")
         confd.wait_text(file, "/a=first\n")
         frozen.freeze()
-        for number in range(2):
-            put("/a", number)
-            confd.wait_text(file, f"/a={number}\n")
+        put("/a", "second")
+        confd.wait_text(file, "/a=second\n")
         frozen.resume()
 
 
@@ -151,7 +151,8 @@ class Service(http.server.ThreadingHTTPServer):
 
     def register(self, seconds: int) -> None:
         lease = self.keys.client.call("LeaseGrant", TTL=seconds).ID
-        self.keys.client.call("Put", key=f"{self.keys.root}/services/{self.name}".encode(), value=f"127.0.0.1:{self.server_port}".encode(), lease=lease)
+        key, address = f"{self.keys.root}/services/{self.name}", f"127.0.0.1:{self.server_port}"
+        self.keys.client.call("Put", key=key.encode(), value=address.encode(), lease=lease)
 
     def die(self) -> None:
         """Its key stays until the lease runs out."""

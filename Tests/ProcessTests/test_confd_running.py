@@ -1,6 +1,7 @@
 """`etcd-confd` as a service: watches, retries, time limits, signals, monitoring, and the application as its child."""
 # ruff: noqa: F811
 
+import itertools
 import json
 import os
 import pathlib
@@ -57,7 +58,7 @@ def test_a_watch_follows_the_keys(confd, keys, backend):
         put("/application", number)
         put("/app/a", number)
         confd.wait_text(file, f"/app/a={number}\n")
-    confd.wait_log("reloaded", 4)
+        confd.wait_log("reloaded", number + 1)
     assert confd.stop() == 0 and (confd.directory / "ran").read_text() == "\n" * 4
 
 
@@ -92,7 +93,8 @@ def test_a_file_is_of_one_moment_across_keys_of_the_v2_api(confd, keys):
     between = [f"/m{number}" for number in range(8)]
     for name in ["/a", "/z", *between]:
         keys.put_v2(name, 0)
-    confd.resource("a", '{{sub (atoi (getv "/a")) (atoi (getv "/z"))}} {{getv "/a"}}\n', keys=["/a", "/z", *between], check_cmd="cat {{.src}} >> seen")
+    template = '{{sub (atoi (getv "/a")) (atoi (getv "/z"))}} {{getv "/a"}}\n'
+    confd.resource("a", template, keys=["/a", "/z", *between], check_cmd="cat {{.src}} >> seen")
     with repeating(step):
         confd.start("-watch", "-backend", "etcdv2", "-debounce-max", "10ms")
         confd.wait_log("wrote the file", 8)
@@ -157,6 +159,18 @@ def test_min_reload_interval_puts_a_reload_off_and_does_not_drop_it(confd, keys)
     confd.wait_log("reloaded", 2)
     first, second = (line.split() for line in (confd.directory / "ran").read_text().splitlines())
     assert float(second[0]) - float(first[0]) >= 1 and second[1] == "late"
+
+
+@ours_only
+def test_by_default_a_burst_causes_at_most_four_reloads_a_second(confd, keys):
+    file = confd.resource("a", VALUE, keys=["/a"], reload_cmd="date +%s.%N >> ran; cp out/a loaded")
+    confd.start("-watch")
+    for number in range(20):
+        keys.put("/a", number)
+        confd.wait_text(file, str(number))
+    confd.wait_text(confd.directory / "loaded", "19")
+    times = [float(line) for line in (confd.directory / "ran").read_text().split()]
+    assert all(later - earlier >= 0.25 for earlier, later in itertools.pairwise(times))
 
 
 @ours_only

@@ -35,6 +35,7 @@ struct ConfdSettings: Sendable {
     let debounce: Interval
     let debounceMax: Interval
     let batchInterval: Interval
+    let reloadIntervalMin: Interval
     private let retryPauses: ClosedRange<Interval>
     let checkTimeout: Interval
     let reloadTimeout: Interval
@@ -96,6 +97,7 @@ struct ConfdSettings: Sendable {
         debounce = try values.duration("debounce")
         debounceMax = try values.duration("debounce-max")
         batchInterval = try values.duration("batch-interval")
+        reloadIntervalMin = try values.duration("min-reload-interval")
         let firstPause = max(try values.duration("retry-base-delay"), .milliseconds(10))
         retryPauses = firstPause...max(firstPause, try values.duration("retry-max-delay"))
         checkTimeout = try values.duration("check-cmd-timeout")

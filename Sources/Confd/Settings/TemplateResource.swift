@@ -105,7 +105,7 @@ struct TemplateResource: Sendable {
         } catch { throw UsageError("\(path): \(error)") }
         checkTimeout = try table.duration("check_cmd_timeout") ?? settings.checkTimeout
         reloadTimeout = try table.duration("reload_cmd_timeout") ?? settings.reloadTimeout
-        reloadIntervalMin = try table.duration("min_reload_interval") ?? .zero
+        reloadIntervalMin = try table.duration("min_reload_interval") ?? settings.reloadIntervalMin
         debounce = try table.duration("debounce") ?? settings.debounce
     }
 }

@@ -294,6 +294,16 @@ def test_owner_and_group_are_names_and_numbers_override_them(confd):
     assert (second.stat().st_uid, second.stat().st_gid) == (1234, 4321)
 
 
+@needs_root
+@ours_only
+def test_an_owner_that_cannot_be_set_gets_a_warning_and_causes_no_further_reload(confd):
+    file = confd.resource("a", "text", uid=1234, reload_cmd="echo >> ran")
+    confd.prefix = ["setpriv", "--bounding-set", "-chown"]
+    for _ in range(2):
+        assert "may not give the file to its owner" in confd.once()
+    assert file.stat().st_uid == 0 and (confd.directory / "ran").read_text() == "\n" and os.listdir(confd.out) == ["a"]
+
+
 @ours_only
 def test_the_target_of_a_link_is_replaced_and_directories_are_made_on_request(confd):
     link = confd.resource("a", "text")

@@ -183,18 +183,20 @@ def test_nginx_is_reconfigured_while_services_come_and_die_and_no_request_fails(
     confd.start("-watch", "-reload-signal", "HUP", "-stop-signal", "QUIT", "--", *words, file)
     confd.wait(lambda: pair.http(f"http://127.0.0.1:{port}/")[0] == 200, "nginx serves")
     with repeating(request):
-        for number in range(1, 7):
+        for number in range(1, 9):
             services.append(Service(keys, f"s{number}"))
             wait_services(services)
-            if number % 3 == 0:
+            if number % 4 == 0:
+                # The first stays, because an old worker of nginx may still take a request with an earlier list.
                 for _ in range(3):
-                    services.pop(0).die()
+                    services.pop(1).die()
                 wait_services(services)
     # The check refuses a value that is no address, and nginx goes on with the last good file.
     good = file.read_text()
     keys.put("/services/bad", "no address")
     confd.wait_log("check_cmd failed")
     request(0)
-    services[0].die()
     assert not failures and file.read_text() == good and "no address" not in confd.log()
     assert confd.stop() == 0
+    for service in services:
+        service.die()

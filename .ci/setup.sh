@@ -21,9 +21,9 @@ build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev 
 # systemd-analyze reads the unit, dnsmasq serves names, curl sends the README's requests, cfssl and easyrsa make certificates as
 # Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, xz unpacks the stored formats,
 # mmdebstrap makes a minimal Debian, systemd-nspawn boots it, groff reads the manual pages, strace makes syncs slow,
-# Go renders templates for comparison, nginx is configured by etcd-confd, and gpg encrypts values for it.
+# Go renders templates for comparison, nginx is configured by etcd-confd, gpg encrypts values for it, and patch applies its diffs.
 test_packages="python3-venv openssl iproute2 nghttp2-client mount util-linux e2fsprogs zsh fish systemd dnsmasq-base curl
-    golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base strace golang-go nginx-light gnupg"
+    golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base strace golang-go nginx-light gnupg patch"
 
 say() { echo "setup: $*"; }
 

@@ -40,9 +40,20 @@ package enum MetadProgram {
         }
     }
 
+    /// Before any thread is started. A signal that is blocked would reach the loop although it is ignored.
+    private static func ignoreHangups() {
+        var hangup = sigset_t()
+        unsafe sigemptyset(&hangup)
+        unsafe sigaddset(&hangup, SIGHUP)
+        signal(SIGHUP, SIG_IGN)
+        unsafe _ = pthread_sigmask(SIG_UNBLOCK, &hangup, nil)
+    }
+
     private static func serve(_ flags: CommandFlags) -> Int32 {
         let settings: MetadSettings
         do throws(UsageError) { settings = try MetadSettings(flags) } catch { return ServiceProgram.refuse(error) }
+        // Users' units send it for a reload, and there is nothing to read again.
+        ignoreHangups()
         let logger = Logger(level: settings.logLevel)
         for warning in settings.warnings { logger.warn(warning) }
         return ServiceProgram.run("the metadata service", logger: logger) { () throws(StartError) in

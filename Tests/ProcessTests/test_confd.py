@@ -442,3 +442,24 @@ def test_simple_commands_work_without_a_shell(confd):
     confd.prefix = ["unshare", "--mount", "sh", "-c", 'mount --bind confd.toml "$(realpath /bin/sh)" && exec "$@"', "sh"]
     assert "the command needs a shell" in confd.once(status=1)
     assert (confd.directory / "a b c").read_text() == (confd.directory / "$d *").read_text() == "text"
+
+
+@ours_only
+def test_a_mode_that_makes_sense_only_in_decimal_is_decimal(confd):
+    modes = {"644": 0o644, "0600": 0o600, "416": 0o640, "420": 0o644, "384": 0o600, "256": 0o400, "755": 0o755, "0416": 0o416}
+    files = {text: confd.resource(text, "text", mode=text) for text in modes}
+    confd.once()
+    assert {text: stat.S_IMODE(file.stat().st_mode) for text, file in files.items()} == modes
+
+
+@needs_root
+@ours_only
+def test_a_user_cannot_point_a_link_at_the_file_of_another(confd):
+    link, target = confd.resource("a", "new", uid=1234), confd.directory / "target"
+    target.write_text("old")
+    link.symlink_to(target)
+    os.lchown(link, 1234, 1234)
+    assert "another user's link" in confd.once(status=1) and target.read_text() == "old"
+    os.chown(target, 1234, 1234)
+    confd.once()
+    assert target.read_text() == "new"

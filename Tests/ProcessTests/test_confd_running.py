@@ -1,6 +1,7 @@
 """`etcd-confd` as a service: watches, retries, time limits, signals, monitoring, and the application as its child."""
 # ruff: noqa: F811
 
+import contextlib
 import itertools
 import json
 import os
@@ -12,11 +13,12 @@ import sys
 import pytest
 
 from confd_fixtures import Keys, confd, etcd, keys, needs_root, new_server, ours_only, repeating  # noqa: F401
-from etcdtest import paths
 from etcdtest.confd import Confd
+from etcdtest.metad import Metad
 from etcdtest.metrics import values
 from etcdtest.pair import http
-from etcdtest.server import Server, free_port
+from etcdtest.relay import Relay
+from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE, throughout
 
 VALUE = '{{getv "/a" "none"}}'
@@ -104,14 +106,9 @@ def test_a_file_is_of_one_moment_across_keys_of_the_v2_api(confd, keys):
 
 @ours_only
 def test_the_backend_metad_follows_what_this_client_may_see(confd, keys):
-    data, manage = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
-
-    class Metad(Server):
-        def arguments(self):
-            return [str(self.binary), "--backend", "etcdv3", "--nodes", keys.server.endpoint, "--prefix", keys.root, "--listen", data,
-                    "--listen_manage", manage]
     keys.put_all({"/nodes/1/name": "one", "/nodes/2/name": "two"})
-    with Metad(paths.METAD, label="metad") as metad:
+    with Metad(keys.server.endpoint, flags=["--prefix", keys.root]) as metad:
+        data, manage = metad.address, f"127.0.0.1:{metad.peer_port}"
         metad.spawn()
         file = confd.resource("a", prefix="/self", keys=["/node", "/absent"], dest=str(confd.out / "made/a"))
         confd.backend = ["-backend", "metad", "-node", f"127.0.0.1:{free_port()}", "-node", data]
@@ -331,3 +328,45 @@ def test_as_process_1_it_reaps_orphans(confd):
     confd.prefix = ["unshare", "--pid", "--fork", "--kill-child"]
     # A process that has ended can be signalled until it is reaped.
     confd.run("-watch", "--", "sh", "-c", "test $PPID = 1 || exit 1; (sleep 0.1 & echo $! > pid); while kill -0 $(cat pid); do sleep 0.05; done")
+
+
+@ours_only
+def test_the_application_starts_although_the_keys_never_stand_still(confd, keys):
+    confd.resource("a", VALUE, keys=["/a"], check_cmd="sleep 0.3")
+    with repeating(lambda number: keys.put("/a", number)):
+        confd.start("-watch", "--", "sh", "-c", "echo $$ > pid; exec sleep 1000")
+        assert is_alive(wait_pid(confd))
+
+
+@ours_only
+def test_a_reload_that_fails_before_the_application_has_started_does_not_keep_it_from_starting(confd):
+    confd.resource("a", "text", reload_cmd="false")
+    assert "--sync-only" in confd.once(status=1)
+    assert confd.run("-onetime", "--", "cat", "out/a").stdout == "text"
+
+
+@ours_only
+def test_a_reload_that_stops_confd_is_repeated_only_once(confd):
+    confd.resource("a", "text", reload_cmd="echo reload >> ran; kill $PPID; sleep 1000")
+    for _ in range(2):
+        confd.run("-watch")
+    confd.once()
+    assert (confd.directory / "ran").read_text() == "reload\n" * 2
+
+
+@ours_only
+def test_a_metad_that_is_cut_off_takes_no_file_back(confd, keys):
+    keys.put("/a", "old")
+    flags = ["--prefix", keys.root, "--group", "cut-off"]
+    with contextlib.closing(Relay(keys.server.client_port)) as relay, Metad(relay.address, flags=flags) as behind:
+        with Metad(keys.server.endpoint, flags=flags) as current:
+            behind.loaded().reach(current.loaded().write("PUT", "/v1/rule", {"127.0.0.1": [{"path": "/", "mode": 1}]}))
+            relay.close()
+            keys.put("/a", "new")
+            confd.wait(lambda: int(behind.get("127.0.0.1", "/a").headers["X-Metad-Age"]) >= 3, "an old mirror")
+            file = confd.resource("a", VALUE, keys=["/a"])
+            confd.backend = ["-backend", "metad", "-node", behind.address, "-node", current.address]
+            confd.start("-watch")
+            confd.wait_text(file, "new")
+        confd.wait_log("metad at")
+        throughout(1, lambda: file.read_text() == "new", "the newer file")

@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import signal
 import socket
 import subprocess
 import time
@@ -11,7 +12,7 @@ import pytest
 from etcdtest import paths
 from etcdtest.metad import JSON, YAML, Metad
 from etcdtest.server import Server
-from etcdtest.waiting import PATIENCE, until
+from etcdtest.waiting import PATIENCE, throughout, until
 
 ONE, TWO, STRANGER = "127.0.0.11", "127.0.0.12", "127.0.0.99"
 NODES = {"nodes": {"1": {"name": "one", "ip": "10.0.0.1"}, "2": {"name": "two", "ip": "10.0.0.2"}}, "secret": "s"}
@@ -321,3 +322,22 @@ def test_answers_that_are_kept_do_not_reach_another_client_or_outlive_a_change(l
     assert [ask(ONE), ask(TWO), ask(ONE)] == ["one", "two", "one"]
     local.write("PUT", f"/v1/mapping/{ONE}/node", "/nodes/2")
     assert ask(ONE) == "two"
+
+
+def test_a_second_spelling_of_a_host_is_refused(metad):
+    for method, path, value in (("PUT", "/v1/mapping", {f"::ffff:{ONE}": {"node": "/secret"}}), ("DELETE", f"/v1/mapping/::ffff:{ONE}", b"")):
+        answer = metad.manage(method, path, value)
+        assert answer.status == 400 and b"is stored as" in answer.body, answer
+
+
+def test_a_key_below_the_rules_of_a_host_does_not_lift_them(member, client):
+    with Metad(member.endpoint, flags=["--prefix", "below", "--group", "below"]) as metad:
+        filled(metad).write("PUT", "/v1/rule", {ONE: [{"path": "/", "mode": 0}]})
+        metad.reach(client.call("Put", key=f"/_metad/rule/below/{ONE}/stray".encode(), value=b"1").header.revision)
+        assert metad.get(ONE, "/self/node").status == 404
+
+
+def test_a_hangup_does_not_end_the_service(local):
+    local.signal(signal.SIGHUP)
+    throughout(0.5, lambda: local.get(ONE, "/self/node/name").value == "one", "answers")
+    assert local.stop() == 0

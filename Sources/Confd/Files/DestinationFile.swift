@@ -15,13 +15,17 @@ struct DestinationFile: Sendable {
     let path: String
     /// Nil: there is no such file yet.
     let attributes: Attributes?
+    /// A link on the way whose owner is not root, this process or the file's owner. That user could point it at any file.
+    let foreignLink: String?
 
     init(_ given: String) throws(FileError) {
         var (path, status) = (given, stat())
+        var links: [(path: String, owner: UInt32)] = []
         for _ in 0..<40 {
             var target = [CChar](repeating: 0, count: Int(PATH_MAX))
             let length = unsafe readlink(path, &target, target.count)
             guard length > 0 else { break }
+            links.append((path, unsafe lstat(path, &status) == 0 ? status.st_uid : .max))
             let text = String(decoding: target[..<length].map { UInt8(bitPattern: $0) }, as: UTF8.self)
             path = text.hasPrefix("/") ? text : Files.directory(of: path) + "/" + text
         }
@@ -29,6 +33,8 @@ struct DestinationFile: Sendable {
         let exists = unsafe stat(path, &status) == 0
         guard exists || errno == ENOENT else { throw FileError("inspect", given, code: errno) }
         attributes = exists ? Attributes(status) : nil
+        let trusted = [0, geteuid()] + (exists ? [status.st_uid] : [])
+        foreignLink = links.first { !trusted.contains($0.owner) }?.path
     }
 
     var directory: String { Files.directory(of: path) }

@@ -36,6 +36,9 @@ struct FileUpdate: Sendable {
     }
 
     private func checkPlace(_ destination: DestinationFile) throws(ConfdError) {
+        if let link = destination.foreignLink {
+            throw ConfdError("\(link) is another user's link to \(destination.path), which that user does not own; name the file itself in dest")
+        }
         guard destination.attributes == nil else {
             guard (try? Files.kind(destination.path)) == .file else { throw ConfdError("\(destination.path) is not a regular file; change dest") }
             return
@@ -65,7 +68,7 @@ struct FileUpdate: Sendable {
 
     /// With `marksReload`, a later process can tell that the reload is still to be done.
     func install(_ stage: StageFile, as destination: DestinationFile, marksReload: Bool) throws(ConfdError) {
-        if marksReload { _ = try? FileDescriptor(destination.reloadMarker, [.create]) }
+        if marksReload { _ = try? FileDescriptor(destination.reloadMarker, [.create, .exclusive]) }
         try Self.attempt { () throws(FileError) in try stage.install() }
     }
 

@@ -14,6 +14,8 @@ final class HTTPKeySource: KeySource {
     private var nodes: [WebAddress] = []
     /// It stays the same as long as it answers.
     private var preferred = 0
+    /// Of the last answer that was taken.
+    private var lastVersion: Int64 = 0
     private lazy var client = makeClient()
     private var polls: [KeysPath: TreePoll] = [:]
 
@@ -81,24 +83,41 @@ final class HTTPKeySource: KeySource {
         }
     }
 
-    /// One path from the first node that gives it. Without `isWhole`, its directories may be left out.
-    func fetch(_ path: KeysPath, isWhole: Bool = true, by other: PooledHTTPClient? = nil, tried: Int = 0, _ done: @escaping Done) {
+    /// One path from the first node that gives it and is up to date. Without `isWhole`, its directories may be left out.
+    func fetch(_ path: KeysPath, isWhole: Bool = true, by other: PooledHTTPClient? = nil, _ done: @escaping Done) {
         guard !nodes.isEmpty else { return done(.failure(ConfdError("no node has an address for HTTP"))) }
-        let position = preferred
+        fetch(dialect.read(path, isWhole: isWhole), path, by: other ?? client, from: preferred, tried: 0, stale: nil, done)
+    }
+
+    /// If all nodes are stale, the newest one counts, unless it would take the files back.
+    private func fetch(
+        _ call: KeysCall, _ path: KeysPath, by client: PooledHTTPClient, from position: Int, tried: Int, stale: (reading: KeysReading, node: Int)?,
+        _ done: @escaping Done
+    ) {
         // A node that hangs must leave time for the others.
         let limit = tried + 1 < nodes.count ? min(settings.dialTimeout, settings.requestTimeout) : settings.requestTimeout
-        send(dialect.read(path, isWhole: isWhole), by: other ?? client, limit: limit) { [self] answer in
-            do throws(ConfdError) { done(.success(try dialect.reading(of: path, try answer.mapError { ConfdError($0) }.get()))) } catch {
-                preferred = (position + 1) % nodes.count
-                guard tried + 1 == nodes.count else { return fetch(path, isWhole: isWhole, by: other, tried: tried + 1, done) }
-                done(.failure(ConfdError("\(dialect.name) at \(nodes[position]): \(error)")))
-            }
+        send(call, to: position, by: client, limit: limit) { [self] answer in
+            var (best, complaint) = (stale, "its data is out of date, and older than what was read before")
+            do throws(ConfdError) {
+                let reading = try dialect.reading(of: path, try answer.mapError { ConfdError($0) }.get())
+                guard reading.isStale else { return take(reading, from: position, done) }
+                if reading.revision > best?.reading.revision ?? -1 { best = (reading, position) }
+            } catch { complaint = error.description }
+            let next = (position + 1) % nodes.count
+            guard tried + 1 == nodes.count else { return fetch(call, path, by: client, from: next, tried: tried + 1, stale: best, done) }
+            if let best, best.reading.revision >= lastVersion { return take(best.reading, from: best.node, done) }
+            done(.failure(ConfdError("\(dialect.name) at \(nodes[position]): \(complaint)")))
         }
     }
 
-    /// To the node that has answered last.
-    func send(_ call: KeysCall, by client: PooledHTTPClient, limit: Interval, _ done: @escaping PooledHTTPClient.Done) {
-        let node = nodes[preferred]
+    private func take(_ reading: KeysReading, from position: Int, _ done: Done) {
+        (preferred, lastVersion) = (position, reading.revision)
+        done(.success(reading))
+    }
+
+    /// Without a `position`, to the node that has answered last.
+    func send(_ call: KeysCall, to position: Int? = nil, by client: PooledHTTPClient, limit: Interval, _ done: @escaping PooledHTTPClient.Done) {
+        let node = nodes[position ?? preferred]
         var request = HTTP1ClientRequest("GET", call.target(at: node), headers: [("Accept", "application/json")])
         if !settings.user.isEmpty {
             var text = ByteBuffer()

@@ -15,6 +15,8 @@ struct KeysReading: Sendable {
     var revision: Int64 = 0
     /// Paths that the v2 API does not have. Unlike an empty directory that is an error, as in confd 0.16.
     var absent: [KeysPath] = []
+    /// It comes from a metad that has not heard from its cluster for some seconds.
+    var isStale = false
 
     func checkPresence(of required: [KeysPath]) throws(ConfdError) {
         if let path = absent.first { throw ConfdError("the v2 API has no key or directory \(path); create it, or remove it from keys") }

@@ -52,7 +52,8 @@ enum TreeDialect {
         guard let version = response.header("x-metad-version").flatMap({ Int64($0) }) else {
             throw ConfdError("the answer has no X-Metad-Version, so that is no metad")
         }
-        return KeysReading(entries: response.status == 200 ? try JSONTree.entries(response.body, at: path) : [], revision: version)
+        let age = response.header("x-metad-age").flatMap { Int($0) } ?? 0
+        return KeysReading(entries: response.status == 200 ? try JSONTree.entries(response.body, at: path) : [], revision: version, isStale: age >= 3)
     }
 }
 

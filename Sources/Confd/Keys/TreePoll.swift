@@ -32,7 +32,7 @@ final class TreePoll {
         alarm.set(time) { [self] in
             source.fetch(path, isWhole: false, by: client) { [self] outcome in
                 switch outcome {
-                case .success(let reading): found(reading.revision, lastBegan: lastBegan)
+                case .success(let reading): found(reading, lastBegan: lastBegan)
                 case .failure(let error):
                     listener.health(error)
                     begin(at: Clock.now + .seconds(1))
@@ -41,7 +41,8 @@ final class TreePoll {
         }
     }
 
-    private func found(_ present: Int64, lastBegan: Instant?) {
+    private func found(_ reading: KeysReading, lastBegan: Instant?) {
+        let present = reading.revision
         listener.health(nil)
         listener.changed(path)
         // A server that ends each wait at once, with nothing new, is asked once a second.
@@ -49,8 +50,10 @@ final class TreePoll {
         version = present
         alarm.set(start ?? Clock.now) { [self] in
             let began = Clock.now
-            source.send(source.dialect.wait(path, after: present), by: client, limit: Self.waitMax) { [self] _ in
-                begin(at: began + .milliseconds(5), lastBegan: began)
+            source.send(source.dialect.wait(path, after: present), by: client, limit: Self.waitMax) { [self] answer in
+                // metad lets nobody wait for a path that is forbidden.
+                let isRefused = reading.entries.isEmpty && (try? answer.get())?.status == 404
+                begin(at: began + .milliseconds(isRefused ? 1000 : 5), lastBegan: began)
             }
         }
     }

@@ -53,6 +53,7 @@ final class ConfdService {
             throw StartError("\(error)")
         }
         scheduler.onIdle = { [self] in becameIdle() }
+        scheduler.onRoundEnd = { [self] in if settings.mode != .onetime, status == nil { startWhenWritten() } }
         context.application?.onEnd = { [self] code in
             status = code
             stop()
@@ -120,16 +121,20 @@ final class ConfdService {
         context.metrics.watchedKeys.set(settings.mode == .watch ? Double(assigned.reduce(0) { $0 + $1.resource.keys.count }) : 0)
     }
 
+    private var areWritten: Bool { scheduler.jobs.allSatisfy(\.hasSucceeded) && folderFailure == nil }
+
     private func becameIdle() {
         guard status == nil else { return endIfDone() }
-        let areWritten = scheduler.jobs.allSatisfy(\.hasSucceeded) && folderFailure == nil
-        if settings.mode == .onetime {
-            let hasFailed = !areWritten || scheduler.reloads.contains { $0.failure != nil }
-            guard !hasFailed, context.application != nil else {
-                status = hasFailed ? 1 : 0
-                return stop()
-            }
-        }
+        guard settings.mode == .onetime else { return }
+        // An application that has not started cannot be reloaded, and reads the new files anyway.
+        guard context.application == nil || !areWritten else { return startWhenWritten() }
+        let isReloaded = scheduler.reloads.allSatisfy { $0.failure == nil }
+        if !isReloaded { logger.info("the next run repeats the reload; before the application has started, give --sync-only") }
+        status = areWritten && isReloaded ? 0 : 1
+        stop()
+    }
+
+    private func startWhenWritten() {
         if let application = context.application, application.startedAt == nil {
             guard areWritten else { return }
             application.start()
@@ -165,19 +170,23 @@ final class ConfdService {
         context.application?.stop(signal == SIGTERM ? settings.stopSignal : signal)
     }
 
-    /// Commands get a second to end. An interrupted reload keeps its marker, so the next process repeats it.
+    /// Commands get a second to end, and another after SIGTERM. An interrupted reload keeps its marker, so the next process repeats it.
     private func stop() {
         manager?.tell(.stopping)
         scheduler.stop()
-        context.children.signalCommands(SIGTERM)
-        stopLimit.set(Clock.now + .seconds(1)) { [self] in
-            context.children.signalCommands(SIGKILL)
-            stopLimit.set(Clock.now + .seconds(5)) { [self] in
-                isOutOfPatience = true
-                endIfDone()
-            }
-        }
+        escalate([SIGTERM, SIGKILL])
         endIfDone()
+    }
+
+    private func escalate(_ signals: ArraySlice<Int32>) {
+        stopLimit.set(Clock.now + .seconds(signals.isEmpty ? 5 : 1)) { [self] in
+            guard let signal = signals.first else {
+                isOutOfPatience = true
+                return endIfDone()
+            }
+            context.children.signalCommands(signal)
+            escalate(signals.dropFirst())
+        }
     }
 
     private func endIfDone() { if context.application?.isRunning != true, isOutOfPatience || !scheduler.isWorking { context.loop.stop() } }

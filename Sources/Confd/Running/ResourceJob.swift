@@ -55,6 +55,9 @@ final class SharedReload {
     private(set) var failure: ConfdError?
     /// The resources whose files have changed since it last began with success, by their destination.
     private(set) var waiting: [String: (resource: TemplateResource, marker: String?)] = [:]
+    /// An earlier process has left it: this one has neither changed a file for it nor seen it fail.
+    var isInherited: Bool { !hasChangedFile && failure == nil }
+    private var hasChangedFile = false
     private var failures = 0
     private var retryAt: Instant?
     private var succeededAt: Instant?
@@ -70,7 +73,7 @@ final class SharedReload {
     /// A changed file may mend what has failed, so it is tried at once.
     func request(for resource: TemplateResource, marker: String?, isChanged: Bool) {
         waiting[resource.destination] = (resource, marker)
-        if isChanged { retryAt = nil }
+        if isChanged { (retryAt, hasChangedFile) = (nil, true) }
     }
 
     /// Returns whom this run serves.

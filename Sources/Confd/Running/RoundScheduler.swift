@@ -8,6 +8,8 @@ import EtcdPlatform
 final class RoundScheduler {
     /// Is called when nothing is due, and when a step ends after `stop`.
     var onIdle: () -> Void = {}
+    /// Is called between two rounds. While keys keep changing there is no idle time.
+    var onRoundEnd: () -> Void = {}
     private(set) var jobs: [ResourceJob] = []
     private(set) var reloads: [SharedReload] = []
 
@@ -92,7 +94,10 @@ final class RoundScheduler {
         guard awaited == nil else { return }
         let now = Clock.now
         if let reload = reloads.first(where: { dueAt($0, now).map { $0 <= now } ?? false }) { return start(reload) }
-        if round.isEmpty { beginRound(now) }
+        if round.isEmpty {
+            onRoundEnd()
+            beginRound(now)
+        }
         if !round.isEmpty { return start(round.removeFirst()) }
         if let next = (jobs.compactMap(dueAt) + reloads.compactMap { dueAt($0, now) }).min() { wakeUp.set(next) { [self] in advance() } }
         onIdle()
@@ -202,6 +207,11 @@ final class RoundScheduler {
             reload.succeeded(at: Clock.now)
             for case (let resource, let marker?) in served where reload.waiting[resource.destination] == nil { try? Files.remove(marker) }
             return context.logger.info("reloaded", ["dest": files])
+        }
+        // A command that stops this program would otherwise run again after every restart.
+        guard !isStopped || !reload.isInherited else {
+            for case (_, let marker?) in served { try? Files.remove(marker) }
+            return context.logger.warn("a reload that an earlier process had left was interrupted, and is not repeated again", ["dest": files])
         }
         context.logger.error("the reload has failed, and is still to be done", ["dest": files, "error": .error(failure)])
         reload.failed(failure, serving: served, at: Clock.now, pause: retryPause)

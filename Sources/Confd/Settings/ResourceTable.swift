@@ -65,11 +65,13 @@ struct ResourceTable {
         return number.flatMap { UInt32(exactly: $0) }
     }
 
-    /// Digits are octal also without a leading zero, as for chmod.
+    /// Digits without a leading zero are octal, as for chmod. The originals read them as decimal, and so does this where octal makes no sense:
+    /// YAML tools turn 0640 into 416, and 0416 would let everybody write.
     mutating func mode(_ key: String) throws(UsageError) -> UInt32? {
-        try read(key, "octal digits in quotes, such as \"0644\"") { value in
-            guard let text = value.string, let bits = GoInteger.signed(text.hasPrefix("0") ? text : "0" + text), bits <= 0o7777 else { return nil }
-            return UInt32(bits)
+        try read(key, "octal digits in quotes, such as \"0644\"") { value -> UInt32? in
+            guard let text = value.string else { return nil }
+            guard !text.hasPrefix("0") else { return GoInteger.signed(text).flatMap { $0 <= 0o7777 ? UInt32($0) : nil } }
+            return [UInt32(text, radix: 8), UInt32(text)].compactMap { $0 }.first { $0 <= 0o7777 && ($0 >> 3 | $0) & ~($0 >> 6) & 7 == 0 }
         }
     }
 

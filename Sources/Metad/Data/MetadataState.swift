@@ -74,11 +74,18 @@ final class MetadataState {
         case .touch: return change.space == .data ? [.data(path)] : HostAddress(name).map { [.host($0.text, isSeen: false)] } ?? []
         }
         guard change.space != .data, !changed.isEmpty else { return changed.map(MetadataEffect.data) }
-        if change.space == .rules { rules[name] = ruleTexts.root.children[name]?.value.map { parseRules($0, of: name) } }
+        if change.space == .rules { rules[name] = ruleTexts.root.children[name].map { parseRules($0.value ?? [], of: name) } }
         guard let host = HostAddress(name)?.text else { return [] }
         if !host.utf8.elementsEqual(name) { noteSpelling(name, of: host) }
         views[host] = nil
         return [.host(host, isSeen: true)]
+    }
+
+    /// The name under which a host has its mapping or rules, if that is another spelling of this address. A write to `name` would have no effect.
+    func otherSpelling(of name: Name, in space: MetadataSpace) -> Name? {
+        let hosts = tree(of: space).root.children
+        guard space != .data, hosts[name] == nil, let host = HostAddress(name)?.text else { return nil }
+        return ([Name(host.utf8)] + (spellings[host] ?? [])).first { hosts[$0] != nil }
     }
 
     private func noteSpelling(_ name: Name, of host: String) {

@@ -60,6 +60,16 @@ final class ManageAPI: HTTPService {
     }
 
     private func write(_ request: HTTPRequest, _ space: MetadataSpace, _ path: MetadataPath) throws(MetadFailure) -> ManageWrite {
+        let write = try parse(request, space, path)
+        guard space != .data, !write.cleared.contains(.root) else { return write }
+        for name in Set((write.cleared + write.puts.keys.map { MetadataPath($0) }).compactMap(\.names.first)) {
+            guard let stored = store.state.otherSpelling(of: name, in: space) else { continue }
+            throw MetadFailure(400, "the host \(MetadFailure.quote(name)) is stored as \(MetadFailure.quote(stored)); write it in that way")
+        }
+        return write
+    }
+
+    private func parse(_ request: HTTPRequest, _ space: MetadataSpace, _ path: MetadataPath) throws(MetadFailure) -> ManageWrite {
         guard request.method != "DELETE" else {
             guard space == .rules else { return try ManageWrite(deleting: path, subs: request.queryValues("subs").first ?? "", in: space) }
             // Without hosts nothing is deleted, as with a list of no names.

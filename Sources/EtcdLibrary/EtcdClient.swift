@@ -19,7 +19,7 @@ import EtcdWire
 /// The client has one thread of its own, and connects at the first call. It ends with ``close()``, or when nothing refers to it any more.
 public struct EtcdClient: Sendable {
     let thread: ClientThread
-    private(set) var namespace = Namespace()
+    private(set) var namespace = KeyNamespace()
     private(set) var timeout: Interval
 
     /// Fails if a setting is not valid or a file for TLS cannot be used. It does not wait for the cluster.

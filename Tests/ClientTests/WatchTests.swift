@@ -232,10 +232,16 @@ import Testing
         let watch = fixture.client.watch(.key([1]))
         #expect(fixture.run { store.requests.count == 1 })
         let lease = fixture.client.keepAlive(7)
-        if closes { fixture.client.close() } else { (_, _) = (watch.cancel(), lease.cancel()) }
+        guard closes else {
+            watch.cancel()
+            lease.cancel()
+            #expect(try watch.next() == nil)
+            #expect(try lease.next() == nil)
+            return
+        }
+        fixture.client.close()
         #expect(try #require(throws: ClientError.self) { _ = try watch.next() }.isCancelled)
         #expect(try #require(throws: ClientError.self) { _ = try lease.next() }.isCancelled)
-        guard closes else { return }
         #expect(try #require(throws: ClientError.self) { _ = try fixture.client.watch(.key([2])).next() }.isCancelled)
     }
 

@@ -23,15 +23,15 @@ public final class LeaseKeepAlive {
 
     /// The seconds that the lease lives from its next renewal on, waiting for that at most `seconds` (nil: for ever). Nil when there
     /// was none in that time. Throws when the lease is gone, revoked or run out because no server answered (`isLeaseNotFound`), or
-    /// when it may not be renewed, and after `cancel` or the client's `close` (`isCancelled`); then it stays so.
+    /// when it may not be renewed, and when the client is closed (`isCancelled`); then it stays so. After `cancel` it returns nil at once.
     public func next(within seconds: Double? = nil) throws(ClientError) -> Int64? {
         let limit = seconds.map { Clock.now + Interval(seconds: $0) } ?? .distantFuture
         var isLastLook = false
         while true {
             if !renewals.isEmpty { return renewals.removeFirst() }
             if let failure { throw failure }
-            if keeper == nil || client.channel.isClosed { throw .cancelled }
-            if isLastLook { return nil }
+            if keeper != nil, client.channel.isClosed { throw .cancelled }
+            if isLastLook || keeper == nil { return nil }
             // Takes what has arrived already, even when no time is left.
             isLastLook = Clock.now >= limit
             client.loop.turn(until: isLastLook ? Clock.now : limit)

@@ -80,15 +80,16 @@ public final class Watch: WatchReceiver {
     }
 
     /// The next changes, waiting for them at most `seconds` (nil: for ever). Nil when there were none in that time. Throws when the
-    /// watch is over: a compacted revision (`isCompacted`), no leader, refused, cancelled or closed (`isCancelled`).
+    /// watch is over: a compacted revision (`isCompacted`), no leader, refused, a closed client (`isCancelled`). After `cancel` it returns
+    /// nil at once.
     public func next(within seconds: Double? = nil) throws(ClientError) -> WatchResponse? {
         let limit = seconds.map { Clock.now + Interval(seconds: $0) } ?? .distantFuture
         var isLastLook = false
         while true {
             if !responses.isEmpty { return responses.removeFirst() }
             if let failure { throw failure }
-            if watcher == nil || client.channel.isClosed { throw .cancelled }
-            if isLastLook { return nil }
+            if watcher != nil, client.channel.isClosed { throw .cancelled }
+            if isLastLook || watcher == nil { return nil }
             // Takes what has arrived already, even when no time is left.
             isLastLook = Clock.now >= limit
             client.loop.turn(until: isLastLook ? Clock.now : limit)

@@ -46,6 +46,10 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
     private var closeReason: String?
     private var room = [UInt8](repeating: 0, count: 64 << 10)
 
+    // A literal of another module's set is built anew each time.
+    private static let input: Readiness = [.readable, .closed]
+    private static let inputAndOutput: Readiness = [.readable, .writable]
+
     /// `stream` is connecting to `address`, which messages name.
     package init(
         _ stream: consuming ByteStream, on loop: EventLoop, address: String, authority: String, isSecure: Bool, limits: GRPCClientLimits
@@ -130,7 +134,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
         case .handshaking, .ready, .draining:
             let possible = stream.progress(readiness)
             if possible.contains(.writable) { flush() }
-            if !possible.isDisjoint(with: [.readable, .closed]) { read() }
+            if !possible.isDisjoint(with: Self.input) { read() }
         case .closed: break
         }
     }
@@ -212,7 +216,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
             close(broken("error writing to server: the connection was reset"))
             return finish()
         }
-        stream.wait(for: isDone && !wantsFlush ? .readable : [.readable, .writable])
+        stream.wait(for: isDone && !wantsFlush ? .readable : Self.inputAndOutput)
         finish()
     }
 

@@ -4,7 +4,9 @@ import EtcdWire
 extension EtcdClient {
     /// Reads one key; nil if it does not exist.
     public func get(_ key: some ByteStringConvertible, _ options: ReadOptions = ReadOptions()) async throws(EtcdError) -> KeyValue? {
-        try await get(.key(key), options).first
+        let request = options.request(namespace.stored(.key(key)))
+        let response: Etcdserverpb.RangeResponse = try await call(.range, request, needsLeader: !options.serializable)
+        return response.kvs.first.map { KeyValue($0, in: namespace) }
     }
 
     /// Reads a range of keys, all as of one revision.
@@ -92,7 +94,7 @@ struct Put: Sendable {
     var keepsLease = false
     var previous = false
 
-    func request(in namespace: Namespace) -> Etcdserverpb.PutRequest {
+    func request(in namespace: KeyNamespace) -> Etcdserverpb.PutRequest {
         .with {
             $0.key = namespace.stored(key)
             $0.value = value?.bytes ?? []

@@ -11,7 +11,7 @@ public struct ReadResult: Hashable, Sendable {
     /// The number of keys in the range, whatever the limit and the bounds on revisions.
     public let total: Int
 
-    init(_ message: Etcdserverpb.RangeResponse, for request: Etcdserverpb.RangeRequest, in namespace: Namespace) {
+    init(_ message: Etcdserverpb.RangeResponse, for request: Etcdserverpb.RangeRequest, in namespace: KeyNamespace) {
         keyValues = message.kvs.map { KeyValue($0, in: namespace) }
         revision = request.revision > 0 ? Revision(rawValue: request.revision) : Revision(message.header)
         hasMore = message.more
@@ -35,7 +35,7 @@ public struct PutResult: Hashable, Sendable {
     /// The key as it was before, if that was requested and the key existed.
     public let previous: KeyValue?
 
-    init(_ message: Etcdserverpb.PutResponse, in namespace: Namespace) {
+    init(_ message: Etcdserverpb.PutResponse, in namespace: KeyNamespace) {
         revision = Revision(message.header)
         previous = message.prevKv.map { KeyValue($0, in: namespace) }
     }
@@ -50,7 +50,7 @@ public struct DeleteResult: Hashable, Sendable {
     /// The deleted keys with their values, if they were requested.
     public let previous: [KeyValue]
 
-    init(_ message: Etcdserverpb.DeleteRangeResponse, in namespace: Namespace) {
+    init(_ message: Etcdserverpb.DeleteRangeResponse, in namespace: KeyNamespace) {
         revision = Revision(message.header)
         deleted = Int(message.deleted)
         previous = message.prevKvs.map { KeyValue($0, in: namespace) }
@@ -79,7 +79,8 @@ public struct TransactionResult: Hashable, Sendable {
 
     /// A nested transaction has no header of its own, and takes that of the `outer` one.
     init(
-        _ message: Etcdserverpb.TxnResponse, for request: Etcdserverpb.TxnRequest, in namespace: Namespace, outer: Etcdserverpb.ResponseHeader? = nil
+        _ message: Etcdserverpb.TxnResponse, for request: Etcdserverpb.TxnRequest, in namespace: KeyNamespace,
+        outer: Etcdserverpb.ResponseHeader? = nil
     ) {
         let header = outer ?? message.header
         succeeded = message.succeeded

@@ -17,7 +17,7 @@ public struct TransactionCondition: Sendable {
     /// Without its keys.
     private var comparison = Etcdserverpb.Compare()
     /// That of the client that has taken a lock, which another client's transaction may name.
-    private var ownNamespace: Namespace?
+    private var ownNamespace: KeyNamespace?
 
     /// The key exists.
     public static func exists(_ key: some ByteStringConvertible) -> Self { version(of: key, .isGreaterThan(0)) }
@@ -76,7 +76,7 @@ public struct TransactionCondition: Sendable {
     /// The same condition for every key of a range, instead of the one that it names.
     public func forEveryKey(in range: KeyRange) -> Self { Self(range: range, comparison: comparison) }
 
-    func message(in namespace: Namespace) -> Etcdserverpb.Compare {
+    func message(in namespace: KeyNamespace) -> Etcdserverpb.Compare {
         var message = comparison
         let stored = (ownNamespace ?? namespace).stored(range)
         (message.key, message.rangeEnd) = (stored.key, stored.end)

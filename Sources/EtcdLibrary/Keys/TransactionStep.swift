@@ -54,7 +54,7 @@ public struct TransactionStep: Sendable {
         }
     }
 
-    private func message(in namespace: Namespace) -> Etcdserverpb.RequestOp {
+    private func message(in namespace: KeyNamespace) -> Etcdserverpb.RequestOp {
         .with {
             $0.request =
                 switch kind {
@@ -67,7 +67,7 @@ public struct TransactionStep: Sendable {
     }
 
     fileprivate static func request(
-        _ conditions: [TransactionCondition], _ success: [Self], _ failure: [Self], in namespace: Namespace
+        _ conditions: [TransactionCondition], _ success: [Self], _ failure: [Self], in namespace: KeyNamespace
     ) -> Etcdserverpb.TxnRequest {
         .with {
             $0.compare = conditions.map { $0.message(in: namespace) }

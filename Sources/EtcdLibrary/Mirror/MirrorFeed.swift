@@ -16,7 +16,7 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
     }
 
     private let engine: ClientEngine
-    private let namespace: Namespace
+    private let namespace: KeyNamespace
     private let shared = Mutex(State())
     /// Nil after the end.
     private var mirror: RangeMirror?
@@ -28,7 +28,7 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
 
     var state: State { shared.withLock { $0 } }
 
-    init(_ engine: ClientEngine, _ namespace: Namespace) {
+    init(_ engine: ClientEngine, _ namespace: KeyNamespace) {
         self.engine = engine
         self.namespace = namespace
     }

@@ -15,7 +15,7 @@ public struct KeyValue: Hashable, Sendable {
     /// The lease with which it ends.
     public let lease: LeaseID?
 
-    init(_ message: Mvccpb.KeyValue, in namespace: Namespace) {
+    init(_ message: Mvccpb.KeyValue, in namespace: KeyNamespace) {
         key = namespace.visible(message.key)
         value = ByteString(bytes: message.value)
         createRevision = Revision(rawValue: message.createRevision)

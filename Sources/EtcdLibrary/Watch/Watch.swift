@@ -16,13 +16,13 @@ import Synchronization
 ///
 /// The watch ends with ``cancel()``, or when nothing refers to it any more. Two tasks that iterate over it share its elements.
 public struct Watch: AsyncSequence, Sendable {
-    private let feed: LoopHandle<WatchFeed>
-    private let namespace: Namespace
+    private let feed: LoopHandle<WatchBuffer>
+    private let namespace: KeyNamespace
     fileprivate let unread = UnreadEvents()
     /// The first revision whose changes it delivers.
     public let startRevision: Revision
 
-    fileprivate init(_ feed: LoopHandle<WatchFeed>, _ namespace: Namespace, startRevision: Revision) {
+    fileprivate init(_ feed: LoopHandle<WatchBuffer>, _ namespace: KeyNamespace, startRevision: Revision) {
         self.feed = feed
         self.namespace = namespace
         self.startRevision = startRevision
@@ -126,8 +126,8 @@ extension EtcdClient {
             // The notices move a quiet watch past compactions, which would otherwise end it at the next failover.
             $0.progressNotify = true
         }
-        let (feed, start): (WatchFeed, Int64) = try await thread.perform { engine, request in
-            WatchFeed(engine, message, reportsProgress: progress).start(request, deadline: deadline)
+        let (feed, start): (WatchBuffer, Int64) = try await thread.perform { engine, request in
+            WatchBuffer(engine, message, reportsProgress: progress).start(request, deadline: deadline)
         }
         return Watch(LoopHandle(feed, thread), namespace, startRevision: Revision(rawValue: start))
     }

@@ -18,7 +18,7 @@ public struct WatchEvent: Hashable, Sendable {
     /// A put or a deletion.
     public var kind: Kind { current == nil ? .delete : .put }
 
-    init(_ message: Mvccpb.Event, in namespace: Namespace) {
+    init(_ message: Mvccpb.Event, in namespace: KeyNamespace) {
         let keyValue = KeyValue(message.kv ?? .init(), in: namespace)
         key = keyValue.key
         revision = keyValue.modRevision

@@ -8,7 +8,7 @@ import EtcdWire
 ///
 /// Decides backpressure. All watches of a client share one stream, which must not wait for one reader. So a watch whose reader is slow is
 /// cancelled at the server, and created again at its next revision. Unchecked, because tasks only pass it to the loop.
-final class WatchFeed: WatchReceiver, TimerHandler, CancellableActivity, @unchecked Sendable {
+final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unchecked Sendable {
     enum Item {
         case changes([Mvccpb.Event], revision: Int64)
         case canceled(WatchCanceled)
@@ -26,7 +26,7 @@ final class WatchFeed: WatchReceiver, TimerHandler, CancellableActivity, @unchec
     /// Nil while the watch is suspended, and after its end.
     private var watcher: WatchCall.Watcher?
     private var timer = TimerID.none
-    private var creation: LoopRequest<(WatchFeed, Int64)>?
+    private var creation: LoopRequest<(WatchBuffer, Int64)>?
     private var readers: [LoopRequest<Item>] = []
     private var events: [Mvccpb.Event] = []
     private var bytes = 0
@@ -42,7 +42,7 @@ final class WatchFeed: WatchReceiver, TimerHandler, CancellableActivity, @unchec
     }
 
     /// Finishes the request with this feed and its first revision, once a member has created the watch.
-    func start(_ request: LoopRequest<(WatchFeed, Int64)>, deadline: Instant) {
+    func start(_ request: LoopRequest<(WatchBuffer, Int64)>, deadline: Instant) {
         creation = request
         request.onAbort { [self] in
             creation = nil

@@ -59,7 +59,8 @@ public struct EtcdClient: Sendable {
     /// at most the timeout for leases that are being revoked. Clients that were derived from this one are closed too.
     public func close() async { await thread.close() }
 
-    /// Waits until the task is cancelled, and then closes the client. With it, the client fits a group of services.
+    /// Waits until the task is cancelled, and then closes the client. With swift-service-lifecycle, call it inside
+    /// `cancelWhenGracefulShutdown`.
     public func run() async {
         try? await waitForCancellation()
         await close()

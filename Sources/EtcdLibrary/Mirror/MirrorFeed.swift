@@ -10,7 +10,7 @@ import Synchronization
 final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
     struct State {
         var snapshot = KeySnapshot([], revision: 0)
-        /// Counts the loads and changes.
+        /// Counts the first load and the changes.
         var changes = 0
         var confirmedAt = Instant(nanoseconds: 0)
     }
@@ -85,7 +85,7 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
         switch update {
         case .loaded(let keys, let revision):
             let snapshot = KeySnapshot(keys.map { KeyValue($0, in: namespace) }, revision: 0)
-            publish(revision, isChange: true) { $0 = snapshot }
+            publish(revision, isChange: creation != nil || !snapshot.elementsEqual(state.snapshot)) { $0 = snapshot }
             engine.loop.cancel(timer)
             creation.take()?.finish(.success(self))
         case .changed(let messages, let revision):

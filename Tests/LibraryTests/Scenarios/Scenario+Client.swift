@@ -65,7 +65,7 @@ extension Scenario {
         await ask("lose the quorum")
         let leaderless = await failure { try await hasty.put("k", "3") }
         check(leaderless.isTransient, "\(leaderless)")
-        same(try await etcd.get("k", .init(serializable: true))?.value, "1")
+        same(try await etcd.get("once", .init(serializable: true))?.value, "1")
     }
 
     /// Cancels calls of every kind, before, during and after their way to the server.

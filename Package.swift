@@ -25,6 +25,8 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (3, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
     (3, "EtcdHTTP", ["EtcdBase", "EtcdPlatform", "CEtcdNGHTTP2", "CEtcdSystem"]),
     (3, "CommandLine", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "CYAML"]),
+    (3, "Archives", ["EtcdBase", "EtcdPlatform", "CZstd", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (4, "Kubernetes", ["EtcdBase", "EtcdWire", "CommandLine"]),
     (4, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
     (4, "Cluster", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
     (4, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
@@ -59,7 +61,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         6, "Offline",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags", "Replica",
-            "CEtcdSystem",
+            "Archives", "CEtcdSystem",
         ]
     ),
     (
@@ -76,22 +78,22 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (
         7, "BackupService",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "Offline", "CEtcdOpenSSL",
-            "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "Offline", "Archives",
+            "CEtcdOpenSSL", "CEtcdSystem",
         ]
     ),
     (
         7, "EtcdutlCommands",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags", "Replica",
-            "Offline", "CEtcdSystem",
+            "Archives", "Kubernetes", "Offline", "CEtcdSystem",
         ]
     ),
     (
         8, "EtcdctlCommands",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "EtcdClientCore", "MemberFlags",
-            "Offline", "EtcdutlCommands", "CEtcdSystem",
+            "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
         ]
     ),
     (
@@ -196,7 +198,8 @@ let package = Package(
     name: "etcd",
     // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
     products: [.library(name: "Etcd", targets: ["Etcd"])],
-    targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CPCRE2", "CEtcdSystem"].map { .systemLibrary(name: $0) }
+    targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CPCRE2", "CZstd", "CEtcdSystem"]
+        .map { .systemLibrary(name: $0) }
         + modules.map { module in
             .target(
                 name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },

@@ -97,7 +97,7 @@ test-process: release ## test real processes: kill -9, bad input, full disks, cl
 
 test-library: release ## test the Swift library from a package outside the checkout, against ours and the official etcd
 	@.ci/setup.sh tests
-	$(PYTEST) Tests/LibraryTests
+	OTHER_PACKAGES=1 $(PYTEST) Tests/LibraryTests
 
 test-long: release ## test for about two hours: random operations in a mixed cluster, rounds of kill -9, 500 failovers, 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
 	@.ci/setup.sh tests

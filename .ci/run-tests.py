@@ -113,7 +113,6 @@ STAGES = [
     ],
     [
         [Step("unit tests", UNIT_TESTS, swift_counts)],
-        [pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed")],
         [
             # `make test-long` has most other commands of etcdctl so too.
             pytest_step("conformance with TLS and users", "Tests/ConformanceTests/test_ctl_auth.py", before=["env", "SECURE=1"]),
@@ -127,6 +126,8 @@ STAGES = [
         # With the same build, which holds the planted bugs switched off.
         [pytest_step("planted bugs", "Tests/SimulatorTests", "--noconftest", before=YIELDING)],
     ],
+    # Alone: an idle priority does not give way to containers, which are in other control groups.
+    [[pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed")]],
 ]
 
 # These suites take half of the time of all unit tests.

@@ -262,11 +262,13 @@ def test_tls_with_a_client_certificate(start, clusters, kind):
         assert "certificate" in start("Scenarios", "reach", member.address, AUTHORITIES=stranger.certificate, TIMEOUT=3, **files).line()
 
 
-def test_the_member_list_replaces_the_endpoints(start, clusters, capfd):
+def test_the_member_list_replaces_the_endpoints(start, clusters, tmp_path):
     cluster = clusters("ours", "ours", "ours")
-    program = start("Scenarios", "reach", cluster.members[0].address, MEMBER_LIST=1)
+    log = tmp_path / "log"
+    with log.open("w") as file:
+        program = start("Scenarios", "reach", cluster.members[0].address, stderr=file, MEMBER_LIST=1)
     program.expect("reached")
-    until(lambda: "the endpoints are now" in capfd.readouterr().err, "new endpoints")
+    until(lambda: any("the endpoints are now" in line and line.count(",") == 2 for line in log.read_text().splitlines()), log.read_text)
     cluster.members[0].kill()
     cluster.leader()
     program.tell("again")

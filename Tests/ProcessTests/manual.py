@@ -9,14 +9,13 @@ import contextlib
 import dataclasses
 import pathlib
 import re
-import select
 import shlex
 import shutil
 import subprocess
 import tempfile
 
 from etcdtest import paths
-from etcdtest.waiting import PATIENCE, until
+from etcdtest.waiting import PATIENCE, is_readable, until
 
 DOCS = paths.ROOT / "docs"
 ADDRESSES = {"m1": "10.0.0.1", "m2": "10.0.0.2", "m3": "10.0.0.3", "m4": "10.0.0.4", "ops": "10.0.0.9"}
@@ -87,7 +86,7 @@ class Machine:
         assert self.shell.stdin and self.shell.stdout
         self.is_busy = True
         print(f"{line}; echo $?", file=self.shell.stdin, flush=True)
-        assert select.select([self.shell.stdout], [], [], PATIENCE)[0], f"on {self.name} this does not end: {line}"
+        assert is_readable(self.shell.stdout, PATIENCE), f"on {self.name} this does not end: {line}"
         self.is_busy = False
         return int(self.shell.stdout.readline())
 

@@ -6,7 +6,6 @@ import contextlib
 import pathlib
 import random
 import resource
-import select
 import socket
 import time
 
@@ -16,7 +15,7 @@ from etcdtest import paths
 from etcdtest.pair import SEED, http
 from etcdtest.rpc import Client, kv
 from etcdtest.server import Server
-from etcdtest.waiting import PATIENCE
+from etcdtest.waiting import PATIENCE, is_readable
 from frames import (
     ACK, CONTINUATION, DATA, END_HEADERS, GOAWAY, HEADERS, PING, PREFACE, RST_STREAM, SETTINGS, WINDOW_UPDATE, block,
     call, call_headers, frame, grpc_message, hello, parse, read_until, stream_ended)
@@ -245,7 +244,7 @@ def test_a_client_that_sends_a_byte_at_a_time_is_disconnected(target):
     with connect(target) as connection:
         connection.sendall(b"GET / HTTP/1.1\r\n")
         while time.monotonic() < until:
-            if select.select([connection], [], [], 0.3)[0]:
+            if is_readable(connection, 0.3):
                 break
             with contextlib.suppress(ConnectionError):
                 connection.sendall(b"X")

@@ -55,7 +55,9 @@ def test_the_code_has_no_call_that_the_unit_forbids():
     objects = {file for module in sources.iterdir() for file in (build / f"{module.name}.build").glob("*.o")}
     # Only etcd-admin gives files to another user. It does so as root, and is no service.
     of_admin = {build / f"Offline.build/{file.name}.o" for file in sources.glob("Offline/Members/*.swift")}
-    own = imported(objects - of_admin) | (imported(of_admin) - {"lchown"})
+    # etcd-confd sets the owners of the files that it renders. The unit is not for it.
+    of_confd = {build / "Confd.build/DestinationFile.swift.o"}
+    own = imported(objects - of_admin - of_confd) | (imported(of_admin) - {"lchown"}) | (imported(of_confd) - {"fchown"})
     by_number = {name for file in sources.glob("*/*.h") for name in re.findall(r"\bSYS_(\w+)", file.read_text())}
     linked = {name for file in sources.glob("*/module.modulemap") for name in re.findall(r'link "(\w+)"', file.read_text())}
     archives = [subprocess.check_output(["clang", f"-print-file-name=lib{name}.a"], text=True).strip() for name in linked]

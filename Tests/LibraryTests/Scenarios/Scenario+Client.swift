@@ -1,6 +1,9 @@
 import Etcd
 import Foundation
-import SystemPackage
+
+#if canImport(SystemPackage)
+    import SystemPackage
+#endif
 
 extension Scenario {
     func settings() async throws {
@@ -154,10 +157,18 @@ extension Scenario {
         say("\(Double(clock() - start) / Double(calls / tasks * tasks))")
     }
 
-    /// `FilePath` shows that the library can be in one program with swift-system.
+    /// Sockets, and the descriptors of event loops. Swift's runtime opens timers and files of its own at any time.
     private func openDescriptors() async throws -> Int {
-        // Swift's runtime opens descriptors of its own for the first sleep.
+        // The runtime's own event loop begins with the first sleep.
         try await Task.sleep(for: .milliseconds(1))
-        return try FileManager.default.contentsOfDirectory(atPath: FilePath("/proc/self/fd").string).count
+        #if canImport(SystemPackage)
+            let folder = FilePath("/proc/self/fd").string
+        #else
+            let folder = "/proc/self/fd"
+        #endif
+        return try FileManager.default.contentsOfDirectory(atPath: folder).count { name in
+            let target = (try? FileManager.default.destinationOfSymbolicLink(atPath: "\(folder)/\(name)")) ?? ""
+            return target.hasPrefix("socket:") || target.hasPrefix("anon_inode:[event")
+        }
     }
 }

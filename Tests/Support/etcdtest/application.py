@@ -1,5 +1,6 @@
 """A package outside the checkout that depends on the library by a git URL, as an application does. Its programs are the recipes of the library's
-documentation, as they are printed there, and the scenarios of Tests/LibraryTests."""
+documentation, as they are printed there, and the scenarios of Tests/LibraryTests. With `OTHER_PACKAGES=1` it also depends on
+swift-system, which has to be downloaded."""
 
 import os
 import pathlib
@@ -18,14 +19,14 @@ MANIFEST = """// swift-tools-version: 6.3
 import PackageDescription
 
 let etcd = Target.Dependency.product(name: "Etcd", package: "etcd")
+let usesOthers = Context.environment["OTHER_PACKAGES"] != nil
+let others: [Target.Dependency] = usesOthers ? [.product(name: "SystemPackage", package: "swift-system")] : []
 let package = Package(
     name: "application",
-    dependencies: [
-        .package(url: "file://{repository}", from: "1.0.0"),
-        .package(url: "https://github.com/apple/swift-system", from: "1.4.0"),
-    ],
+    dependencies: [.package(url: "file://{repository}", from: "1.0.0")]
+        + (usesOthers ? [.package(url: "https://github.com/apple/swift-system", from: "1.4.0")] : []),
     targets: {recipes}.map {{ .executableTarget(name: $0, dependencies: [etcd]) }}
-        + [.executableTarget(name: "Scenarios", dependencies: [etcd, .product(name: "SystemPackage", package: "swift-system")])]
+        + [.executableTarget(name: "Scenarios", dependencies: [etcd] + others)]
 )
 """
 # The headers of the C libraries that only the servers and tools need. The application gets versions that stop a compiler.
@@ -74,10 +75,11 @@ def build(folder: pathlib.Path, configuration="debug", product=None) -> pathlib.
 class Program:
     """One of these programs, with which a test talks line by line."""
 
-    def __init__(self, path: pathlib.Path, *arguments: str, prefix=(), **variables):
+    def __init__(self, path: pathlib.Path, *arguments: str, prefix=(), stderr=None, **variables):
         environment = {**os.environ, **{name: str(value) for name, value in variables.items()}}
         self.process = subprocess.Popen(
-            [*prefix, "stdbuf", "-oL", str(path), *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment)
+            [*prefix, "stdbuf", "-oL", str(path), *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stderr, text=True,
+            env=environment)
         self.lines = queue.Queue()
         threading.Thread(target=self._read, daemon=True).start()
 

@@ -3,12 +3,11 @@
 import dataclasses
 import http.client
 import json
-import select
 
 from . import paths
 from .metrics import values
 from .server import Server
-from .waiting import PATIENCE, until
+from .waiting import PATIENCE, is_readable, until
 
 JSON, YAML = "application/json", "application/yaml"
 NOTHING = object()
@@ -41,7 +40,7 @@ class Request:
         self.connection.endheaders(body)
 
     def is_answered(self, within=0.0) -> bool:
-        return bool(select.select([self.connection.sock], [], [], within)[0])
+        return is_readable(self.connection.sock, within)
 
     def answer(self) -> Answer:
         try:

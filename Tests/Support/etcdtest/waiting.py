@@ -1,5 +1,6 @@
 """Waiting for events. No test depends on sleeping for a fixed time, and none fails because a machine is slow."""
 
+import select
 import time
 from collections.abc import Callable
 
@@ -29,3 +30,10 @@ def throughout(seconds: float, condition, what: str | Callable[[], str], pause=0
     while time.monotonic() < end:
         assert condition(), f"not throughout {seconds:g} s: {what() if callable(what) else what}"
         time.sleep(pause)
+
+
+def is_readable(file, within: float) -> bool:
+    """Unlike `select`, it takes descriptors above 1023."""
+    waiter = select.poll()
+    waiter.register(file, select.POLLIN)
+    return bool(waiter.poll(within * 1000))

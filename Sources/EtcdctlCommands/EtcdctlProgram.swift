@@ -39,6 +39,7 @@ package enum EtcdctlProgram {
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,
                     TxnCommand.command,
                     UserCommand.command, VersionCommand.command, WatchCommand.command,
+                    ExportCommand.command, ImportCommand.command, UndoCommand.command,
                 ]), style: .sections(version: Release.etcd, apiVersion: Release.api))
     }
 

@@ -61,6 +61,9 @@ SCENARIOS = {
         "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#audit-log",
     ],
     "discovery": [SETTINGS, "discovery.md#with-a-token", voters(3)],
+    "undo and export": [
+        *CLUSTER, "undo.md#undo-a-deletion", "undo.md#undo-from-a-snapshot-or-backup", "export.md#export-a-prefix", "export.md#import-it",
+    ],
     "configuration files": [*CLUSTER, "confd.md#a-first-file"],
     "metadata": [*CLUSTER, "metad.md#start-it", "metad.md#wait-for-a-change", "metad.md#access-rules"],
     "from etcd and back": [

@@ -1,0 +1,123 @@
+import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
+
+/// The difference between the keys that are wanted and those that a cluster has at one revision.
+///
+/// Decides what is created, changed, deleted and left alone, and leaves the writing to `PlanWriter`. It holds the values that are to be written,
+/// so that a compaction cannot stop the writing. Keys that are already as wanted take no memory.
+final class KeyPlan {
+    struct Change {
+        let key: [UInt8]
+        /// Nil: the key is deleted.
+        let value: [UInt8]?
+        var lease: Int64 = 0
+        /// The key's mod revision when it was compared; 0: it did not exist.
+        let modRevision: Int64
+    }
+
+    /// What happens to keys that are there but not wanted.
+    enum Surplus { case delete, keep, ignore }
+
+    let cluster: PatientClient
+    let revision: Int64
+    /// Keys whose lease is gone are written without one, instead of being left out.
+    let dropsLostLeases: Bool
+    private(set) var deletions: [Change] = []
+    private(set) var changes: [Change] = []
+    private(set) var creations: [Change] = []
+    /// The keys whose lease is gone, with that lease and without their values.
+    private(set) var lostLeases: [Change] = []
+    private(set) var unchanged = 0
+    private(set) var kept = 0
+    /// The number of wanted keys, for the progress bar; 0: unknown.
+    var expected = 0
+
+    private var leaseExists: [Int64: Bool] = [:]
+    private var compared = 0
+    private var bar = ProgressBar("Comparing")
+
+    var count: Int { deletions.count + changes.count + creations.count }
+
+    private init(_ cluster: PatientClient, revision: Int64, dropsLostLeases: Bool) {
+        self.cluster = cluster
+        self.revision = revision
+        self.dropsLostLeases = dropsLostLeases
+    }
+
+    /// `fill` calls `compare`. It begins again if a compaction overtakes it. The user must be allowed to read `key`.
+    static func make(
+        _ cluster: PatientClient, reading key: [UInt8], dropsLostLeases: Bool, _ fill: (KeyPlan) throws(ClientError) -> Void
+    ) throws(ClientError) -> KeyPlan {
+        var attempts = 0
+        while true {
+            let plan = KeyPlan(cluster, revision: try cluster.revision(reading: key), dropsLostLeases: dropsLostLeases)
+            do throws(ClientError) {
+                try fill(plan)
+                plan.bar.finish(plan.compared, of: plan.expected)
+                return plan
+            } catch {
+                plan.bar.interrupt()
+                attempts += 1
+                guard error.isCompacted, attempts < 5 else { throw error }
+            }
+        }
+    }
+
+    typealias Visit = (Mvccpb.KeyValue) throws(ClientError) -> Void
+
+    /// `wanted` visits the keys that the range should have, in ascending order. Keys that `selects` refuses are ignored on both sides.
+    func compare(
+        _ range: KeyRange, surplus: Surplus, selects: @escaping ([UInt8]) -> Bool = { _ in true }, _ wanted: (Visit) throws(ClientError) -> Void
+    ) throws(ClientError) {
+        let pages = KeyPages(cluster, range, at: revision)
+        try wanted { pair throws(ClientError) in
+            compared += 1
+            if compared % 256 == 0 { bar.update(compared, of: expected) }
+            guard selects(pair.key) else { return }
+            if surplus == .ignore { return try add(pair, present: try pages.find(pair.key)) }
+            while let present = try pages.next(through: pair.key) {
+                if present.key == pair.key { return try add(pair, present: present) }
+                if selects(present.key) { add(unwanted: present, surplus) }
+            }
+            try add(pair, present: nil)
+        }
+        while surplus != .ignore, let present = try pages.next() {
+            if selects(present.key) { add(unwanted: present, surplus) }
+        }
+    }
+
+    private func add(unwanted pair: Mvccpb.KeyValue, _ surplus: Surplus) {
+        if surplus == .delete { deletions.append(Change(key: pair.key, value: nil, modRevision: pair.modRevision)) } else { kept += 1 }
+    }
+
+    private func add(_ wanted: Mvccpb.KeyValue, present: Mvccpb.KeyValue?) throws(ClientError) {
+        // A key whose lease is gone may have been written again by its owner, under a new one.
+        if let present, present.value == wanted.value, try present.lease == wanted.lease ? true : !exists(wanted.lease) {
+            unchanged += 1
+            return
+        }
+        let change = Change(key: wanted.key, value: wanted.value, lease: wanted.lease, modRevision: present?.modRevision ?? 0)
+        guard let change = try checkingLease(change) else { return }
+        if present == nil { creations.append(change) } else { changes.append(change) }
+    }
+
+    /// The change as it can be written; nil if it is left out.
+    func checkingLease(_ change: Change) throws(ClientError) -> Change? {
+        if try exists(change.lease) { return change }
+        lostLeases.append(Change(key: change.key, value: nil, lease: change.lease, modRevision: change.modRevision))
+        return dropsLostLeases ? Change(key: change.key, value: change.value, modRevision: change.modRevision) : nil
+    }
+
+    /// For when a lease has ended since it was looked up.
+    func forgetLeases() { leaseExists = [:] }
+
+    private func exists(_ lease: Int64) throws(ClientError) -> Bool {
+        if lease == 0 { return true }
+        if let known = leaseExists[lease] { return known }
+        let exists = try cluster.ask { client throws(ClientError) in try client.lease(lease) }.timeToLive >= 0
+        leaseExists[lease] = exists
+        return exists
+    }
+}

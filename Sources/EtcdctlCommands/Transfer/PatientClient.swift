@@ -1,0 +1,69 @@
+import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+
+/// The client of a command that makes many calls. Decides which failures are waited out: those of an election or a restart, and only once the
+/// cluster has answered at all, because before that the mistake may be in the flags.
+final class PatientClient {
+    let client: EtcdClient
+    private let patience: Interval
+    private var hasAnswered = false
+
+    init(_ context: CommandContext) throws(ExitError) {
+        client = try context.client()
+        // Refusals are expected here, and those that count are explained.
+        if !context.bool("debug") { client.channel.onAttemptFailed = nil }
+        patience = .seconds(Int64(max(30, min(context.commandTimeout, 3600) * 3)))
+    }
+
+    /// `question` must be safe to repeat.
+    func ask<Answer>(_ question: (EtcdClient) throws(ClientError) -> Answer) throws(ClientError) -> Answer {
+        let began = Clock.now
+        while true {
+            do throws(ClientError) {
+                let answer = try question(client)
+                hasAnswered = true
+                return answer
+            } catch {
+                guard hasAnswered, Self.mayPass(error) else { throw error }
+                try pause(after: error, since: began)
+            }
+        }
+    }
+
+    /// Waits a moment, or throws the error if the attempts have gone on for too long.
+    func pause(after error: ClientError, since began: Instant) throws(ClientError) {
+        guard Clock.now - began < patience else { throw error }
+        let end = Clock.now + .milliseconds(100)
+        while Clock.now < end { client.loop.turn(until: end) }
+    }
+
+    /// The store's revision. The user must be allowed to read `key`.
+    func revision(reading key: [UInt8]) throws(ClientError) -> Int64 {
+        var options = GetOptions()
+        options.countOnly = true
+        return try ask { client throws(ClientError) in try client.get(.key(key), options) }.header.revision
+    }
+
+    static func mayPass(_ error: ClientError) -> Bool {
+        if error.isUnavailable || error.isTimeout || error.known == .requestTooManyRequests { return true }
+        // A Go member that stops or hands over its leadership answers with errors that are not in etcd's list.
+        return error.known == nil && [GRPCCode.cancelled, GRPCCode.unknown, GRPCCode.internal].contains(error.code)
+    }
+
+    /// The error that ends the tool, with what to do about it.
+    static func explain(_ error: ClientError, then outcome: String) -> ExitError {
+        let advice =
+            if error.known == .permissionDenied {
+                " The user's roles must cover all keys under the prefix."
+            } else if error.isUnavailable || error.isTimeout {
+                " The cluster does not answer; check --endpoints and `etcdctl endpoint health`."
+            } else {
+                ""
+            }
+        return ExitError(error.exit.status, "\(error).\(advice) \(outcome)")
+    }
+}

@@ -1,0 +1,121 @@
+import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
+import Offline
+
+/// Makes the keys under a prefix what they were. Decides where the earlier state is read, and asks before it writes.
+enum UndoCommand {
+    static var command: Command {
+        Command(
+            "undo [options] <prefix>...", "Bring the keys under a prefix back to an earlier revision, or to a snapshot",
+            text: """
+                Shows what would change and asks; without a terminal it needs --yes. Other keys stay, and watchers get ordinary events.
+                Keys that were created under the prefix since are deleted. A key that somebody changes after the preview is not overwritten.
+                After an interruption, the same command writes the rest. Without --to and --from it lists the latest changes of the prefix.
+                """,
+            examples: """
+                etcdctl undo /app/                                  # which revisions changed it
+                etcdctl undo /app/ --to 41
+                etcdctl undo /app/ --from backup.db --yes
+                etcdctl undo --kubernetes-namespace shop --to 9000 --dry-run
+                """, flags: flags + UndoSelection.flags + PlanReport.flags, run: run
+        ).takingBytes
+    }
+
+    private static let flags: [CommandFlag] = [
+        .int("to", "the revision to go back to; with --from, one in that file instead of its last"),
+        .string("from", "read the earlier keys from this snapshot, backup or stopped member's directory"),
+        .string("identity", "file with the private key for an encrypted --from"),
+        .bool("yes", "y", "write without asking"),
+        .bool("keep-new", "do not delete the keys that were created since"),
+        .int("limit", default: 20, "without --to and --from: how many revisions to list"),
+    ]
+
+    private static func run(_ invocation: Invocation) throws(ExitError) {
+        let selection = try UndoSelection(invocation)
+        try check(invocation)
+        let context = CommandContext(invocation)
+        let cluster = try PatientClient(context)
+        try PlanReport.checkFormat(context)
+        guard invocation.isGiven("to") || invocation.isGiven("from") else { return try list(selection, cluster, context) }
+        guard !invocation.isGiven("from") else { throw .feature("--from is not supported") }
+        let (plan, source) = try planFromHistory(selection, cluster, context)
+        var report = PlanReport(
+            context: context, plan: plan, source: source,
+            deletionNote: "The keys to delete did not exist then; --keep-new keeps them.", undoArguments: selection.words)
+        if !invocation.isGiven("from") {
+            report.compactionAdvice =
+                " A compaction removes \(source): before one, run `etcdctl snapshot save FILE`, and go on with --from FILE --to \(context.int("to"))."
+        }
+        try report.carryOut { () throws(ExitError) in if !context.bool("yes") { try confirm() } }
+    }
+
+    private static func check(_ invocation: Invocation) throws(ExitError) {
+        for name in ["to", "limit"] where invocation.isGiven(name) && invocation.int(name) < 1 {
+            throw .arguments("--\(name) must be 1 or more, not \(invocation.int(name))")
+        }
+        if invocation.isGiven("from") {
+            guard !invocation.text("from").isEmpty else { throw .arguments("--from needs a snapshot, a backup or a member's directory") }
+        } else if invocation.isGiven("identity") {
+            throw .arguments("--identity is only for --from")
+        } else if invocation.bool("yes"), !invocation.isGiven("to") {
+            throw .arguments("undo needs --to REVISION or --from FILE; without --yes it lists the revisions that changed the prefix")
+        }
+    }
+
+    private static func list(_ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext) throws(ExitError) {
+        do throws(ClientError) {
+            let changes = try RecentChanges(cluster, selection, limit: Int(context.int("limit")))
+            if context.output.format == .json { Terminal.print(changes.json) } else { Terminal.print(changes.text) }
+        } catch { throw PatientClient.explain(error, then: "Nothing was changed.") }
+    }
+
+    private static func confirm() throws(ExitError) {
+        guard StandardStreams.isTerminal(0) else { throw .arguments("nothing was changed: there is no terminal to ask on; add --yes to write") }
+        Terminal.error("Write these changes? [y/N] ")
+        let answer = String(decoding: Terminal.readLine() ?? [], as: UTF8.self).lowercased().filter { !$0.isWhitespace }
+        guard answer == "y" || answer == "yes" else { throw ExitError(ExitError.Status.error, "not confirmed; nothing was changed") }
+    }
+
+    // MARK: The earlier state
+
+    /// `earlier` visits the keys that a range had.
+    private static func plan(
+        _ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext,
+        _ earlier: @escaping (KeyRange, KeyPlan, KeyPlan.Visit) throws(ClientError) -> Void
+    ) throws(ClientError) -> KeyPlan {
+        try KeyPlan.make(cluster, reading: selection.ranges[0].key, dropsLostLeases: context.bool("without-lease")) { plan throws(ClientError) in
+            for range in selection.ranges {
+                try plan.compare(range, surplus: context.bool("keep-new") ? .keep : .delete, selects: selection.selects) {
+                    visit throws(ClientError) in
+                    try earlier(range, plan, visit)
+                }
+            }
+        }
+    }
+
+    private static func planFromHistory(
+        _ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext
+    ) throws(ExitError) -> (KeyPlan, source: String) {
+        let revision = context.int("to")
+        do throws(ClientError) {
+            let plan = try plan(selection, cluster, context) { range, plan, visit throws(ClientError) in
+                let (pages, before) = (KeyPages(cluster, range, at: revision), plan.expected)
+                while let pair = try pages.next() {
+                    plan.expected = before + pages.total
+                    try visit(pair)
+                }
+            }
+            return (plan, "revision \(revision)")
+        } catch {
+            let advice =
+                switch error.known {
+                case .compacted: "Revision \(revision) is no longer in the cluster; name a snapshot or backup that has it with --from. "
+                case .futureRev: "The cluster has not reached revision \(revision); without --to, the revisions of the prefix are listed. "
+                default: ""
+                }
+            throw PatientClient.explain(error, then: advice + "Nothing was changed.")
+        }
+    }
+}

@@ -4,7 +4,7 @@ import EtcdBase
 ///
 /// The seed keeps clients from choosing keys that collide. It has no influence on any visible order.
 @inline(__always)
-func keyHash(_ key: RawSpan, seed: UInt64) -> UInt64 {
+package func keyHash(_ key: RawSpan, seed: UInt64) -> UInt64 {
     @inline(__always)
     func fold(_ a: UInt64, _ b: UInt64) -> UInt64 {
         let product = a.multipliedFullWidth(by: b)

@@ -110,6 +110,9 @@ package struct BoltCursor: ~Copyable {
 
     package var isBucket: Bool { current?.isBucket ?? false }
 
+    /// Where the entry's value begins in the file.
+    package var valuePlace: Int { frame.page.place + (current?.value.lowerBound ?? 0) }
+
     /// The page of the entry.
     package var page: UInt64 { frame.page.id }
 

@@ -7,6 +7,8 @@ struct BoltPage {
     let isLeaf: Bool
     let count: Int
     private let bytes: Bytes
+    /// Where it begins in the file.
+    private(set) var place = 0
 
     struct LeafElement {
         let isBucket: Bool
@@ -25,7 +27,7 @@ struct BoltPage {
         init(_ reason: String) { self.reason = reason }
     }
 
-    init(_ bytes: Bytes, id: UInt64, isInline: Bool) throws(Malformation) {
+    init(_ bytes: Bytes, id: UInt64, isInline: Bool, place: Int = 0) throws(Malformation) {
         let span = bytes.span
         guard span.byteCount >= BoltFormat.headerBytes else { throw Malformation("it has no room for a header") }
         guard isInline || span.loadLittleEndian64(at: 0) == id else {
@@ -44,6 +46,7 @@ struct BoltPage {
         guard isLeaf || count > 0 else { throw Malformation("it is a branch without children") }
         self.id = id
         self.bytes = bytes
+        self.place = place
     }
 
     /// A leaf without elements that is in no file.

@@ -65,7 +65,7 @@ package final class BoltReader {
             throw malformed(id, "it claims \(overflow) overflow pages")
         }
         if overflow > 0 { bytes = try pages(id, count: overflow + 1) }
-        do { return try BoltPage(bytes, id: id, isInline: false) } catch { throw malformed(id, error.reason) }
+        do { return try BoltPage(bytes, id: id, isInline: false, place: Int(id) * pageBytes) } catch { throw malformed(id, error.reason) }
     }
 
     /// A snapshot has its leaves in the order in which they are wanted. In other files much would be read for nothing: so the longer the pages have
@@ -123,20 +123,39 @@ package final class BoltReader {
         var buckets: [BoltBucket] = []
         while try cursor.next() {
             guard cursor.isBucket else { throw malformed(cursor.page, "the root holds a plain key") }
-            buckets.append(try bucket(cursor.key.array, cursor.value, in: cursor.page))
+            buckets.append(try bucket(cursor.key.array, cursor.value, in: cursor.page, at: cursor.valuePlace))
         }
         return buckets
     }
 
-    private func bucket(_ name: [UInt8], _ value: RawSpan, in page: UInt64) throws(BoltError) -> BoltBucket {
+    private func bucket(_ name: [UInt8], _ value: RawSpan, in page: UInt64, at place: Int) throws(BoltError) -> BoltBucket {
         guard value.byteCount >= BoltFormat.bucketHeaderBytes else { throw malformed(page, "a bucket's value is too short") }
         let root = value.loadLittleEndian64(at: 0)
         let sequence = value.loadLittleEndian64(at: 8)
         guard root == 0 else { return BoltBucket(name: name, sequence: sequence, contents: .page(root)) }
         let inner = Bytes(copying: value._extracting(unchecked: 16, count: value.byteCount - 16))
         do {
-            return BoltBucket(name: name, sequence: sequence, contents: .inline(try BoltPage(inner, id: page, isInline: true)))
+            return BoltBucket(name: name, sequence: sequence, contents: .inline(try BoltPage(inner, id: page, isInline: true, place: place + 16)))
         } catch { throw malformed(page, "an inline bucket: \(error.reason)") }
+    }
+
+    /// Nil if the bucket is empty.
+    package func lastKey(of bucket: BoltBucket) throws(BoltError) -> [UInt8]? {
+        var page: BoltPage
+        switch bucket.contents {
+        case .page(let root): page = try self.page(root)
+        case .inline(let inline): page = inline
+        }
+        for _ in 0..<Self.depthMax {
+            guard page.count > 0 else { return nil }
+            let child: UInt64
+            do throws(BoltPage.Malformation) {
+                if page.isLeaf { return page.span(try page.leafElement(page.count - 1).key).array }
+                child = try page.branchElement(page.count - 1).page
+            } catch { throw malformed(page.id, error.reason) }
+            page = try self.page(child)
+        }
+        throw malformed(page.id, "the tree is deeper than \(Self.depthMax) pages")
     }
 
     /// A cursor before the bucket's first entry.

@@ -354,6 +354,10 @@ extension LMDBEnvironment {
         }
         if code != 0 { throw failure(code, "reading the format", path: path, mapBytes: 0) }
         let found = unsafe String(decoding: UnsafeRawBufferPointer(start: value.mv_data, count: Swift.min(value.mv_size, 20)), as: UTF8.self)
+        return try hasSums(format: found, path)
+    }
+
+    static func hasSums(format found: String, _ path: String) throws(BackendError) -> Bool {
         if found == format || found == formatWithoutSums { return found == format }
         let number = Int(found.prefix { ("0"..."9").contains($0) }) ?? 0
         throw number > formatNumber && found.drop { $0.isNumber } != format.drop { $0.isNumber }

@@ -30,7 +30,7 @@ extension WALEntry {
     /// raftpb.Entry as etcd writes it; nil for anything else. With its type byte damaged, a hard state (term, vote, commit) would
     /// look like an entry without data of kind 1 or 2 (kind, term, index). An entry of kind 1 always has data. An entry of kind 2
     /// without data (it leaves a joint configuration) is recognised by its term: in a hard state, a member's id would be there.
-    init?(decoding bytes: Bytes) {
+    package init?(decoding bytes: Bytes) {
         let span = bytes.span
         var kind: UInt64 = 0
         var term: UInt64 = 0

@@ -25,7 +25,7 @@ package struct WALHardState: Hashable, Sendable {
 
 extension WALHardState {
     /// raftpb.HardState; nil for anything else. A state is written only when there is a term.
-    init?(decoding span: RawSpan) {
+    package init?(decoding span: RawSpan) {
         guard let (term, vote, commit) = ProtobufField.scalars(in: span, fields: 3), term > 0 else { return nil }
         self.init(term: Term(term), vote: MemberID(vote), commit: LogIndex(commit))
     }

@@ -16,7 +16,7 @@ package struct WALSnapshot: Hashable, Sendable {
 
 extension WALSnapshot {
     /// walpb.Snapshot; nil for anything else.
-    init?(decoding span: RawSpan) {
+    package init?(decoding span: RawSpan) {
         self.init()
         var position = 0
         var previous = 0

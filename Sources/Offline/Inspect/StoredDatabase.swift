@@ -1,0 +1,96 @@
+import EtcdBase
+import EtcdPlatform
+import Glibc
+import Storage
+
+/// The buckets of a database file of either kind, bbolt or LMDB. The file is only read, and never mapped, so that its size costs no memory.
+///
+/// Members of both kinds lock their database. This object holds a shared lock: it is refused while one runs, and none starts meanwhile.
+final class StoredDatabase {
+    let byteCount: Int
+    private let file: WindowedFile
+    private let format: Format
+
+    private enum Format {
+        case bolt(BoltReader, [BoltBucket])
+        case lmdb(LMDBFileReader)
+    }
+
+    /// Errors are those of the readers and the file.
+    init(_ path: String, timeout: Interval) throws {
+        let file = try WindowedFile(path)
+        let limit = Clock.now + timeout
+        while !file.descriptor.lockAgainstMembers() {
+            guard Clock.now < limit else {
+                throw ToolError("a member runs on \(path). Stop it, or inspect a copy that `etcdctl snapshot save` has made")
+            }
+            Waker().park(until: Clock.now + .milliseconds(100))
+        }
+        (self.file, byteCount) = (file, try file.descriptor.size())
+        guard byteCount > 0 else { throw ToolError("\(path) is empty: it is no snapshot and no database") }
+        let start = try file.read(0, min(byteCount, 4096))
+        if Engine.isStore(beginningWith: start.span) {
+            format = .lmdb(try LMDBFileReader(path: path, fileBytes: byteCount, read: file.read))
+            return
+        }
+        let reader = try BoltReader(path)
+        guard reader.usedByteCount <= reader.byteCount else {
+            throw ToolError("\(path) is cut off: it has \(byteCount) of at least \(reader.usedByteCount) bytes; use another copy")
+        }
+        let buckets = try reader.buckets()
+        guard buckets.contains(where: { $0.text == Bucket.key.name }) else { throw BoltError.missingBucket(path: path, name: Bucket.key.name) }
+        format = .bolt(reader, buckets)
+    }
+
+    var isLMDB: Bool { if case .lmdb = format { true } else { false } }
+
+    /// A database is a whole number of pages, so 32 more bytes are the digest of a snapshot.
+    var hasDigest: Bool { !isLMDB && byteCount % 512 == SHA256.byteCount }
+
+    /// A bucket that the file lacks is empty.
+    func scan(_ bucket: Bucket, _ body: LMDBFileReader.Visitor) throws {
+        switch format {
+        case .lmdb(let reader): try reader.scan(bucket, body)
+        case .bolt(let reader, let buckets):
+            guard let found = buckets.first(where: { $0.text == bucket.name }) else { return }
+            var cursor = reader.cursor(over: found)
+            while try cursor.next() { try body(cursor.key, cursor.value, cursor.valuePlace) }
+        }
+    }
+
+    func lastKey(of bucket: Bucket) throws -> [UInt8]? {
+        switch format {
+        case .lmdb(let reader): try reader.lastKey(of: bucket)
+        case .bolt(let reader, let buckets): try buckets.first { $0.text == bucket.name }.flatMap(reader.lastKey)
+        }
+    }
+
+    /// A value whose place `scan` has told.
+    func value(at place: Int, count: Int) throws -> Bytes { try file.read(place, count) }
+}
+
+extension FileDescriptor {
+    /// Takes a shared lock on a database. False if a member has the file open; true also where the file system has no locks.
+    func lockAgainstMembers() -> Bool { flock(descriptor, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK }
+}
+
+/// A file that is read in larger pieces for as long as the reads follow each other.
+private final class WindowedFile {
+    let descriptor: FileDescriptor
+    private var window = (start: 0, bytes: ByteBlock.empty)
+    private static let windowBytesMax = 64 << 10
+
+    init(_ path: String) throws(FileError) { descriptor = try FileDescriptor(path) }
+
+    func read(_ offset: Int, _ count: Int) throws -> Bytes {
+        let end = window.start + window.bytes.count
+        if offset < window.start || offset + count > end {
+            let continues = offset >= window.start && offset <= end + 4096
+            var buffer = ByteBuffer()
+            try descriptor.read(max(count, continues ? min(2 * window.bytes.count, Self.windowBytesMax) : 0), at: offset, into: &buffer)
+            guard buffer.count >= count else { throw ToolError("\(descriptor.path) has become shorter while it was read") }
+            window = (offset, buffer.freeze())
+        }
+        return Bytes(window.bytes, offset: offset - window.start, count: count)
+    }
+}

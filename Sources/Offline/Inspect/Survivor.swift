@@ -1,0 +1,84 @@
+import Cluster
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import Storage
+
+/// A stopped member as a candidate for `--force-new-cluster`: what the flag would keep of it, and what speaks against it.
+///
+/// Our member keeps its whole log (`ForcedCluster`). A Go member drops the entries that it does not know to be committed. Of what is kept, the log
+/// with the later last term is the newer one, and with the same term the longer one (Raft §5.4.1). The revision does not tell, because the
+/// database may be behind the log.
+package struct Survivor {
+    package enum Role: String { case voter, learner, removed, unknown }
+
+    package let path: String
+    package let log: LogSurvey
+    package private(set) var name = ""
+    package private(set) var role = Role.unknown
+    package private(set) var revision: Int64?
+    package private(set) var appliedIndex = LogIndex.zero
+    /// The voters that its database lists.
+    package private(set) var voters: [MemberID] = []
+    package let isGo: Bool
+    /// Why no cluster should be made of it.
+    package private(set) var obstacle: String?
+    private let origin: Origin?
+
+    package init(_ files: StoredFiles) throws(ToolError) {
+        guard !files.isInUse else { throw ToolError("a member runs on \(files.path). Stop all members first: what they hold may still change") }
+        path = files.path
+        let folder = files.member ?? path
+        log = try LogSurvey(files.requireLog(), from: (try? SnapFiles(folder + "/snap").names())?.last?.index ?? .zero)
+        isGo = files.database.map { $0.hasSuffix("/db") } ?? (Files.stamp(folder + "/layout") == nil)
+        origin = (try? Files.read(folder + "/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
+        do { try read(StoredKeys(files, identityPath: nil)) } catch { obstacle = error.description }
+        if let damage = log.damage {
+            obstacle = "its log is damaged: \(damage)"
+        } else if max(log.state.commit, appliedIndex) > log.lastIndex {
+            obstacle = "its log ends at index \(log.lastIndex), before entries that were committed"
+        } else if log.lastIndex == .zero {
+            obstacle = "its log is empty"
+        }
+    }
+
+    private mutating func read(_ keys: StoredKeys) throws(ToolError) {
+        (revision, appliedIndex) = (keys.revision, keys.appliedIndex)
+        let members = try keys.members()
+        voters = members.filter { !$0.isLearner }.map(\.id)
+        if let me = members.first(where: { $0.id == log.member }) { (name, role) = (me.name, me.isLearner ? .learner : .voter) }
+        if try keys.removedMembers().contains(log.member) { role = .removed }
+        if try keys.alarms().contains(where: { $0.memberID == log.member.rawValue && $0.alarm.rawValue == Alarms.corrupt }) {
+            obstacle = "it has the alarm CORRUPT"
+        }
+        // Reading every row finds the damage that a start would find.
+        try keys.scan(KeySelection(key: [], end: []), through: 0) { _, _, _ in }
+    }
+
+    /// The last entry that the new cluster has.
+    package var keptIndex: LogIndex { isGo ? min(log.lastIndex, max(log.state.commit, appliedIndex)) : log.lastIndex }
+    package var keptTerm: Term { log.term(at: keptIndex) }
+
+    package func isNewer(than other: Survivor) -> Bool { (keptTerm, keptIndex) > (other.keptTerm, other.keptIndex) }
+
+    /// The newest without an obstacle. Among equals a voter, and then the first.
+    package static func best(of members: [Survivor]) -> Int? {
+        members.indices.filter { members[$0].obstacle == nil }.min {
+            let (one, other) = (members[$0], members[$1])
+            return one.isNewer(than: other) || (!other.isNewer(than: one) && one.role == .voter && other.role != .voter)
+        }
+    }
+
+    /// Why the logs cannot be compared; nil if they can. The id of a cluster is derived from its flags, so that a restore may keep it.
+    package static func conflict(among members: [Survivor]) -> String? {
+        let known = members.filter { $0.log.cluster != .zero }
+        if let first = known.first, let other = known.first(where: { $0.log.cluster != first.log.cluster }) {
+            return "\(first.path) and \(other.path) belong to different clusters, \(first.log.cluster.hex) and \(other.log.cluster.hex)"
+        }
+        let origins = members.compactMap { member in member.origin.map { (path: member.path, origin: $0) } }
+        guard let first = origins.first, let other = origins.first(where: { $0.origin.differs(from: first.origin) }) else { return nil }
+        return "\(first.path) and \(other.path) belong to different clusters with the same id: one began with \(first.origin), and the other with "
+            + "\(other.origin)"
+    }
+}

@@ -4,6 +4,8 @@ import CZstd
 @safe final class ZstdDecompressor {
     /// 128 MiB, which bounds the memory. The program `zstd` has the same limit, and needs no more at any level.
     private static let windowBitsMax: Int32 = 27
+    /// libzstd gets each header in one piece. Otherwise it would look for a frame's magic number in the second piece too.
+    private static let headerBytesMax = 18
 
     private let context = unsafe ZSTD_createDCtx()
     private let input: ArchiveStream
@@ -27,7 +29,9 @@ import CZstd
     deinit { unsafe ZSTD_freeDCtx(context) }
 
     private func next() throws(ArchiveError) -> [UInt8]? {
-        if piece.count - position < 4 { (piece, position) = (Array(piece[position...]) + (try input.take(ArchiveStream.pieceBytes)), 0) }
+        if piece.count - position < Self.headerBytesMax {
+            (piece, position) = (Array(piece[position...]) + (try input.take(ArchiveStream.pieceBytes)), 0)
+        }
         let isAtEnd = position == piece.count
         if !isInFrame {
             if isAtEnd { return nil }

@@ -32,6 +32,7 @@ enum RestoreCommand {
                 CommandFlag("initial-memory-map-size", nil, .uint, mapSize, "has no effect here"),
                 CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision, so that clients never see one again that they have seen"),
                 CommandFlag("mark-compacted", nil, .bool, "false", "have all watches begin anew; always together with --bump-revision"),
+                UnpackedFile.identityFlag,
             ]
         ) { input in
             EtcdutlProgram.reporting { () throws(ToolError) in
@@ -61,7 +62,7 @@ enum RestoreCommand {
             snapshot: snapshot, name: name, dataDirectory: directory,
             walDirectory: flags.text("wal-dir").isEmpty ? nil : flags.text("wal-dir"), founders: try founders(flags),
             token: flags.text("initial-cluster-token"), skipsHashCheck: flags.bool("skip-hash-check"), revisionBump: bump,
-            marksCompacted: flags.bool("mark-compacted"), logger: Logger.tool)
+            marksCompacted: flags.bool("mark-compacted"), logger: Logger.tool, identityPath: flags.text("identity"))
         try work.run { done, of in
             total = of
             bar.update(done, of: of) { GoText.size(UInt64(clamping: $0)) }

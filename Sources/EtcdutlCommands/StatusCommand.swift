@@ -7,15 +7,16 @@ import Storage
 enum StatusCommand {
     static let command = Command(
         "status", arguments: "<filename>", "Show what a snapshot file holds",
-        text: "In simple format, the line has: hash, revision, number of entries, size.", examples: "etcdutl snapshot status backup.db -w table"
+        text: "In simple format, the line has: hash, revision, number of entries, size.", examples: "etcdutl snapshot status backup.db -w table",
+        flags: [UnpackedFile.identityFlag]
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
             let format = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("snapshot status requires exactly one argument", status: 128) }
-            let file = try PortableSnapshot(input.arguments[0])
-            defer { withExtendedLifetime(file) {} }
-            let status: BoltStatus
-            do throws(BoltError) { status = try BoltStatus(of: file.path) } catch { throw ToolError("\(error)") }
+            let file = try PortableSnapshot(input.arguments[0], identityPath: input.flags.text("identity"))
+            let status = try file.reading { path throws(ToolError) -> BoltStatus in
+                do throws(BoltError) { return try BoltStatus(of: path) } catch { throw ToolError("\(error)") }
+            }
             StandardStreams.output(text(status, format))
         }
     }

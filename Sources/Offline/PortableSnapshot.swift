@@ -6,22 +6,26 @@ import Storage
 
 /// A file that a user names where etcd takes a snapshot or a member's `db`, as a bbolt file.
 ///
-/// The database of one of our members is converted into a temporary file, which is there as long as this object. The user's file is only read.
+/// A packed file is unpacked, and the database of one of our members is converted, into a temporary file that is there as long as this object.
+/// The user's file is only read.
 package final class PortableSnapshot {
     package let path: String
     private let folder: String?
+    private let unpacked: UnpackedFile
 
     /// `scratch`: a directory with room for twice the file; nil: that for temporary files.
-    package init(_ file: String, scratch: String? = nil) throws(ToolError) {
-        _ = try SnapshotInput(file)
-        guard try reported({ try Self.isOurDatabase(file) }) else {
-            (path, folder) = (file, nil)
+    package init(_ file: String, identityPath: String? = nil, scratch: String? = nil) throws(ToolError) {
+        unpacked = try UnpackedFile(path: file, identityPath: identityPath, scratch: scratch)
+        let content = unpacked.path
+        try unpacked.reading { content throws(ToolError) in _ = try SnapshotInput(content) }
+        guard try reported({ try Self.isOurDatabase(content) }) else {
+            (path, folder) = (content, nil)
             return
         }
         let temporary = ProcessEnvironment.all.first { $0.name == "TMPDIR" && !$0.value.isEmpty }?.value ?? "/tmp"
         let folder = "\(scratch ?? temporary)/etcd-snapshot-\(String(Entropy.number(), radix: 16))"
         (path, self.folder) = (folder + "/db", folder)
-        do { try Self.convert(file, in: folder, to: path) } catch let error as ToolError { throw error } catch let error as BackendError {
+        do { try Self.convert(content, in: folder, to: path) } catch let error as ToolError { throw error } catch let error as BackendError {
             guard let damage = error.damage else { throw ToolError("\(file): \(error)") }
             throw ToolError("\(file) is damaged: \(damage). In its data directory, etcdutl snapshot salvage saves what is intact")
         } catch {
@@ -30,6 +34,12 @@ package final class PortableSnapshot {
     }
 
     deinit { if let folder { try? Files.removeTree(folder) } }
+
+    /// Runs `body` with `path`. Its error names the user's file in place of an unpacked copy.
+    package func reading<Result>(_ body: (String) throws(ToolError) -> Result) throws(ToolError) -> Result {
+        defer { withExtendedLifetime(self) {} }
+        return try unpacked.reading { _ throws(ToolError) in try body(path) }
+    }
 
     private static func isOurDatabase(_ file: String) throws -> Bool {
         var start = ByteBuffer()

@@ -33,10 +33,13 @@ package struct SnapshotRestore {
     var logger: Logger
     /// Nil: the id follows from the founders, so that each of them can be restored by itself.
     var chosenClusterID: ClusterID?
+    /// The private key for an encrypted snapshot.
+    var identityPath: String?
 
     package init(
         snapshot: String, name: String, dataDirectory: String, walDirectory: String?, founders: [ClusterMember], token: String,
-        skipsHashCheck: Bool, revisionBump: UInt64, marksCompacted: Bool, logger: Logger, chosenClusterID: ClusterID? = nil
+        skipsHashCheck: Bool, revisionBump: UInt64, marksCompacted: Bool, logger: Logger, chosenClusterID: ClusterID? = nil,
+        identityPath: String? = nil
     ) {
         self.snapshot = snapshot
         self.name = name
@@ -49,6 +52,7 @@ package struct SnapshotRestore {
         self.marksCompacted = marksCompacted
         self.logger = logger
         self.chosenClusterID = chosenClusterID
+        self.identityPath = identityPath
     }
 
     private var log: String { walDirectory ?? dataDirectory + "/member/wal" }
@@ -71,13 +75,23 @@ package struct SnapshotRestore {
         MemoryLimit.fitAllocator()
         var restore = self
         restore.isInPlace = (try? Files.kind(member)) == .directory
-        try restore.build(progress)
+        try restore.checkDirectories()
+        // The disk that gets the data is more likely to have room for a copy than /tmp is.
+        var scratch = PathText.absolute(dataDirectory)
+        while scratch != "/", (try? Files.kind(scratch)) != .directory { scratch = Files.directory(of: scratch) }
+        let file = try UnpackedFile(path: snapshot, identityPath: identityPath, scratch: scratch)
+        try file.reading { path throws(ToolError) in try restore.build(from: path, progress) }
     }
 
-    private func build(_ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
+    private func checkDirectories() throws(ToolError) {
         if !isInPlace || !isLogLeftBehind { try checkEmpty(dataDirectory, "data-dir") }
         if isLogApart, !isLogLeftBehind { try checkEmpty(log, "wal-dir") }
-        let input = try SnapshotInput(snapshot)
+    }
+
+    private func build(from path: String, _ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
+        // Again, since unpacking may have taken long.
+        if path != snapshot { try checkDirectories() }
+        let input = try SnapshotInput(path)
         logger.info("restoring snapshot", fields)
         let digest = skipsHashCheck ? nil : try DigestCheck(of: input)
         let lock = try begin()

@@ -19,6 +19,7 @@ enum ClusterRestore {
             flags: [
                 .string("initial-cluster-token", "token of the cluster; by default what the members' variables say, or etcd-cluster"),
                 .int("bump-revision", "add this to the revision and mark the earlier ones as compacted, so that watchers list anew"), skipHashCheck,
+                UnpackedFile.identityFlag,
             ]
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
@@ -35,7 +36,7 @@ enum ClusterRestore {
                 for joiner in admin.joiners where try replacement.isRunning(joiner.name) { learners.append(joiner) }
                 try replacement.prepare(
                     snapshot: snapshot, voters: admin.founders, learners: learners, token: token(invocation), revisionBump: bump,
-                    skipsHashCheck: invocation.bool("skip-hash-check"))
+                    skipsHashCheck: invocation.bool("skip-hash-check"), identityPath: invocation.text("identity"))
                 try replacement.stopMembers(timeout: admin.wait)
                 let kept = try replacement.commit()
                 let names = admin.founders.map(\.name) + learners.map { $0.name + " (as a learner)" }

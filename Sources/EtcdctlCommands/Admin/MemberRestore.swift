@@ -18,7 +18,7 @@ struct MemberRestore {
                 written after the snapshot; without a snapshot, everything. No key goes back in time: that is what restore does.
                 The other members must be a majority. The old data is kept.
                 """,
-            examples: "etcd-admin restore-member m2 backup.db", flags: [ClusterRestore.skipHashCheck]
+            examples: "etcd-admin restore-member m2 backup.db", flags: [ClusterRestore.skipHashCheck, UnpackedFile.identityFlag]
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
             let arguments = invocation.arguments
@@ -71,7 +71,9 @@ struct MemberRestore {
     /// Says where the member's data comes from.
     private func load(into data: inout RejoiningData, _ list: Etcdserverpb.MemberListResponse, _ witness: Endpoint) throws(ExitError) -> String {
         guard let snapshot else { return "the leader sends it all data" }
-        let content = try offline { () throws(ToolError) in try data.load(snapshot, skipsHashCheck: admin.command.bool("skip-hash-check")) }
+        let content = try offline { () throws(ToolError) in
+            try data.load(snapshot, identityPath: admin.command.text("identity"), skipsHashCheck: admin.command.bool("skip-hash-check"))
+        }
         guard content.doubt == nil || list.members.contains(where: { content.memberIDs.contains($0.id) }) else {
             throw ExitError(
                 ExitError.Status.error,

@@ -34,7 +34,12 @@ package struct RejoiningData {
         try reported { try Files.makeDirectories(member + "/snap") }
     }
 
-    package mutating func load(_ file: String, skipsHashCheck: Bool) throws(ToolError) -> Content {
+    package mutating func load(_ file: String, identityPath: String?, skipsHashCheck: Bool) throws(ToolError) -> Content {
+        let unpacked = try UnpackedFile(path: file, identityPath: identityPath, scratch: member)
+        return try unpacked.reading { path throws(ToolError) in try load(unpacked: path, skipsHashCheck: skipsHashCheck) }
+    }
+
+    private mutating func load(unpacked file: String, skipsHashCheck: Bool) throws(ToolError) -> Content {
         let input = try SnapshotInput(file)
         if !skipsHashCheck { try input.checkDigest { _ in true } }
         let source = try PortableSnapshot(file, scratch: member)

@@ -15,15 +15,17 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 build=$root/.build
 
 # google/protobuf/descriptor.proto, which our .proto files import, is in libprotobuf-dev.
-build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev
+build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev libzstd-dev
     protobuf-compiler libprotobuf-dev python3 make git binutils"
 # `openssl` makes certificates, `ip` makes the networks that the partition tests cut, h2load measures, the shells read etcdctl's completion scripts,
 # systemd-analyze reads the unit, dnsmasq serves names, curl sends the README's requests, cfssl and easyrsa make certificates as
 # Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, xz unpacks the stored formats,
 # mmdebstrap makes a minimal Debian, systemd-nspawn boots it, groff reads the manual pages, strace makes syncs slow,
-# Go renders templates for comparison, nginx is configured by etcd-confd, gpg encrypts values for it, and patch applies its diffs.
+# Go renders templates for comparison, nginx is configured by etcd-confd, gpg encrypts values for it, patch applies its diffs,
+# and age and zstd pack and unpack backups.
 test_packages="python3-venv openssl iproute2 nghttp2-client mount util-linux e2fsprogs zsh fish systemd dnsmasq-base curl
-    golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base strace golang-go nginx-light gnupg patch"
+    golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base strace golang-go nginx-light gnupg patch
+    age zstd"
 
 say() { echo "setup: $*"; }
 

@@ -6,7 +6,7 @@
 # `make image` builds the same images from local executables, without any registry.
 FROM swift:6.3-bookworm AS build
 RUN apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
-        libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev binutils make \
+        libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev libzstd-dev binutils make \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY Package.swift Makefile ./

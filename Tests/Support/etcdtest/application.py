@@ -29,7 +29,7 @@ let package = Package(
 )
 """
 # The headers of the C libraries that only the servers and tools need. The application gets versions that stop a compiler.
-FORBIDDEN = ["lmdb.h", "yaml.h", "pcre2.h", "crypt.h"]
+FORBIDDEN = ["lmdb.h", "yaml.h", "pcre2.h", "zstd.h", "crypt.h"]
 
 
 def recipe(name: str) -> str:

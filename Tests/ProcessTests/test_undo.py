@@ -168,7 +168,7 @@ def test_any_revision_of_a_random_history_of_odd_keys_comes_back(store):
         assert store.pairs == states[revision]
 
 
-@pytest.mark.parametrize("loses", ["the request", "the answer", "the process"])
+@pytest.mark.parametrize("loses", ["the request", "the answer", "the process", "the user's patience"])
 def test_it_is_finished_after_a_loss(store, loses):
     wanted = numbered(b"/app/", 400) | {b"/app/000200": b"the-marker"}
     revision = store.put(wanted)
@@ -182,6 +182,11 @@ def test_it_is_finished_after_a_loss(store, loses):
                 if loses == "the process":
                     process.kill()
                     assert 0 < len(store.pairs) < 400
+                    store.run(*words)
+                elif loses == "the user's patience":
+                    process.terminate()
+                    relay.break_connections()
+                    assert "Wrote 128 of 400 changes.\nTo undo this" in process.communicate(timeout=PATIENCE)[0] and process.returncode == 143
                     store.run(*words)
                 else:
                     relay.break_connections()
@@ -219,6 +224,25 @@ def test_a_full_database_gets_advice_that_keeps_the_revision(store):
     assert "alarm disarm" in printed and f"--from FILE --to {revision}" in printed
     store.run("undo", "/app/", "--to", revision, "--yes")
     assert store.pairs == wanted
+
+
+def test_the_rest_is_saved_if_it_stops_after_a_compaction(store, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    wanted = numbered(b"/app/old/", 300)
+    revision = store.put(wanted)
+    store.delete(b"/app/")
+    store.put(numbered(b"/app/new/", 129))
+    alarm = {"memberID": store.client.call("Status").header.member_id, "alarm": "NOSPACE"}
+    try:
+        with store.asked("undo", "/app/", "--to", revision, status=1) as printed:
+            store.client.call("Compact", revision=store.revision)
+            store.client.call("Alarm", action="ACTIVATE", **alarm)
+    finally:
+        store.client.call("Alarm", action="DEACTIVATE", **alarm)
+    [file] = tmp_path.iterdir()
+    assert f"`etcdctl import {file.name}`" in printed[-1] and "# to delete: /app/new/000128\n" in file.read_text()
+    store.run("import", file)
+    assert store.pairs == wanted | {b"/app/new/000128": b"v128"}
 
 
 def test_a_snapshot_has_the_revisions_that_the_cluster_has_compacted(store, tmp_path):

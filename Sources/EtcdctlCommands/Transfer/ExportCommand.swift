@@ -54,21 +54,21 @@ enum ExportCommand {
     }
 
     private static func export(to path: String, _ cluster: PatientClient, _ context: CommandContext) throws(ExitError) -> String {
-        // Signals are handled, so that an interrupted command removes the incomplete file.
-        Signals.block()
         let part: PartFile
         do throws(OutputFailure) { part = try PartFile(for: path) } catch { throw failure(error) }
-        let signals = try? Signals(cluster.client.loop) { number in
+        // An interrupted command removes the incomplete file.
+        let signals = SignalWatch(cluster.client.loop) { number in
             part.discard()
             Glibc.exit(128 + number)
         }
         defer {
-            signals?.cancel()
             part.discard()
+            signals.end()
         }
         let file: DirectWriter
         do throws(FileError) { file = try DirectWriter(part.path) } catch { throw failure(.file(error)) }
-        let summary = try export(cluster, context) { bytes throws(ExitError) in try checked { () throws(FileError) in try file.append(bytes.rawSpan) }
+        let summary = try export(cluster, context) { bytes throws(ExitError) in
+            try checked { () throws(FileError) in try file.append(bytes.rawSpan) }
         }
         try checked { () throws(FileError) in
             try file.finish()

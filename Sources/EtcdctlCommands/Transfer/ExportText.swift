@@ -19,10 +19,14 @@ struct ExportText: ~Copyable {
 
     // MARK: The document
 
-    mutating func begin(prefix: [UInt8], revision: Int64) {
+    /// Without `prefix`, the export does not claim to have all keys under any.
+    mutating func begin(prefix: [UInt8]?, revision: Int64) {
         append("{\n  \"etcd_export\": \(Self.version),\n  ")
-        append(field: "prefix", prefix)
-        append(",\n  \"revision\": \(revision),\n  \"keys\": [")
+        if let prefix {
+            append(field: "prefix", prefix)
+            append(",\n  ")
+        }
+        append("\"revision\": \(revision),\n  \"keys\": [")
     }
 
     mutating func add(_ key: [UInt8], _ value: [UInt8], lease: Int64) {

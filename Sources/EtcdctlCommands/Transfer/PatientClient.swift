@@ -11,6 +11,8 @@ final class PatientClient {
     let client: EtcdClient
     private let patience: Interval
     private var hasAnswered = false
+    /// The signal by which the user has asked the command to stop. No failure is waited out after it.
+    var signal: Int32?
 
     init(_ context: CommandContext) throws(ExitError) {
         client = try context.client()
@@ -36,7 +38,7 @@ final class PatientClient {
 
     /// Waits a moment, or throws the error if the attempts have gone on for too long.
     func pause(after error: ClientError, since began: Instant) throws(ClientError) {
-        guard Clock.now - began < patience else { throw error }
+        guard signal == nil, Clock.now - began < patience else { throw error }
         let end = Clock.now + .milliseconds(100)
         while Clock.now < end { client.loop.turn(until: end) }
     }

@@ -22,8 +22,8 @@ struct PlanReport {
     let deletionNote: String
     /// The arguments with which `undo` selects the same keys; nil if there are none.
     let undoArguments: String?
-    /// How to go on if the source is lost in a compaction; empty if it cannot be.
-    var compactionAdvice = ""
+    /// For a source that a compaction may remove.
+    var remainder: UndoRemainder?
 
     private var isJSON: Bool { context.output.format == .json }
 
@@ -46,7 +46,7 @@ struct PlanReport {
         var failure: ClientError?
         do throws(ClientError) { try writer.run() } catch { failure = error }
         if isJSON { printJSON(writer) } else { Terminal.print(outcome(writer, lostBefore)) }
-        if let failure { throw explain(failure, writer) }
+        if !writer.rest.isEmpty { throw explain(failure, writer) }
         try checkComplete(writer)
     }
 
@@ -98,14 +98,17 @@ struct PlanReport {
         guard faults.isEmpty else { throw ExitError(ExitError.Status.error, faults.joined(separator: ". ") + ".") }
     }
 
-    private func explain(_ error: ClientError, _ writer: PlanWriter) -> ExitError {
+    /// `error` is nil after a signal.
+    private func explain(_ error: ClientError?, _ writer: PlanWriter) -> ExitError {
         var advice = "Stopped after \(writer.written) of \(plan.count) changes. "
-        if error.known == .noSpace {
+        if error?.known == .noSpace {
             advice += "The database is full: raise --quota-backend-bytes, or compact and defragment; then run `etcdctl alarm disarm`. "
-        } else if error.message.contains("quota") {
+        } else if error?.message.contains("quota exceeded") == true {
             advice += "Raise the quota (`etcdctl quota`), or delete keys under its prefix. "
         }
-        return PatientClient.explain(error, then: advice + "The same command then writes the rest." + compactionAdvice)
+        advice += remainder?.advice(writer.rest) ?? "The same command writes the rest."
+        if let error, plan.cluster.signal == nil { return PatientClient.explain(error, then: advice) }
+        return ExitError(plan.cluster.signal.map { 128 + $0 } ?? ExitError.Status.error, "interrupted. " + advice)
     }
 
     static func keys(_ count: Int) -> String { count == 1 ? "1 key" : "\(count) keys" }

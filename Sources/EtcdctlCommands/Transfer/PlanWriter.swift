@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import Glibc
 
 /// Carries out a `KeyPlan` in transactions that are guarded by each key's mod revision.
 ///
@@ -18,6 +19,8 @@ final class PlanWriter {
     private var operationsMax = 128
     private var bytesMax = 1 << 20
 
+    /// The changes from the present transaction on.
+    private(set) var rest: ArraySlice<KeyPlan.Change>
     private(set) var written = 0
     /// Somebody else has changed these keys since they were compared.
     private(set) var conflicts: [[UInt8]] = []
@@ -29,14 +32,20 @@ final class PlanWriter {
     init(_ plan: KeyPlan) {
         self.plan = plan
         cluster = plan.cluster
+        // Deletions come first, since they make room under a quota.
+        rest = (plan.deletions + plan.changes + plan.creations)[...]
     }
 
+    /// After a signal it returns when the present transaction has ended, so that the user learns how to go on. A second one ends the tool.
     func run() throws(ClientError) {
-        // Deletions come first, since they make room under a quota.
-        var rest = (plan.deletions + plan.changes + plan.creations)[...]
+        let signals = SignalWatch(cluster.client.loop) { [cluster] number in
+            if cluster.signal != nil { exit(128 + number) }
+            cluster.signal = number
+        }
+        defer { signals.end() }
         var bar = ProgressBar("Writing")
         defer { bar.finish(plan.count - rest.count, of: plan.count) }
-        while !rest.isEmpty {
+        while !rest.isEmpty, cluster.signal == nil {
             let count = fittingCount(rest)
             try write(Array(rest.prefix(count)))
             rest = rest.dropFirst(count)
@@ -58,13 +67,13 @@ final class PlanWriter {
     private static func size(_ change: Change) -> Int { 2 * change.key.count + (change.value?.count ?? 0) + 48 }
 
     private func write(_ batch: [Change]) throws(ClientError) {
-        var rest = batch
+        var open = batch
         var began = Clock.now
-        while !rest.isEmpty {
-            let count = fittingCount(rest[...])
-            let left = try attempt(Array(rest[..<count]), since: began)
+        while !open.isEmpty {
+            let count = fittingCount(open[...])
+            let left = try attempt(Array(open[..<count]), since: began)
             if left.count < count { began = Clock.now }
-            rest.replaceSubrange(..<count, with: left)
+            open.replaceSubrange(..<count, with: left)
         }
     }
 
@@ -144,20 +153,38 @@ final class PlanWriter {
 
     /// The changes whose guards still hold. Each of the others is done if its key is as wanted, and a conflict if not.
     private func stillOpen(_ batch: [Change]) throws(ClientError) -> [Change] {
-        var options = GetOptions()
-        options.keysOnly = true
-        let reads = batch.map { Operation.get(.key($0.key), options) }
-        let results = try cluster.ask { client throws(ClientError) in try client.transaction(if: [], then: reads) }.results
+        let revisions = try modRevisions(batch)
         var open: [Change] = []
         for (index, change) in batch.enumerated() {
-            if index < results.count, case .get(let found) = results[index], found.message.kvs.first?.modRevision ?? 0 == change.modRevision {
+            if index < revisions.count, revisions[index] == change.modRevision {
                 open.append(change)
                 continue
             }
             let present = try read(change.key)
-            if present?.value == change.value, present?.lease ?? 0 == change.lease { written += 1 } else { conflicts.append(change.key) }
+            if present?.modRevision ?? 0 == change.modRevision {
+                open.append(change)
+            } else if present?.value == change.value, present?.lease ?? 0 == change.lease {
+                written += 1
+            } else {
+                conflicts.append(change.key)
+            }
         }
         return open
+    }
+
+    /// Spares a read of each key. Empty if the members take no transaction of this size.
+    private func modRevisions(_ batch: [Change]) throws(ClientError) -> [Int64] {
+        var options = GetOptions()
+        options.keysOnly = true
+        let reads = batch.map { Operation.get(.key($0.key), options) }
+        do throws(ClientError) {
+            return try cluster.ask { client throws(ClientError) in try client.transaction(if: [], then: reads) }.results.map { result in
+                if case .get(let found) = result { found.message.kvs.first?.modRevision ?? 0 } else { -1 }
+            }
+        } catch {
+            guard error.known == .tooManyOps || Self.isTooLarge(error) else { throw error }
+            return []
+        }
     }
 
     private func read(_ key: [UInt8], at revision: Int64 = 0) throws(ClientError) -> Mvccpb.KeyValue? {

@@ -20,6 +20,8 @@ final class RecentChanges {
     private let limit: Int
     private let revision: Int64
     private var compactRevision: Int64 = 0
+    /// False if a watch fell silent without saying that it had caught up.
+    private(set) var isCertain = true
     private var rows: [Int64: Row] = [:]
     private var bar = ProgressBar("Reading the history")
 
@@ -54,8 +56,12 @@ final class RecentChanges {
         var heard = Clock.now
         while true {
             guard let response = try watch.next(within: Self.silenceSeconds)?.message else {
-                // Some proxies do not pass on the request for progress. The read fails if the cluster is what is silent.
-                if (Clock.now - heard).seconds > max(5, cluster.client.timeout ?? 0) { return _ = try cluster.revision(reading: range.key) }
+                if (Clock.now - heard).seconds > max(5, cluster.client.timeout ?? 0) {
+                    // Some proxies do not pass on the request for progress. The read fails if the cluster is what is silent.
+                    _ = try cluster.revision(reading: range.key)
+                    isCertain = false
+                    return
+                }
                 cluster.client.watchStream.requestProgress()
                 continue
             }

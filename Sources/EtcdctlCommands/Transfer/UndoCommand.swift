@@ -39,15 +39,11 @@ enum UndoCommand {
         let cluster = try PatientClient(context)
         try PlanReport.checkFormat(context)
         guard invocation.isGiven("to") || invocation.isGiven("from") else { return try list(selection, cluster, context) }
-        guard !invocation.isGiven("from") else { throw .feature("--from is not supported") }
-        let (plan, source) = try planFromHistory(selection, cluster, context)
+        let (plan, source) = try (invocation.isGiven("from") ? planFromFile : planFromHistory)(selection, cluster, context)
         var report = PlanReport(
             context: context, plan: plan, source: source,
             deletionNote: "The keys to delete did not exist then; --keep-new keeps them.", undoArguments: selection.words)
-        if !invocation.isGiven("from") {
-            report.compactionAdvice =
-                " A compaction removes \(source): before one, run `etcdctl snapshot save FILE`, and go on with --from FILE --to \(context.int("to"))."
-        }
+        if !invocation.isGiven("from") { report.remainder = UndoRemainder(plan: plan, revision: context.int("to")) }
         try report.carryOut { () throws(ExitError) in if !context.bool("yes") { try confirm() } }
     }
 
@@ -68,6 +64,9 @@ enum UndoCommand {
         do throws(ClientError) {
             let changes = try RecentChanges(cluster, selection, limit: Int(context.int("limit")))
             if context.output.format == .json { Terminal.print(changes.json) } else { Terminal.print(changes.text) }
+            if !changes.isCertain {
+                Terminal.error("The member has not confirmed that this list is complete; if it is slow, raise --command-timeout.\n")
+            }
         } catch { throw PatientClient.explain(error, then: "Nothing was changed.") }
     }
 
@@ -116,6 +115,47 @@ enum UndoCommand {
                 default: ""
                 }
             throw PatientClient.explain(error, then: advice + "Nothing was changed.")
+        }
+    }
+
+    private static func planFromFile(
+        _ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext
+    ) throws(ExitError) -> (KeyPlan, source: String) {
+        let (path, identity) = (context.text("from"), context.text("identity"))
+        let stored: StoredKeys
+        do throws(ToolError) { stored = try StoredKeys(path: path, identityPath: identity.isEmpty ? nil : identity) } catch {
+            throw .input(error.description)
+        }
+        let revision = context.invocation.isGiven("to") ? context.int("to") : stored.revision
+        guard revision >= stored.compactRevision, revision <= stored.revision else {
+            throw .input(
+                "\(path) has the revisions from \(max(1, stored.compactRevision)) to \(stored.revision), not \(revision); nothing was changed")
+        }
+        var damage: ToolError?
+        let made: KeyPlan
+        do throws(ClientError) {
+            made = try plan(selection, cluster, context) { range, _, visit throws(ClientError) in
+                if damage == nil { damage = try read(stored, range, at: revision, visit) }
+            }
+        } catch { throw PatientClient.explain(error, then: "Nothing was changed.") }
+        if let damage { throw .input(damage.description) }
+        return (made, "\(path) at revision \(revision)")
+    }
+
+    /// Throws the errors of `visit`, and returns that of the file.
+    private static func read(_ stored: StoredKeys, _ range: KeyRange, at revision: Int64, _ visit: KeyPlan.Visit) throws(ClientError) -> ToolError? {
+        var failure: ClientError?
+        do throws(ToolError) {
+            try stored.forEach(key: range.key, end: range.end, at: revision) { pair throws(ToolError) in
+                do throws(ClientError) { try visit(pair) } catch {
+                    failure = error
+                    throw ToolError(error.description)
+                }
+            }
+            return nil
+        } catch {
+            if let failure { throw failure }
+            return error
         }
     }
 }

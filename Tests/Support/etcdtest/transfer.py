@@ -58,7 +58,7 @@ class Store(Server):
         return {pair.key: pair.lease for pair in self.client.call("Range", key=b"\0", range_end=b"\0").kvs}
 
     def command(self, words: tuple[object, ...], address: str | None = None) -> list[str | bytes]:
-        options = [f"--endpoints={address or self.address}", "--command-timeout=60s", "--dial-timeout=60s"]
+        options = [f"--endpoints={address or self.address}", "--command-timeout=60s", "--dial-timeout=60s", "--keepalive-timeout=60s"]
         return [str(paths.ETCDCTL), *options, *(word if isinstance(word, bytes) else str(word) for word in words)]
 
     def run(self, *words: object, status: int = 0, stdin: bytes = b"", address: str | None = None) -> str:

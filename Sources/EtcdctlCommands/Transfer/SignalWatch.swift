@@ -1,0 +1,23 @@
+import EtcdPlatform
+import Glibc
+
+/// Turns the signals that would end the tool into events of a loop, until `end` is called. Those that the caller has the tool ignore, as `nohup`
+/// does, stay ignored.
+struct SignalWatch {
+    private let signals: Signals?
+
+    init(_ loop: EventLoop, _ received: @escaping (Int32) -> Void) {
+        let fatal = [SIGINT, SIGTERM, SIGHUP].filter { number in
+            var action = sigaction()
+            return unsafe sigaction(number, nil, &action) == 0 && action.__sigaction_handler.sa_handler == nil
+        }
+        Signals.block()
+        signals = try? Signals(loop) { if fatal.contains($0) { received($0) } }
+        if signals == nil { Signals.unblock() }
+    }
+
+    func end() {
+        signals?.cancel()
+        Signals.unblock()
+    }
+}

@@ -23,12 +23,12 @@ extension FuzzTarget {
     private static let metadata = WALEncoder.message(WALMetadata(memberID: MemberID(7), clusterID: ClusterID(8)))
 
     /// Two entries and a state: the type, the number of bytes, and the bytes of each.
-    private static let records: [UInt8] = [2, 9, 8, 0, 16, 1, 24, 1, 34, 1, 65, 2, 9, 8, 1, 16, 1, 24, 2, 34, 1, 66, 3, 6, 8, 1, 16, 7, 24, 2]
+    static let records: [UInt8] = [2, 9, 8, 0, 16, 1, 24, 1, 34, 1, 65, 2, 9, 8, 1, 16, 1, 24, 2, 34, 1, 66, 3, 6, 8, 1, 16, 7, 24, 2]
 
     /// raftpb.Snapshot
     private static let snapshot: [UInt8] = [10, 2, 123, 125, 18, 12, 10, 6, 8, 1, 8, 2, 40, 0, 16, 5, 24, 1]
 
-    private static func segment(of input: [UInt8]) -> [UInt8] {
+    static func segment(of input: [UInt8]) -> [UInt8] {
         var encoder = WALEncoder()
         var segment = ByteBuffer()
         encoder.appendStart(metadata: metadata, entries: [], state: WALHardState(), to: &segment)

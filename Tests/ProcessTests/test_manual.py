@@ -47,6 +47,10 @@ SCENARIOS = {
         crash("m2"), "m2$ truncate --size 10000 /var/lib/etcd/m2/member/snap/lmdb", "recovery.md#the-database-file-is-damaged", ALL_HAVE_THE_KEY,
         crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member", voters(3), ALL_HAVE_THE_KEY,
     ],
+    "looking inside": [
+        *CLUSTER, ALL_HAVE_THE_KEY, "backups.md#save-a-snapshot", "inspect.md#summary", "inspect.md#keys-and-values", "inspect.md#space",
+        "inspect.md#leases-users-and-members", "inspect.md#compare-two-copies", "inspect.md#read-the-log", "inspect.md#find-the-newest-member",
+    ],
     "failover": [
         *CLUSTER, "failover.md#how-many-members-may-fail", "failover.md#ask-before-stopping-a-member", "failover.md#choose-the-leader",
         "failover.md#a-learner-that-serves-and-a-spare", voters(3),

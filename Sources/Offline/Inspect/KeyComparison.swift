@@ -15,8 +15,8 @@ package struct KeyComparison: ~Copyable {
 
     private struct Fingerprint {
         var hash: UInt64 = 0
-        var history: UInt32 = 0
         var row = StoredKeys.Row()
+        var history: UInt32 = 0
     }
 
     private let copies: [StoredKeys]

@@ -46,18 +46,23 @@ package struct LogSurvey {
         tear = records.tear
     }
 
+    /// Earlier entries are in no segment that was read.
+    package var firstIndex: LogIndex { segments.first?.index ?? .zero }
+
     /// The term of an entry that counts; zero if the segments that were read do not tell.
     package func term(at index: LogIndex) -> Term { terms.last { $0.first <= index }?.term ?? .zero }
 
     /// Calls `body` with the entries in the order in which they were written, until it returns false.
-    package func forEach(_ body: (WALEntry, Fate) throws(ToolError) -> Bool) throws(ToolError) {
+    ///
+    /// `applied`: the database's index. What it has applied is committed, although the log may say so only with its next write.
+    package func forEach(applied: LogIndex = .zero, _ body: (WALEntry, Fate) throws(ToolError) -> Bool) throws(ToolError) {
         var records = LogRecords(directory, segments)
         var (number, cut) = (0, 0)
         while number < entryCount, let (type, data) = try records.next() {
             guard type == .entry, let entry = WALEntry(decoding: data) else { continue }
             while cut < cuts.count, cuts[cut].before <= number { cut += 1 }
             let isReplaced = cut < cuts.count && cuts[cut].index <= entry.index
-            guard try body(entry, isReplaced ? .replaced : entry.index <= state.commit ? .committed : .uncommitted) else { return }
+            guard try body(entry, isReplaced ? .replaced : entry.index <= max(state.commit, applied) ? .committed : .uncommitted) else { return }
             number += 1
         }
     }

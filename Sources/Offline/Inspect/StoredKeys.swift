@@ -40,7 +40,7 @@ package final class StoredKeys {
     package private(set) var appliedTerm = Term.zero
 
     let database: StoredDatabase
-    private let unpacked: String
+    private let unpacked: UnpackedFile
     private let digest: DigestCheck?
     private var digestThread: HelperThread?
 
@@ -54,9 +54,9 @@ package final class StoredKeys {
             throw ToolError("\(files.path) has no database (member/snap/lmdb or db): name a snapshot, a backup or the data directory of a member")
         }
         self.files = files
-        unpacked = path
-        do { database = try StoredDatabase(path, timeout: timeout) } catch { throw Self.explain(error, unpacked) }
-        digest = checksDigest && database.hasDigest ? try DigestCheck(of: SnapshotInput(path)) : nil
+        unpacked = try UnpackedFile(path: path, identityPath: identityPath)
+        do { database = try StoredDatabase(unpacked.path, timeout: timeout) } catch { throw Self.explain(error, unpacked) }
+        digest = checksDigest && database.hasDigest ? try DigestCheck(of: SnapshotInput(unpacked.path)) : nil
         if let digest { digestThread = HelperThread { digest.run() } }
         do { try readPosition() } catch { throw Self.explain(error, unpacked) }
     }
@@ -107,10 +107,12 @@ package final class StoredKeys {
     }
 
     /// Calls `body` with the changes that are kept up to a revision, oldest first, until it returns false.
-    package func forEachChange(_ keys: KeySelection, through revision: Int64, _ body: ([UInt8], Change) throws(ToolError) -> Bool) throws(ToolError) {
+    package func forEachChange(
+        _ keys: KeySelection, through revision: Int64, limit: Int, _ body: ([UInt8], Change) throws(ToolError) -> Bool
+    ) throws(ToolError) {
         var catalog = KeyCatalog()
         var changes: [(key: Int, change: Change)] = reservedForKeys()
-        try scan(keys, through: revision) { key, change, _ in changes.append((catalog.number(of: key), change)) }
+        try scan(keys, through: revision) { key, change, _ in if changes.count < limit { changes.append((catalog.number(of: key), change)) } }
         for (number, change) in changes {
             guard try body(catalog.key(number).array, change) else { return }
         }
@@ -120,7 +122,9 @@ package final class StoredKeys {
 
     func pair(in row: Row) throws(ToolError) -> Mvccpb.KeyValue? {
         guard row.exists else { return nil }
-        do { return try Mvccpb.KeyValue(decoding: database.value(at: row.place, count: Int(row.count))) } catch { throw Self.explain(error, unpacked) }
+        do { return try Mvccpb.KeyValue(decoding: database.value(at: row.place, count: Int(row.count))) } catch {
+            throw Self.explain(error, unpacked)
+        }
     }
 
     /// The revision that is meant by `wanted`, where 0 is the latest. Throws if the keys at it are not known.
@@ -168,9 +172,9 @@ package final class StoredKeys {
         return records
     }
 
-    private static func explain(_ error: any Error, _ path: String) -> ToolError {
-        guard let damage = (error as? BackendError)?.damage else { return ToolError("\(error)") }
-        return ToolError("\(path) is damaged: \(damage). In its data directory, etcdutl snapshot salvage saves what is intact")
+    private static func explain(_ error: any Error, _ file: UnpackedFile) -> ToolError {
+        guard let damage = (error as? BackendError)?.damage else { return ToolError(file.naming("\(error)")) }
+        return ToolError(file.naming("\(file.path) is damaged: \(damage). In its data directory, etcdutl snapshot salvage saves what is intact"))
     }
 }
 

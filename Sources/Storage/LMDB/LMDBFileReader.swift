@@ -95,12 +95,15 @@ package struct LMDBFileReader {
         var previous: Range<Int>?
         for index in 0..<page.count {
             let (header, key) = try node(index, of: page)
-            let order = if let previous { span.extracting(previous).compare(span.extracting(key)) } else { state.lastKey.compare(span.extracting(key)) }
+            let order =
+                if let previous { span.extracting(previous).compare(span.extracting(key)) } else { state.lastKey.compare(span.extracting(key)) }
             guard order < 0 else { throw damage("page \(page.number) has node \(index) out of order") }
             previous = key
             let count = Int(header & 0xFFFF_FFFF)
             let isLong = UInt16(truncatingIfNeeded: header >> 32) == LMDBFormat.DataKind.longValue.rawValue
-            guard key.upperBound + (isLong ? 8 : count) <= span.byteCount else { throw damage("node \(index) reaches outside of page \(page.number)") }
+            guard key.upperBound + (isLong ? 8 : count) <= span.byteCount else {
+                throw damage("node \(index) reaches outside of page \(page.number)")
+            }
             if isLong {
                 state.bytesLeft -= count
                 let place = try place(of: span.loadLittleEndian64(at: key.upperBound), LMDBFormat.headerBytes + count) + LMDBFormat.headerBytes

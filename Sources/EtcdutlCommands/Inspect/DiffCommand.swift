@@ -1,0 +1,86 @@
+import CommandLine
+import EtcdBase
+import EtcdWire
+import Offline
+
+/// `etcdutl diff`: the first keys in which two copies differ.
+enum DiffCommand {
+    static let command = Command(
+        "diff", arguments: "<first> <second> [prefix]", "List the first keys in which two snapshots, backups or stopped members differ",
+        text: """
+            Both paths are what `etcdutl inspect` takes, and may be the same. Values, leases, revisions and versions are compared.
+            Exit status, as of diff(1): 0 if the keys are the same, 1 if they differ, 2 after an error.
+            """,
+        examples: """
+            etcdutl diff /mnt/infra1 /mnt/infra2 --common-rev
+            etcdutl diff backup.db backup.db /app/ --first-rev 1200
+            """,
+        flags: InspectionCall.sourceFlags + [
+            CommandFlag("rev", nil, .int, "0", "compare both at this revision (0: each at its latest)"),
+            CommandFlag("common-rev", nil, .bool, "false", "compare both at the latest revision that both have"),
+            CommandFlag("first-rev", nil, .int, "0", "take the first at this revision"),
+            CommandFlag("second-rev", nil, .int, "0", "take the second at this revision"),
+            CommandFlag("values-only", nil, .bool, "false", "ignore leases, revisions and versions, as for a mirror in another cluster"),
+            CommandFlag("history", nil, .bool, "false", "also compare the earlier changes that both keep, as the hashes of members do"),
+            InspectionCall.limitFlag(20),
+        ]
+    ) { input in
+        var differs = false
+        let status = EtcdutlProgram.reporting { () throws(ToolError) in differs = try run(InspectionCall(input, arguments: 2...3)) }
+        return status != 0 || StandardStreams.outputFailure != nil ? 2 : differs ? 1 : 0
+    }.takingBytes
+
+    private static func run(_ call: InspectionCall) throws(ToolError) -> Bool {
+        let (flags, limit) = (call.input.flags, try call.limit())
+        let exclusive = [("common-rev", "rev"), ("common-rev", "first-rev"), ("common-rev", "second-rev"), ("values-only", "history")]
+        for (one, other) in exclusive where flags.bool(one) && !["0", "false"].contains(flags.printed(other)) {
+            throw ToolError("--\(one) and --\(other) exclude each other")
+        }
+        let (first, second) = (try call.open(0, of: 2), try call.open(1, of: 2))
+        let both = flags.bool("common-rev") ? min(first.revision, second.revision) : try call.number("rev")
+        let revisions = [
+            try first.kept(flags.isSet("first-rev") ? call.number("first-rev") : both),
+            try second.kept(flags.isSet("second-rev") ? call.number("second-rev") : both),
+        ]
+        let scope: KeyComparison.Scope = flags.bool("values-only") ? .values : flags.bool("history") ? .history : .pairs
+        let comparison = try KeyComparison(first, second, at: revisions, keys: KeySelection(prefix: call.bytes(2)), scope: scope)
+        try list(comparison, at: revisions, limit: limit, call)
+        return comparison.count > 0
+    }
+
+    private static func list(_ comparison: borrowing KeyComparison, at revisions: [Int64], limit: Int, _ call: InspectionCall) throws(ToolError) {
+        let count = comparison.count
+        let head: ReportCell.Fields = [
+            ("first_revision", .number(revisions[0])), ("second_revision", .number(revisions[1])), ("count", .count(count)),
+        ]
+        var listing = ReportListing(call.format, "differences", head: head, columns: ["key", "difference", "first", "second"])
+        for index in 0..<min(count, limit) {
+            let (key, first, second) = try comparison.difference(index)
+            guard listing.add([.bytes(key), difference(first, second, call), cell(first, call), cell(second, call)]) else { break }
+        }
+        listing.finish()
+        guard count > 0, call.format != .json else { return }
+        let summary = "\(count) \(count == 1 ? "key differs" : "keys differ") between revisions \(revisions[0]) and \(revisions[1])"
+        if count > limit { call.noteMore(summary) } else { StandardStreams.errorLine(summary) }
+    }
+
+    /// A table has only the beginning of a value, so it says where two begin to differ.
+    private static func difference(_ first: Mvccpb.KeyValue?, _ second: Mvccpb.KeyValue?, _ call: InspectionCall) -> ReportCell {
+        guard let first, let second else { return .text(first != nil ? "only in first" : second != nil ? "only in second" : "history") }
+        guard first.value != second.value else { return .text(first.lease != second.lease ? "lease" : first != second ? "revisions" : "history") }
+        let shared = zip(first.value, second.value).prefix { $0 == $1 }.count
+        let isTold = shared > 0 && !call.value(first.value, of: first.key).isHidden
+        return .either(.text(isTold ? "value, after \(shared) bytes" : "value"), .text("value"))
+    }
+
+    private static func cell(_ pair: Mvccpb.KeyValue?, _ call: InspectionCall) -> ReportCell {
+        guard let pair else { return .none }
+        let (value, lease) = (call.value(pair.value, of: pair.key).fields(call.format), ReportCell.lease(pair.lease))
+        let (created, modified, version) = (
+            ReportCell.number(pair.createRevision), ReportCell.number(pair.modRevision), ReportCell.number(pair.version)
+        )
+        return .either(
+            .object(value + [("create", created), ("mod", modified), ("version", version), ("lease", lease)]),
+            .object(value + [("create_revision", created), ("mod_revision", modified), ("version", version), ("lease", lease)]))
+    }
+}

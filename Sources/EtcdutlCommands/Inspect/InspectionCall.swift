@@ -1,0 +1,78 @@
+import CommandLine
+import EtcdBase
+import EtcdPlatform
+import Offline
+
+/// One call of `inspect`, `diff` or `log`: the flags that they share, and the opening of their files.
+struct InspectionCall {
+    let input: CommandInput
+    let format: ReportFormat
+
+    static let logFlag = CommandFlag(
+        "wal-dir", nil, .strings, "", "directory of the member's log, if it is not in the data directory; one for each path, in their order")
+    static let secretsFlag = CommandFlag(
+        "show-secrets", nil, .bool, "false", "also print the content of Kubernetes' Secrets, passwords, their hashes, and tokens")
+    static let sourceFlags = [
+        logFlag, secretsFlag, UnpackedFile.identityFlag,
+        CommandFlag("skip-hash-check", nil, .bool, "false", "read a snapshot although its content does not have the SHA-256 at its end"),
+    ]
+    static let revisionFlag = CommandFlag("rev", nil, .int, "0", "look at this revision (0: the latest)")
+
+    static func limitFlag(_ count: Int) -> CommandFlag { CommandFlag("limit", nil, .int, "\(count)", "print at most so many (0: all)") }
+
+    /// The action of a command that takes so many arguments.
+    static func action(_ counts: ClosedRange<Int>, _ body: @escaping @Sendable (InspectionCall) throws(ToolError) -> Void) -> Command.Action {
+        { input in EtcdutlProgram.reporting { () throws(ToolError) in try body(InspectionCall(input, arguments: counts)) } }
+    }
+
+    init(_ input: CommandInput, arguments counts: ClosedRange<Int>) throws(ToolError) {
+        (self.input, format) = (input, try ReportFormat(input))
+        guard !counts.contains(input.arguments.count) else { return }
+        let command = input.path.joined(separator: " ")
+        let problem =
+            input.arguments.count < counts.lowerBound
+            ? "needs more arguments" : "cannot use the arguments \(input.arguments.map { GoText.quote(ByteText.bytes($0)) }.joined(separator: " "))"
+        throw ToolError("\(command) \(problem); see `\(command) --help`", status: 128)
+    }
+
+    var showsSecrets: Bool { input.flags.bool("show-secrets") }
+
+    /// Empty if the argument is not given.
+    func bytes(_ argument: Int) -> [UInt8] { argument < input.arguments.count ? ByteText.bytes(input.arguments[argument]) : [] }
+
+    func number(_ flag: String, atLeast least: Int64 = 0) throws(ToolError) -> Int64 {
+        let number = input.flags.int(flag)
+        guard number >= least else { throw ToolError("--\(flag)=\(number): the least value is \(least)", status: 128) }
+        return number
+    }
+
+    func limit() throws(ToolError) -> Int { try number("limit") == 0 ? .max : Int(input.flags.int("limit")) }
+
+    func value(_ value: [UInt8], of key: [UInt8]) -> ShownValue { ShownValue(key: key, value: value, showsSecrets: showsSecrets) }
+
+    /// `count`: how many arguments are paths.
+    func files(_ argument: Int = 0, of count: Int = 1) throws(ToolError) -> StoredFiles {
+        let logs = input.flags.list("wal-dir")
+        // A comma in the only path is a part of it.
+        guard count > 1 else { return try StoredFiles(input.arguments[argument], log: input.flags.text("wal-dir")) }
+        guard logs.isEmpty || logs.count == count else {
+            throw ToolError("--wal-dir names \(logs.count) logs for \(count) paths; name one for each, or none between two commas", status: 128)
+        }
+        return try StoredFiles(input.arguments[argument], log: logs.isEmpty ? "" : logs[argument])
+    }
+
+    /// Warns if the database is behind its log. It waits for a running member only if `--timeout` is given.
+    func open(_ argument: Int = 0, of count: Int = 1) throws(ToolError) -> StoredKeys {
+        let timeout = input.flags.duration("timeout")
+        let keys = try StoredKeys(
+            files(argument, of: count), identityPath: input.flags.text("identity"), checksDigest: !input.flags.bool("skip-hash-check"),
+            timeout: !input.flags.isSet("timeout") ? .zero : timeout > .zero ? timeout : .seconds(1_000_000_000))
+        if let staleness = keys.staleness { Self.warn(staleness) }
+        return keys
+    }
+
+    static func warn(_ text: String) { StandardStreams.errorLine("Warning: " + text) }
+
+    /// Says that a list is not complete. In JSON a field does.
+    func noteMore(_ text: String) { if format != .json { StandardStreams.errorLine(text + "; --limit 0 prints all") } }
+}

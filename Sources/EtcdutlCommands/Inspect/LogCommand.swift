@@ -1,0 +1,98 @@
+import CommandLine
+import EtcdBase
+import Offline
+import Storage
+
+/// `etcdutl log`: the entries of a member's log. `LoggedRequest` puts them into words.
+enum LogCommand {
+    static let command = Command(
+        "log", arguments: "<directory> [prefix]", "List the entries of a member's write-ahead log",
+        text: """
+            The directory is a data directory or that of a log, of this implementation or of Go's. With a prefix, only requests that name keys
+            with it are listed. An entry is a request, not its result: it may have failed, and a transaction has taken only one of its branches.
+            A damaged log is listed up to the damage, and then the exit status is 1.
+            """,
+        examples: """
+            etcdutl log /var/lib/etcd --from 1200 --limit 10
+            etcdutl log /var/lib/etcd /app/ --type delete
+            """,
+        flags: [
+            CommandFlag("from", nil, .uint, "0", "first index to list"), CommandFlag("to", nil, .uint, "0", "last index to list (0: the end)"),
+            CommandFlag("type", nil, .strings, "", "only types that begin so, such as put, delete, txn, lease, auth, conf_change"),
+            CommandFlag("replaced", nil, .bool, "false", "also list entries that were never committed, and that a later leader has replaced"),
+            InspectionCall.limitFlag(0), InspectionCall.logFlag, InspectionCall.secretsFlag,
+        ],
+        action: InspectionCall.action(1...2, run)
+    ).takingBytes
+
+    static func head(_ log: LogSurvey) -> ReportCell.Fields {
+        [
+            ("member_id", .text(log.member.hex)), ("cluster_id", .text(log.cluster.hex)), ("term", .unsigned(log.state.term.rawValue)),
+            ("commit_index", .unsigned(log.state.commit.rawValue)), ("last_index", .unsigned(log.lastIndex.rawValue)),
+            ("snapshot_index", .unsigned(log.snapshotIndex.rawValue)), ("log_damage", log.damage.map { .text($0) } ?? .none),
+        ]
+    }
+
+    private static func run(_ call: InspectionCall) throws(ToolError) {
+        let (filter, files) = (try Filter(call), try call.files())
+        var left = try call.limit()
+        let log = try LogSurvey(files.requireLog(), from: filter.indexes.lowerBound)
+        if files.isInUse { InspectionCall.warn("a member runs on \(files.path); its log is listed as it is now") }
+        if filter.indexes.lowerBound > .zero, filter.indexes.lowerBound < log.firstIndex {
+            InspectionCall.warn("the entries before \(log.firstIndex) have been removed from the log")
+        }
+        let applied = (try? StoredKeys(files, identityPath: nil).appliedIndex) ?? .zero
+        var listing = ReportListing(call.format, "entries", head: head(log), columns: ["index", "term", "state", "type", "user", "request"])
+        try log.forEach(applied: applied) { entry, fate in
+            guard filter.indexes.contains(entry.index), fate != .replaced || filter.takesReplaced else { return true }
+            let request = LoggedRequest(entry, call)
+            guard filter.takes(request) else { return true }
+            left -= 1
+            return listing.add(cells(entry, fate, request), simple: line(entry, fate, request)) && left > 0
+        }
+        listing.finish()
+        if let tear = log.tear { InspectionCall.warn("the log ends with an interrupted write: \(tear)") }
+        if let damage = log.damage { throw ToolError("the log is damaged, and was read only up to entry \(log.lastIndex): \(damage)") }
+        guard log.state.commit <= log.lastIndex else {
+            throw ToolError("the log is damaged: it ends at entry \(log.lastIndex), and entries up to \(log.state.commit) were committed")
+        }
+    }
+
+    private static func cells(_ entry: WALEntry, _ fate: LogSurvey.Fate, _ request: LoggedRequest) -> [ReportCell] {
+        [.unsigned(entry.index.rawValue), .unsigned(entry.term.rawValue), .text(fate.rawValue), .text(request.type), request.user, request.details]
+    }
+
+    private static func line(_ entry: WALEntry, _ fate: LogSurvey.Fate, _ request: LoggedRequest) -> String {
+        let user = request.user.isNone ? "" : "user=" + request.user.text
+        let words = [
+            "\(entry.index)", "term=\(entry.term)", fate == .committed ? "" : "(\(fate.rawValue))", user, request.type, request.details.text,
+        ]
+        return words.filter { !$0.isEmpty }.joined(separator: " ")
+    }
+
+    private struct Filter {
+        let indexes: ClosedRange<LogIndex>
+        let takesReplaced: Bool
+        private let types: [String]
+        private let keys: KeySelection?
+
+        init(_ call: InspectionCall) throws(ToolError) {
+            let flags = call.input.flags
+            let (from, to) = (flags.uint("from"), flags.uint("to") == 0 ? .max : flags.uint("to"))
+            guard from <= to else { throw ToolError("--from=\(from) is behind --to=\(to)", status: 128) }
+            (indexes, takesReplaced) = (LogIndex(from)...LogIndex(to), flags.bool("replaced"))
+            types = flags.list("type").map { $0.lowercased().split(separator: "-").joined(separator: "_") }
+            keys = call.input.arguments.count > 1 ? KeySelection(prefix: call.bytes(1)) : nil
+            if let unknown = types.first(where: { type in !LoggedRequest.types.contains { $0.hasPrefix(type) } }) {
+                throw ToolError("--type=\(GoText.quote(unknown)): the types are \(LoggedRequest.types.joined(separator: ", "))", status: 128)
+            }
+        }
+
+        /// Type and prefix have to fit the same operation of a transaction.
+        func takes(_ request: LoggedRequest) -> Bool {
+            func fits(_ type: String) -> Bool { types.isEmpty || types.contains(where: type.hasPrefix) }
+            if keys == nil, fits(request.type) { return true }
+            return request.operations.contains { (fits(request.type) || fits($0.type)) && keys?.overlaps($0.keys) != false }
+        }
+    }
+}

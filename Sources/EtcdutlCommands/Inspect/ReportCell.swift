@@ -1,0 +1,121 @@
+import CommandLine
+import EtcdBase
+import EtcdWire
+
+/// One value of a report, and how it is written for people and in JSON. No byte of a user reaches a terminal as a control character.
+enum ReportCell {
+    typealias Fields = [(name: String, cell: ReportCell)]
+
+    case none
+    case number(Int64)
+    /// A number of bytes.
+    case size(Int)
+    case flag(Bool)
+    /// In JSON a string if it is UTF-8, and otherwise `{"base64":"…"}`.
+    case bytes([UInt8])
+    /// Words of ours, which need no quotes.
+    case text(String)
+    case json([UInt8])
+    case list([ReportCell])
+    case object(Fields)
+    /// One form for people, and another for JSON.
+    indirect case either(ReportCell, ReportCell)
+
+    static func count(_ count: Int) -> ReportCell { .number(Int64(count)) }
+    static func unsigned(_ number: UInt64) -> ReportCell { .number(Int64(clamping: number)) }
+    static func name(_ name: String) -> ReportCell { .bytes(Array(name.utf8)) }
+    static func names(_ names: [String]) -> ReportCell { .list(names.map(name)) }
+    /// In hexadecimal, as `etcdctl` takes it.
+    static func lease(_ id: Int64) -> ReportCell { id == 0 ? .none : .text((id < 0 ? "-" : "") + GoText.hex(id.magnitude, width: 16)) }
+
+    var isNone: Bool { if case .none = self { true } else { false } }
+
+    var isNumber: Bool {
+        switch self {
+        case .number, .size: true
+        default: false
+        }
+    }
+
+    var text: String {
+        switch self {
+        case .none: ""
+        case .number(let number): String(number)
+        case .size(let bytes): bytes < 1000 ? String(bytes) + " B" : GoText.size(UInt64(bytes))
+        case .flag(let flag): flag ? "true" : "false"
+        case .bytes(let bytes): Self.word(bytes)
+        case .text(let text): text
+        case .json(let json): Self.lines(json)
+        case .list(let cells): cells.map(\.nestedText).joined(separator: ", ")
+        case .object(let fields): fields.filter { !$0.cell.isNone }.map { "\($0.name)=\($0.cell.nestedText)" }.joined(separator: " ")
+        case .either(let cell, _): cell.text
+        }
+    }
+
+    private var nestedText: String {
+        switch self {
+        case .list: "[\(text)]"
+        case .object: "{\(text)}"
+        default: text
+        }
+    }
+
+    /// As they are if that is unambiguous, and otherwise in Go's quotes.
+    static func word(_ bytes: [UInt8]) -> String {
+        var (isPlain, isASCII) = (!bytes.isEmpty, true)
+        for byte in bytes {
+            if byte <= 0x20 || byte == 0x7F || byte == UInt8(ascii: "\"") { isPlain = false }
+            if byte >= 0x80 { isASCII = false }
+        }
+        guard isPlain, let text = String(validating: bytes, as: UTF8.self), isASCII || text.unicodeScalars.allSatisfy(GoText.isPrintable) else {
+            return GoText.quote(bytes)
+        }
+        return text
+    }
+
+    /// Text as it is, with its line breaks and tabs; anything else in Go's quotes.
+    static func lines(_ bytes: [UInt8]) -> String {
+        guard let text = String(validating: bytes, as: UTF8.self) else { return GoText.quote(bytes) }
+        for scalar in text.unicodeScalars where !(0x20..<0x7F).contains(scalar.value) {
+            guard scalar == "\n" || scalar == "\t" || GoText.isPrintable(scalar) else { return GoText.quote(bytes) }
+        }
+        return text
+    }
+
+    func write(json out: inout ByteBuffer) {
+        switch self {
+        case .none: out.append("null")
+        case .number, .flag: out.append(text)
+        case .size(let bytes): out.append(String(bytes))
+        case .text(let text): out.append(jsonString: text)
+        case .json(let json): out.append(json)
+        case .either(_, let cell): cell.write(json: &out)
+        case .bytes(let bytes):
+            if let text = String(validating: bytes, as: UTF8.self) { return out.append(jsonString: text) }
+            out.append(#"{"base64":""#)
+            Base64.encode(bytes, into: &out)
+            out.append(#""}"#)
+        case .list(let cells):
+            out.append(UInt8(ascii: "["))
+            for index in cells.indices {
+                if index > 0 { out.append(UInt8(ascii: ",")) }
+                cells[index].write(json: &out)
+            }
+            out.append(UInt8(ascii: "]"))
+        case .object(let fields):
+            out.append(UInt8(ascii: "{"))
+            Self.write(fields, json: &out)
+            out.append(UInt8(ascii: "}"))
+        }
+    }
+
+    /// Without the braces. Names are ours, and need no escapes.
+    static func write(_ fields: Fields, json out: inout ByteBuffer) {
+        for index in fields.indices {
+            out.append(index > 0 ? ",\"" : "\"")
+            out.append(fields[index].name)
+            out.append("\":")
+            fields[index].cell.write(json: &out)
+        }
+    }
+}

@@ -2,7 +2,7 @@
 # reference etcd under .build) and says so.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long test-dist test-helm sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references library-docs check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long test-dist test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references library-docs check-generated clean setup
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
@@ -84,6 +84,11 @@ test-helm: ## render the Helm chart, and check it against the schemas of Kuberne
 	@.ci/setup.sh tests
 	@.ci/helm.sh
 	$(PYTEST) --noconftest Tests/HelmTests
+
+test-kubernetes: release ## run a real kube-apiserver on a member, decode its snapshot, and bring deleted objects back
+	@.ci/setup.sh tests
+	@.ci/kubernetes.sh
+	$(PYTEST) Tests/KubernetesTests
 
 sim-bugs: ## show that the simulator catches each planted bug (its own build, Sources/EtcdBase/PlantedBug.swift)
 	@.ci/setup.sh packages tests

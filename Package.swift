@@ -130,7 +130,7 @@ let executables: [(name: String, dependencies: [String])] = [
 let tests: [(name: String, dependencies: [String])] = [
     ("BaseTests", ["EtcdBase"]),
     ("WireTests", ["EtcdBase", "EtcdWire"]),
-    ("FormatTests", ["EtcdBase", "TOML", "GoRegexp", "OpenPGP"]),
+    ("FormatTests", ["EtcdBase", "TOML", "GoRegexp", "OpenPGP", "EtcdWire", "EtcdPlatform", "Archives", "Kubernetes"]),
     ("RaftTests", ["EtcdBase", "EtcdWire", "Raft"]),
     ("StorageTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CLMDB", "CEtcdSystem", "TestSupport"]),
     ("MVCCTests", ["EtcdBase", "EtcdWire", "Storage", "MVCC", "TestSupport"]),
@@ -181,7 +181,7 @@ let tests: [(name: String, dependencies: [String])] = [
         "FuzzTests",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "DataFiles", "MemberFlags", "Peer",
-            "CEtcdSystem", "TestSupport",
+            "Archives", "Kubernetes", "CEtcdSystem", "TestSupport",
         ]
     ),
 ]

@@ -145,6 +145,21 @@ def test_one_member_goes_on_from_a_snapshot_that_does_not_know_the_leader(admin,
     three.check_serving()
 
 
+def test_a_member_and_the_cluster_are_restored_from_a_packed_snapshot(admin, three, tmp_path):
+    identity, packed, plain = tmp_path / "identity", tmp_path / "backup.db.zst.age", admin.save(three.members[1])
+    utl.run("age-keygen", "-o", identity)
+    utl.run("zstd", "--rm", plain)
+    utl.run("age", "-e", "-i", identity, "-o", packed, f"{plain}.zst")
+    three.any().put(b"key", b"later")
+    assert "--identity FILE" in admin("restore", packed, code=1).stderr
+    assert f"from {packed}" in admin("restore-member", "m2", packed, "--identity", identity).stdout
+    admin.restart(three.members[1])
+    # A pipe can be read only once, however many members there are.
+    utl.run(*admin.command("restore", packed, "--identity", "/dev/stdin"), input=identity.read_text())
+    admin.restart(*three.members)
+    assert [member.get(b"key") for member in admin.founders] == [b"saved"] * 3
+
+
 def test_a_founder_whose_place_is_taken_comes_back_as_a_learner(clusters, tmp_path):
     three = clusters("ours", "ours", "ours", flags=["--strict-reconfig-check=false"])
     admin, replaced = Admin(three, tmp_path), three.members[0]

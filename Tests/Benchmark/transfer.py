@@ -5,8 +5,8 @@
 Values have about 100 bytes. Each figure is the median of three rounds, each with a new member.
 """
 
-import os
 import pathlib
+import re
 import statistics
 import subprocess
 import sys
@@ -20,12 +20,15 @@ from etcdtest.transfer import Store
 
 def measure(store: Store, *words: object) -> tuple[float, float]:
     """Seconds, and the peak of resident memory in MB."""
-    began = time.monotonic()
+    began, kib = time.monotonic(), 0
     process = subprocess.Popen(store.command(words), stdout=subprocess.DEVNULL, env=ctl.environment())
-    _, status, usage = os.wait4(process.pid, 0)
-    process.returncode = os.waitstatus_to_exitcode(status)
+    # The peak that wait4 reports is never below the size of this process.
+    while process.poll() is None:
+        if found := re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text()):
+            kib = int(found[1])
+        time.sleep(0.01)
     assert process.returncode == 0, words
-    return time.monotonic() - began, usage.ru_maxrss * 1024 / 1e6
+    return time.monotonic() - began, kib * 1024 / 1e6
 
 
 def one_round(count: int) -> dict[str, tuple[float, float]]:

@@ -37,7 +37,7 @@ package enum EtcdctlProgram {
                     GetCommand.command, LeaseCommand.command, LockCommand.command,
                     MakeMirrorCommand.command, MemberCommand.command,
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,
-                    TxnCommand.command,
+                    QuotaCommand.command, TxnCommand.command,
                     UserCommand.command, VersionCommand.command, WatchCommand.command,
                 ]), style: .sections(version: Release.etcd, apiVersion: Release.api))
     }

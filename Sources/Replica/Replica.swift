@@ -22,6 +22,8 @@ package struct Replica: ~Copyable {
     var state: ReplicatedState
     /// Requests on their way into the log, and the clients that wait for them.
     var proposals: ProposalQueue
+    /// What the prefixes with a quota hold, and the writes that wait to be judged.
+    var quotas: QuotaLedger
     /// What shows that proposals are lost.
     var fences: FenceTracking
     /// What became of the proxies' calls, the buffer in which a response is made for that, and the proxies that wait to be told.
@@ -95,6 +97,8 @@ package struct Replica: ~Copyable {
         self.state = state
         committedAtStart = self.raft.committed
         proposals = ProposalQueue(firstID: requestIDSeed &+ 1, bytesMax: configuration.maxRequestBytes)
+        quotas = QuotaLedger(countPatience: Interval(nanoseconds: configuration.requestTimeout.nanoseconds / 2))
+        quotas.rebuild(from: self.state.store, now: now)
         fences = FenceTracking(last: self.state.applied)
         outcomes = CallOutcomes(configuration, completeAfter: max(self.state.applied, self.state.consistentIndex))
         reads = ReadQueue()
@@ -247,7 +251,7 @@ package struct Replica: ~Copyable {
         consider(monitors.nextDeadline(after: now))
         consider(compactions.nextDeadline)
         consider((watches.hasWork || longAnswers.hasWork) && !isBacklogged ? now : watches.nextDeadline)
-        if raft.hasEntriesToApply { consider(now) }
+        if raft.hasEntriesToApply || quotas.hasWork { consider(now) }
         if !isInstalling {
             if state.store.needsCompactionTurn, !isCompactionHeld { consider(now) }
             // While the database has as many batches as it may have, the next turn is that of the first batch's end.
@@ -286,6 +290,7 @@ extension Replica {
         guard !state.store.backend.isDamaged else { return }
         watchDisk(into: &effects)
         compareOrigins(into: &effects)
+        tendQuotas(into: &effects)
         admitEarlyRequests(into: &effects)
         proposeByItself(into: &effects)
         answerWaiting(into: &effects)

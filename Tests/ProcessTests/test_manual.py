@@ -63,6 +63,7 @@ SCENARIOS = {
     "discovery": [SETTINGS, "discovery.md#with-a-token", voters(3)],
     "configuration files": [*CLUSTER, "confd.md#a-first-file"],
     "metadata": [*CLUSTER, "metad.md#start-it", "metad.md#wait-for-a-change", "metad.md#access-rules"],
+    "quotas": [*CLUSTER, "quotas.md#set-a-quota"],
     "from etcd and back": [
         "m1,m2,m3$ ln -sf /srv/go/etcd /usr/local/bin/etcd", *CLUSTER, "upgrades.md#from-etcd", ALL_HAVE_THE_KEY,
         "m1$ ls /var/lib/etcd/m1/member/snap\nbbolt.before-takeover\nlmdb…", "upgrades.md#finish-the-move", "upgrades.md#to-a-newer-release",

@@ -14,9 +14,7 @@ extension Store {
         _ plan: inout TxnPlan, in message: RawSpan, stamp: ResponseStamp?, leaseExists: (LeaseID) -> Bool,
         budget: AnswerBudget = .message, changes: inout ChangeSet, into out: inout ByteBuffer
     ) throws(StoreError) -> Bool {
-        plan.succeeded.removeAll(keepingCapacity: true)
-        plan.succeeded.append(contentsOf: repeatElement(false, count: plan.levels.count))
-        evaluate(&plan, level: 0, in: message)
+        chooseBranches(&plan, in: message)
         try checkPuts(plan, level: 0, in: message, leaseExists: leaseExists)
         #if PLANTED_BUGS
             if !PlantedBug.isActive(.txnHalfApplied) { try checkRanges(plan, level: 0) }
@@ -46,6 +44,12 @@ extension Store {
     }
 
     // MARK: comparisons
+
+    func chooseBranches(_ plan: inout TxnPlan, in message: RawSpan) {
+        plan.succeeded.removeAll(keepingCapacity: true)
+        plan.succeeded.append(contentsOf: repeatElement(false, count: plan.levels.count))
+        evaluate(&plan, level: 0, in: message)
+    }
 
     private func evaluate(_ plan: inout TxnPlan, level: Int, in message: RawSpan) {
         plan.succeeded[level] = plan.levels[level].compares.allSatisfy { holds(plan.compares[$0], in: message) }

@@ -41,6 +41,7 @@ final class ReplicaMetrics: Sendable {
         registerTimes(registry)
         registerWatchers(registry)
         registerV2(registry)
+        registerQuotas(registry)
         registry.collected("etcd_debugging_server_alarms", help: "1 for each alarm that is raised.", .gauge) { [self] lines in
             for alarm in latest.withLock({ $0.status.alarms }) {
                 lines.add(MetricsRegistry.text([("alarm_type", alarm.name ?? "UNKNOWN"), ("server_id", alarm.member.hex)]), 1)

@@ -308,6 +308,7 @@ extension Replica {
     private mutating func replace(by newer: consuming ReplicatedState, _ snapshot: RaftSnapshot) {
         precondition(!raft.isLeader && newer.applied == snapshot.index)
         state.replace(by: newer)
+        quotas.rebuild(from: state.store, now: now)
         jobs.storeReplaced()
         commits.inFlight = 0
         snapshots.own.index = max(snapshots.own.index, snapshot.index)

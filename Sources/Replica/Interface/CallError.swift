@@ -37,6 +37,11 @@ package enum CallError: Error, Equatable, Sendable {
     case authenticationPending
     /// A `TrackedCall` was not run, and never will be. `after`: the index for the next one.
     case notRun(after: UInt64)
+    /// The write would exceed the quota of a prefix, and was not proposed. Its code is FailedPrecondition: clients retry ResourceExhausted, or take
+    /// it for the space alarm, with which the outcome of a write is unknown.
+    case quotaExceeded(String)
+    /// A put below `QuotaRule.keyPrefix` sets no quota that could hold.
+    case invalidQuota(String)
     /// The call exists, and not with these options.
     case unsupported(String)
     /// etcd has no fixed text for this failure.
@@ -86,6 +91,8 @@ package enum CallError: Error, Equatable, Sendable {
         case .deadlineExceeded: 4
         case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .authenticationPending: GRPCError.stopped.code
         case .notRun: TrackedCall.refusalCode
+        case .quotaExceeded: 9
+        case .invalidQuota: 3
         case .unsupported: 12
         case .earlyToken: GRPCError.invalidAuthToken.code
         case .other: 2
@@ -109,6 +116,8 @@ package enum CallError: Error, Equatable, Sendable {
         case .authenticationPending: "etcdserver: this member has a root password and waits until authentication is enabled; try again"
         case .earlyToken: GRPCError.invalidAuthToken.text
         case .notRun(let index): TrackedCall.refusalText(after: index)
+        case .quotaExceeded(let text): "etcdserver: prefix quota exceeded: \(text)"
+        case .invalidQuota(let text): "etcdserver: \(text)"
         case .unsupported(let text), .other(let text): text
         }
     }

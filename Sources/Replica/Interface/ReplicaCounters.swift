@@ -59,6 +59,7 @@ package struct ReplicaCounters: Sendable {
     package var sentEvents: UInt64 = 0
     package var pendingEvents = 0
     package var authRevision: UInt64 = 1
+    package var quotas: [QuotaReport] = []
     /// Of the v2 API.
     package var v2 = V2Activity()
     package var v2Watchers = 0
@@ -98,6 +99,7 @@ extension Replica {
         counters.isWithoutDatabase = isWithoutDatabase
         counters.openReaders = state.store.backend.openReaders
         counters.authRevision = state.auth.revision
+        counters.quotas = quotas.reports
         counters.v2 = state.v2.activity
         counters.v2Watchers = state.v2.watcherCount
         return counters

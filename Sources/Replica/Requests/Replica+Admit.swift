@@ -131,6 +131,7 @@ extension Replica {
         do throws(WireError) { put = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(put) } catch { throw CallError(error) }
         try checkQuota(cost: Quota.cost(ofPut: put))
+        if quotas.concerns(message.subscripted(put.key)) { return try proposeWithinQuotas(put, request, batch) }
         try propose(message, field: RequestField.put, request, batch)
     }
 
@@ -180,6 +181,7 @@ extension Replica {
             return
         }
         try checkQuota(cost: Quota.cost(of: state.plan))
+        if concernsQuotas(txn: message) { return try proposeWithinQuotas(txn: request, batch) }
         try propose(message, field: RequestField.txn, request, batch)
     }
 

@@ -18,6 +18,7 @@ extension Replica {
             }
         #endif
         meter.begin()
+        let firstChange = state.changes.changes.count
         var index = output.firstToApply
         while index <= output.lastToApply {
             let entry = raft.entry(at: index)
@@ -30,6 +31,8 @@ extension Replica {
             state.advance(to: entry)
             index = index.next
         }
+        quotas.note(state.changes, from: firstChange, in: state.store, now: now)
+        quotas.release(answeredIn: proposals)
         endApplied(through: output.lastToApply, into: &effects)
         state.storePosition()
         raft.applied(through: state.applied)

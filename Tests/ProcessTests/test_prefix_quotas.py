@@ -230,14 +230,21 @@ def test_a_large_prefix_is_counted_in_slices_while_it_changes(one):
     assert f"holds {size} bytes" in refusal(one, key=b"/big/new")
 
 
-def test_locks_elections_the_gateway_and_the_proxy_are_refused_too(one):
+def test_locks_elections_and_the_gateway_are_refused_too(one):
     limit(one, b"/full/", keys=0)
     lease = one.call("LeaseGrant", TTL=3600).ID
     refusal(one, "Lock", name=b"/full/lock", lease=lease)
     refusal(one, "Campaign", name=b"/full/election", lease=lease, value=b"me")
     status, _, text = http(one.endpoint + "/v3/kv/put", "POST", json.dumps({"key": base64.b64encode(b"/full/json").decode()}).encode())
     assert status == 400 and json.loads(text)["message"].startswith(EXCEEDED)
-    with Proxy("grpc", one.cluster, "--namespace", "/full/").start() as proxy, contextlib.closing(proxy.connect()) as client:
+
+
+@pytest.mark.parametrize("lists_itself", [True, False])
+def test_the_proxy_passes_a_refusal_on_and_its_namespace_hides_a_quota(one, lists_itself):
+    limit(one, b"/full/", keys=0)
+    proxy = Proxy("grpc", one.cluster, "--namespace", "/full/")
+    proxy.flags += [f"--advertise-client-url={proxy.address if lists_itself else ''}"]
+    with proxy.start(), contextlib.closing(proxy.connect()) as client:
         got = answer(lambda: client.call("Put", key=b"proxied"))
         assert got.code == "FAILED_PRECONDITION" and got.details.startswith(EXCEEDED)
         quota(one, "delete", "/full/")
@@ -292,8 +299,8 @@ def test_the_commands(one):
         "prefix": "L2Ev", "prefix_text": "/a/", "keys": 1, "key_limit": 2, "bytes": 9, "byte_limit": 10**7, "mode": "enforce", "state": "ok"}
     rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in quota(one, "list").stdout.splitlines() if line.startswith("|")]
     assert rows[1:] == [
-        ['""', "1", "-", "9 B", "1.1 GB", "warn", "ok"], ['"/a/"', "1", "2", "9 B", "10 MB", "enforce", "ok"],
-        ['"\\x1b\\xff"', "0", "0", "0 B", "-", "enforce", "full"]]
+        ['""', "1", "-", "9 B", "1.1 GB", "warn", "ok"], ['"\\x1b\\xff"', "0", "0", "0 B", "-", "enforce", "full"],
+        ['"/a/"', "1", "2", "9 B", "10 MB", "enforce", "ok"]]
     for arguments in (["/a/"], ["--keys=1"], ["/a/", "--keys=-1"], ["/a/", "--bytes=10 parsecs"], [RULES + b"/a/", "--keys=1"]):
         quota(one, "set", *arguments, status=128)
     assert quota(one, "delete", "/a/").stdout == 'Quota of "/a/" deleted\n'
@@ -318,7 +325,6 @@ def is_refused(member, key: bytes) -> bool:
 def test_a_mixed_cluster_agrees_and_counts_what_go_members_let_through(clusters):
     cluster = clusters("ours", "ours", "3.5.16", kind_flags={"ours": SHORT_LOG})
     first, second, official = cluster.members
-    cluster.move_leader(first)
     warning = until(lambda: quota(official, "set", "/a/", "--keys=4").stderr, "a quota")
     assert 'the quota is not enforced by "m3":' in warning
     cluster.same_hash()
@@ -330,11 +336,18 @@ def test_a_mixed_cluster_agrees_and_counts_what_go_members_let_through(clusters)
     # The second member gets what follows as a snapshot.
     second.kill()
     surely(official, RULES + b"/b/", b"ten keys")
-    surely(official, RULES + b"/c/", b'{"bytes":100}')
-    for number in range(100):
-        surely(official, b"/%s/%d" % (b"ac"[number % 2:][:1], number), b"value")
-    second.start()
-    cluster.same_hash()
+    assert 'no answer from "m2"' in until(lambda: quota(first, "set", "/c/", "--bytes=100").stderr, "a quota")
+
+    def gets_a_snapshot():
+        """It gets none if the official member, which keeps a longer log, is elected meanwhile."""
+        second.kill()
+        for number in range(100):
+            surely(official, b"/%c/%d" % (b"ac"[number % 2], number), b"value")
+        cluster.move_leader(first)
+        second.start()
+        cluster.same_hash()
+        return second.snapshots_received
+    until(gets_a_snapshot, "a snapshot for the second member")
     for member in (first, second):
         wait_for_usage(member, {prefix: usage(stored(first), prefix) for prefix in (b"/a/", b"/c/")})
         assert is_refused(member, b"/c/more") and not is_refused(member, b"/b/1")

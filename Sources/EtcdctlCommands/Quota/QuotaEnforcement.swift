@@ -8,11 +8,15 @@ import EtcdWire
 enum QuotaEnforcement {
     /// For the members' answers, unless `--command-timeout` is given.
     private static let usualPatience = Interval.seconds(2)
+    private static let namespaceHint = "a quota that is set through a proxy with --namespace has no effect"
 
     /// What the operator should be told. `key`: of the quota.
     static func doubts(about key: [UInt8], _ context: CommandContext, _ client: EtcdClient) -> [String] {
         let effect = "writes through members that run the official etcd are counted, but never refused"
-        guard let members = try? client.memberList(linearizable: false).members else { return ["the members cannot be listed; \(effect)"] }
+        guard let list = try? client.memberList(linearizable: false) else { return ["the members cannot be listed; \(effect)"] }
+        // A proxy with --advertise-client-url lists itself, without a header.
+        guard list.header != nil else { return ["the members behind this proxy cannot be asked; \(effect), and \(namespaceHint)"] }
+        let members = list.members
         let answers = ask(members, client, patience: context.hasOwnTimeout ? context.invocation.duration("command-timeout") : usualPatience)
         func names(_ members: [Etcdserverpb.Member]) -> String {
             members.map { $0.name.isEmpty ? GoText.hex($0.id) : GoText.quote($0.name) }.joined(separator: ", ")
@@ -22,7 +26,7 @@ enum QuotaEnforcement {
         if !others.isEmpty { doubts.append("the quota is not enforced by \(names(others)): \(effect)") }
         if !silent.isEmpty { doubts.append("no answer from \(names(silent)), so it is not known whether the quota is enforced there") }
         if let endpoint = answers.values.first(where: \.isOurs)?.endpoint, isMissing(key, at: endpoint, client) {
-            doubts.append("\(endpoint) does not have the quota; one that is set through a proxy with --namespace has no effect")
+            doubts.append("\(endpoint) does not have the quota; \(namespaceHint)")
         }
         return doubts
     }
@@ -48,9 +52,15 @@ enum QuotaEnforcement {
                 open.append((member.id, endpoint, call))
             }
         }
-        while open.contains(where: { answers[$0.member] == nil && !ended.contains($0.endpoint) }) { client.loop.turn() }
+        func isAwaited(_ endpoint: Endpoint) -> Bool { !ended.contains(endpoint) && !hasFailedToConnect(client.channel(to: endpoint)) }
+        while open.contains(where: { answers[$0.member] == nil && isAwaited($0.endpoint) }) { client.loop.turn() }
         for question in open where !ended.contains(question.endpoint) { question.call.cancel() }
         return answers
+    }
+
+    /// Its call would wait for the next attempt.
+    private static func hasFailedToConnect(_ channel: Channel) -> Bool {
+        !channel.hasMember && channel.unavailableText.firstRange(of: "last connection error: ") != nil
     }
 
     private static func isMissing(_ key: [UInt8], at endpoint: Endpoint, _ client: EtcdClient) -> Bool {

@@ -45,6 +45,9 @@ static inline void csystem_prefetch_all(uintptr_t address, size_t count) {
     for (uintptr_t line = address & ~(uintptr_t)63; line < address + count; line += 64) __builtin_prefetch((const void *)line);
 }
 
+/// The C library's, which <string.h> declares only with _GNU_SOURCE.
+void *memmem(const void *bytes, size_t count, const void *text, size_t textCount);
+
 /// The size of a huge page on x86-64, and on ARM with pages of 4 KiB.
 #define CSYSTEM_HUGE_PAGE_BYTES (2 << 20)
 

@@ -64,7 +64,7 @@ import Testing
             let bytes = Bytes(name)
             rows.append(
                 bytes.span, hash: index.hash(bytes.span), Revision(main: revision, sub: 0), isTombstone: isTombstone, create: revision, version: 1,
-                lease: 0)
+                lease: 0, valueBytes: 0)
             guard rows.rows.count == 100 || revision == 7999 else { continue }
             index.restore(rows, leases: &leases)
             rows.removeAll()
@@ -112,7 +112,7 @@ import Testing
     private func put(_ index: inout KeyIndex, _ name: [UInt8], _ revision: Int64) {
         let bytes = Bytes(name)
         let hash = index.hash(bytes.span)
-        index.put(index.find(bytes.span, hash), bytes.span, hash, Revision(main: revision, sub: 0), hasLease: false)
+        index.put(index.find(bytes.span, hash), bytes.span, hash, Revision(main: revision, sub: 0), hasLease: false, valueBytes: 0)
     }
 
     private func delete(_ index: inout KeyIndex, _ name: [UInt8], _ revision: Int64) {

@@ -60,7 +60,7 @@ package final class IndexLoader: RowReceiver {
             let key = row.subscripted(view.key)
             rows.append(
                 key, hash: keyHash(key, seed: hashSeed), revision, isTombstone: isTombstone, create: view.createRevision, version: view.version,
-                lease: view.lease)
+                lease: view.lease, valueBytes: view.value.count)
             guard rows.rows.count >= batches * Self.batchRows || rows.keyBytes >= batches * Self.batchKeyBytes else { return true }
             batches = add(&rows, waits: batches == Self.waitingFactor) ? 1 : batches + 1
             return true

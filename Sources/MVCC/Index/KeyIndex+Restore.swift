@@ -39,11 +39,11 @@ extension KeyIndex {
                 return nil
             }
             supersede(found)
-            found.set(row.revision, create: row.create, version: row.version, hasLease: row.lease != 0)
+            found.set(row.revision, create: row.create, version: row.version, hasLease: row.lease != 0, valueBytes: row.valueBytes)
             return found
         }
         let ref = make(key)
-        ref.set(row.revision, create: row.create, version: row.version, hasLease: row.lease != 0)
+        ref.set(row.revision, create: row.create, version: row.version, hasLease: row.lease != 0, valueBytes: row.valueBytes)
         add(ref, row.hash)
         // A compaction may have left only the tombstone of a key (etcd #19179).
         if !ref.isAlive { markDirty(ref) }

@@ -58,10 +58,10 @@ struct KeyIndex: ~Copyable {
 
     /// Adds a put. `found` is the result of `find` for the key. Requires that `revision` is the greatest so far.
     @inline(__always)
-    mutating func put(_ found: KeyRef?, _ key: RawSpan, _ hash: UInt64, _ revision: Revision, hasLease: Bool) {
+    mutating func put(_ found: KeyRef?, _ key: RawSpan, _ hash: UInt64, _ revision: Revision, hasLease: Bool, valueBytes: Int) {
         guard let ref = found else {
             let ref = make(key)
-            ref.set(revision, create: revision.main, version: 1, hasLease: hasLease)
+            ref.set(revision, create: revision.main, version: 1, hasLease: hasLease, valueBytes: valueBytes)
             table.insert(ref, hash)
             tree.insert(ref)
             keyCount += 1
@@ -69,7 +69,7 @@ struct KeyIndex: ~Copyable {
         }
         let wasAlive = ref.isAlive
         supersede(ref)
-        ref.set(revision, create: wasAlive ? ref.create : revision.main, version: ref.version + 1, hasLease: hasLease)
+        ref.set(revision, create: wasAlive ? ref.create : revision.main, version: ref.version + 1, hasLease: hasLease, valueBytes: valueBytes)
         if !wasAlive { tree.adjustLive(ref, by: 1) }
     }
 
@@ -78,7 +78,7 @@ struct KeyIndex: ~Copyable {
     mutating func deleteUncounted(_ ref: KeyRef, _ revision: Revision) {
         precondition(ref.isAlive)
         supersede(ref)
-        ref.set(revision, create: ref.create, version: 0, hasLease: false)
+        ref.set(revision, create: ref.create, version: 0, hasLease: false, valueBytes: 0)
     }
 
     /// To be called after `count` keys of the leaf of `ref` were deleted.
@@ -127,7 +127,7 @@ struct KeyIndex: ~Copyable {
         let memory = unsafe arena.allocate(KeyRecord.headerBytes + key.byteCount)
         let record = unsafe memory.bindMemory(to: KeyRecord.self, capacity: 1)
         unsafe record.initialize(
-            to: KeyRecord(create: 0, mod: 0, version: 0, history: nil, bits: 0, keyCount: UInt32(key.byteCount)))
+            to: KeyRecord(create: 0, mod: 0, version: 0, history: nil, bits: 0, lengths: KeyRecord.lengths(keyBytes: key.byteCount)))
         unsafe key.withUnsafeBytes { bytes in
             if let start = bytes.baseAddress { unsafe _ = memcpy(memory + KeyRecord.headerBytes, start, key.byteCount) }
         }

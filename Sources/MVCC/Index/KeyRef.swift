@@ -44,6 +44,8 @@ struct KeyRef: Equatable {
     @inline(__always) var create: Int64 { unsafe record.pointee.create }
     @inline(__always) var version: Int64 { unsafe record.pointee.version }
     @inline(__always) var hasLease: Bool { unsafe record.pointee.bits & KeyRecord.leaseBit != 0 }
+    /// The length of the latest value; nil if the record has no room for it.
+    @inline(__always) var valueBytes: Int? { unsafe record.pointee.valueBytes }
     @inline(__always) var isDirty: Bool { unsafe record.pointee.bits & KeyRecord.dirtyBit != 0 }
 
     @inline(__always)
@@ -53,13 +55,14 @@ struct KeyRef: Equatable {
 
     /// Makes `revision` the latest. Version 0 for a tombstone.
     @inline(__always)
-    func set(_ revision: Revision, create: Int64, version: Int64, hasLease: Bool) {
+    func set(_ revision: Revision, create: Int64, version: Int64, hasLease: Bool, valueBytes: Int) {
         let sub = UInt32(truncatingIfNeeded: revision.sub) & KeyRecord.subMask
         let dirty = unsafe record.pointee.bits & KeyRecord.dirtyBit
         unsafe record.pointee.mod = revision.main
         unsafe record.pointee.create = create
         unsafe record.pointee.version = version
         unsafe record.pointee.bits = sub | dirty | (hasLease ? KeyRecord.leaseBit : 0)
+        unsafe record.pointee.setValueBytes(valueBytes)
     }
 
     var blockBytes: Int { unsafe KeyRecord.headerBytes + Int(record.pointee.keyCount) }

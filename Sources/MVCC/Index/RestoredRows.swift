@@ -9,6 +9,7 @@ struct RestoredRows: ~Copyable {
         let version: Int64
         /// 0: none.
         let lease: Int64
+        let valueBytes: Int
         let hash: UInt64
         /// In the bytes of all keys.
         let keyEnd: Int
@@ -21,13 +22,13 @@ struct RestoredRows: ~Copyable {
 
     /// `hash`: of the key, as the index computes it.
     mutating func append(
-        _ key: RawSpan, hash: UInt64, _ revision: Revision, isTombstone: Bool, create: Int64, version: Int64, lease: Int64
+        _ key: RawSpan, hash: UInt64, _ revision: Revision, isTombstone: Bool, create: Int64, version: Int64, lease: Int64, valueBytes: Int
     ) {
         keys.append(key)
         greatest = max(greatest, revision.main)
         // A live row never has version 0, which marks a tombstone in the index.
         let version = isTombstone ? 0 : max(version, 1)
-        rows.append(Row(revision: revision, create: create, version: version, lease: lease, hash: hash, keyEnd: keys.count))
+        rows.append(Row(revision: revision, create: create, version: version, lease: lease, valueBytes: valueBytes, hash: hash, keyEnd: keys.count))
     }
 
     var keyBytes: Int { keys.count }

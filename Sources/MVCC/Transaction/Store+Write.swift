@@ -40,7 +40,7 @@ extension Store {
                 key: key, value: message.subscripted(value), create: create, mod: revision.main, version: version, lease: lease)
         }
         backend.append(revision, tombstone: false, changes.bytes.span.subscripted(row.kv))
-        index.put(found, key, hash, revision, hasLease: lease != .zero)
+        index.put(found, key, hash, revision, hasLease: lease != .zero, valueBytes: value.count)
         changes.changes.append(
             ChangeSet.Change(
                 revision: revision, isDelete: false, kv: row.kv, key: row.key, previous: previous, oldLease: oldLease, newLease: lease))

@@ -30,6 +30,15 @@ extension AuthStore {
         }
     }
 
+    /// Nil: all keys.
+    package func readableKeys(_ access: KeyAccess) throws(AuthError) -> KeyIntervals? {
+        switch access {
+        case .unlimited: return nil
+        case .limited(let user): return users[user].readable
+        case .none(let reason): throw .refused(reason)
+        }
+    }
+
     package func checkWrite(_ access: KeyAccess, _ key: RawSpan, _ rangeEnd: RawSpan) throws(AuthError) {
         switch access {
         case .unlimited: return

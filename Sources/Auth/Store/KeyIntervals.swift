@@ -58,6 +58,30 @@ package struct KeyIntervals: Sendable, Equatable {
         return key.compare(end.rawSpan) < 0 && rangeEnd.compare(end.rawSpan) <= 0
     }
 
+    /// Every key.
+    package static let all = KeyIntervals([Authpb.Permission.with { ($0.key, $0.rangeEnd) = ([0], [0]) }])
+
+    /// Whether all keys with the prefix are included.
+    package func contains(prefix: [UInt8]) -> Bool {
+        let (start, end) = (prefix.isEmpty ? [0] : prefix, Self.end(ofPrefix: prefix) ?? [0])
+        return contains(start.rawSpan, end.rawSpan)
+    }
+
+    /// The included keys that have the prefix and do not come before `first`, as ranges in ascending order. An end of `\0` is none.
+    package func parts(ofPrefix prefix: [UInt8], from first: [UInt8] = []) -> [(start: [UInt8], end: [UInt8])] {
+        let (first, last) = (first.compare(prefix.rawSpan) > 0 ? first : prefix, Self.end(ofPrefix: prefix))
+        return intervals.compactMap { interval in
+            let start = interval.start.compare(first.rawSpan) > 0 ? interval.start : first
+            guard let end = interval.reaches(last) ? last : interval.end else { return (start, [0]) }
+            return start.compare(end.rawSpan) < 0 ? (start, end) : nil
+        }
+    }
+
+    /// The first key after all with the prefix; nil if there is none.
+    private static func end(ofPrefix prefix: [UInt8]) -> [UInt8]? {
+        prefix.lastIndex { $0 < 0xFF }.map { Array(prefix[..<$0]) + [prefix[$0] + 1] }
+    }
+
     /// The last interval that starts at `key` or before it.
     private func lastPosition(startingBy key: RawSpan) -> Int? {
         var low = 0

@@ -23,6 +23,9 @@ package enum Raftpb {}
 /// The messages of proto package `snappb`.
 @usableFromInline
 package enum Snappb {}
+/// The messages of proto package `usagepb`.
+@usableFromInline
+package enum Usagepb {}
 /// The messages of proto package `v3electionpb`.
 @usableFromInline
 package enum V3electionpb {}

@@ -3,7 +3,7 @@ import EtcdHTTP
 import EtcdWire
 
 extension Route {
-    /// All of gateway.tsv.
+    /// All of gateway.tsv, and those of our own calls.
     static func all() -> [Route] {
         let fields = ResponseFields([("Content-Type", "application/json"), ("Grpc-Metadata-Content-Type", "application/grpc")])
         func route<Request: WireMessage, Response: WireMessage>(
@@ -90,6 +90,9 @@ extension Route {
             route(
                 "auth/role/revoke", "etcdserverpb.Auth/RoleRevokePermission", Etcdserverpb.AuthRoleRevokePermissionRequest.self,
                 Etcdserverpb.AuthRoleRevokePermissionResponse.self),
+            route("usage/children", "usagepb.Usage/Children", Usagepb.ChildrenRequest.self, Usagepb.ChildrenResponse.self),
+            route("usage/search", "usagepb.Usage/Search", Usagepb.SearchRequest.self, Usagepb.SearchResponse.self),
+            route("usage/top", "usagepb.Usage/Top", Usagepb.TopRequest.self, Usagepb.TopResponse.self),
             route("lock/lock", "v3lockpb.Lock/Lock", V3lockpb.LockRequest.self, V3lockpb.LockResponse.self),
             route("lock/unlock", "v3lockpb.Lock/Unlock", V3lockpb.UnlockRequest.self, V3lockpb.UnlockResponse.self),
             route("election/campaign", "v3electionpb.Election/Campaign", V3electionpb.CampaignRequest.self, V3electionpb.CampaignResponse.self),

@@ -76,6 +76,8 @@ package struct Replica: ~Copyable {
     var published = PublishedCluster()
     var counted = ReplicaCounters()
     var meter: RequestMeter
+    /// Who has read and written which keys in the last minutes.
+    var traffic: TrafficLog
 
     /// The time of the present input. It never goes back.
     var now: Instant
@@ -108,6 +110,7 @@ package struct Replica: ~Copyable {
         origins = OriginMonitor(own: configuration.origin)
         commitNews = CommitNews(wait: configuration.commitNewsWait)
         meter = RequestMeter(clock: configuration.stopwatch)
+        traffic = TrafficLog(now: now)
         self.now = now
         nextTick = now + configuration.tick
         random = RandomSource(seed: requestIDSeed)
@@ -331,6 +334,7 @@ extension Replica {
         reads.repeatConfirmation(with: &raft)
         answerInquiries(into: &effects)
         outcomes.dropOld(now: now)
+        traffic.age(now: now)
         fences.age(now: now, requestTimeout: configuration.requestTimeout)
         superviseMembers(into: &effects)
         nextTick = max(nextTick + configuration.tick, now)

@@ -10,6 +10,7 @@ package enum ServedMethod: UInt8, CaseIterable, Sendable {
     case healthCheck, healthList, healthWatch
     case lock, unlock
     case campaign, proclaim, leader, resign, observe
+    case children, search, top
 
     /// Who may send more than one message, in the words of gRPC's metrics.
     package enum Kind: String, Sendable {
@@ -96,6 +97,9 @@ package enum ServedMethod: UInt8, CaseIterable, Sendable {
         case .leader: "/v3electionpb.Election/Leader"
         case .resign: "/v3electionpb.Election/Resign"
         case .observe: "/v3electionpb.Election/Observe"
+        case .children: "/usagepb.Usage/Children"
+        case .search: "/usagepb.Usage/Search"
+        case .top: "/usagepb.Usage/Top"
         }
     }
 }

@@ -49,6 +49,10 @@ enum AuditLine {
         case .watch:
             guard case .createRequest(let create) = try Etcdserverpb.WatchRequest(decoding: span).requestUnion else { return false }
             list(&json) { json in key("watch", Bytes(create.key).span, Bytes(create.rangeEnd).span, &json) }
+        case .children, .search, .top:
+            // All three begin with the same two fields. The text of a search may be a secret.
+            let scope = try Usagepb.Scope(decoding: span)
+            json.field("prefix", always: String(decoding: scope.namespace + scope.prefix, as: UTF8.self))
         case .compact: json.field("revision", always: try Etcdserverpb.CompactionRequest(decoding: span).revision)
         case .leaseGrant: json.field("lease", always: try Etcdserverpb.LeaseGrantRequest(decoding: span).id)
         case .leaseRevoke: json.field("lease", always: try Etcdserverpb.LeaseRevokeRequest(decoding: span).id)

@@ -12,6 +12,7 @@ enum ReadOnlyCalls {
         "/etcdserverpb.Auth/Authenticate", "/etcdserverpb.Auth/AuthStatus",
         "/etcdserverpb.Auth/UserGet", "/etcdserverpb.Auth/UserList", "/etcdserverpb.Auth/RoleGet", "/etcdserverpb.Auth/RoleList",
         "/v3electionpb.Election/Leader", "/v3electionpb.Election/Observe",
+        "/usagepb.Usage/Children", "/usagepb.Usage/Search", "/usagepb.Usage/Top",
         "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/List", "/grpc.health.v1.Health/Watch",
     ]
 

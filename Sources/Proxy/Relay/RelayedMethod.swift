@@ -63,6 +63,8 @@ final class RelayedMethod: Sendable {
         case "/v3electionpb.Election/Campaign": (.namedRequest, .leaderInSecond)
         case "/v3electionpb.Election/Proclaim", "/v3electionpb.Election/Resign": (.leaderInFirst, nil)
         case "/v3electionpb.Election/Leader", "/v3electionpb.Election/Observe": (.namedRequest, .leaderResponse)
+        // The first field is a namespace, which the member applies itself.
+        case "/usagepb.Usage/Children", "/usagepb.Usage/Search", "/usagepb.Usage/Top": (.namedRequest, nil)
         default: (nil, nil)
         }
     }

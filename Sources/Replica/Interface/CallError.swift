@@ -37,6 +37,8 @@ package enum CallError: Error, Equatable, Sendable {
     case authenticationPending
     /// A `TrackedCall` was not run, and never will be. `after`: the index for the next one.
     case notRun(after: UInt64)
+    /// A field of a request to one of our own calls is out of its range.
+    case invalid(String)
     /// The call exists, and not with these options.
     case unsupported(String)
     /// etcd has no fixed text for this failure.
@@ -86,6 +88,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .deadlineExceeded: 4
         case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .authenticationPending: GRPCError.stopped.code
         case .notRun: TrackedCall.refusalCode
+        case .invalid: 3
         case .unsupported: 12
         case .earlyToken: GRPCError.invalidAuthToken.code
         case .other: 2
@@ -109,7 +112,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .authenticationPending: "etcdserver: this member has a root password and waits until authentication is enabled; try again"
         case .earlyToken: GRPCError.invalidAuthToken.text
         case .notRun(let index): TrackedCall.refusalText(after: index)
-        case .unsupported(let text), .other(let text): text
+        case .invalid(let text), .unsupported(let text), .other(let text): text
         }
     }
 }

@@ -27,6 +27,8 @@ package enum RequestMethod: UInt8, Sendable, CaseIterable {
     case authEnable, authDisable, authStatus, authenticate
     case userAdd, userGet, userList, userDelete, userChangePassword, userGrantRole, userRevokeRole
     case roleAdd, roleGet, roleList, roleDelete, roleGrantPermission, roleRevokePermission
+    // usagepb.Usage
+    case children, search, top
     // What members ask each other over HTTP; the answer's bytes are the response's body, a failure's code is an HTTP status.
     /// Nothing, answered with JSON by the peer transport: the question never reaches a replica.
     case peerVersion

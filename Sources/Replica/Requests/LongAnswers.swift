@@ -16,6 +16,8 @@ struct LongAnswer {
         case stream(RangeCursor)
         /// The request cannot be cut, and is served as a whole when its client's turn comes.
         case whole(WaitingRequest)
+        /// A call of usagepb.Usage, and the memory that it has before its first slice.
+        case scan(any UsageScan, heldBytes: Int)
     }
 
     let call: ClientStream
@@ -29,6 +31,8 @@ struct LongAnswer {
     let began: Instant
     /// The client has its last part still to take.
     var isSuspended = false
+    /// To whom its bytes are counted; nil: to nobody.
+    var source: TrafficLog.Source?
 
     /// The oldest revision that is still read.
     var revision: Int64 {
@@ -36,11 +40,20 @@ struct LongAnswer {
         case .message(let outline): outline.revision
         case .stream(let rows): rows.revision
         case .whole: .max
+        case .scan(let scan, _): scan.revision
         }
     }
 
     /// Bytes that are kept for it.
-    var heldBytes: Int { if case .message(let outline) = content { outline.textBytes } else { 0 } }
+    var heldBytes: Int {
+        switch content {
+        case .message(let outline): outline.textBytes
+        case .scan(_, let bytes): bytes
+        case .stream, .whole: 0
+        }
+    }
+
+    var isScan: Bool { if case .scan = content { true } else { false } }
 
     var sortSize: SortSize? { if case .message(let outline) = content { outline.sortSize } else { nil } }
 }
@@ -69,19 +82,27 @@ private struct Sorts {
 struct LongAnswers {
     private var answers: [ClientStream: LongAnswer] = [:]
     private var turns = FairTurns()
-    /// By `SortSize`. A short range takes a third of a megabyte at most.
-    private var sorts = [Sorts(countMax: 64), Sorts(countMax: 1)]
+    /// By `SortSize`. A short range takes a third of a megabyte at most. The last is for scans, each of which fills a page of a megabyte.
+    private var sorts = [Sorts(countMax: 64), Sorts(countMax: 1), Sorts(countMax: 32)]
+    /// Whether the last two answers that were taken out are scans.
+    private var wereScans = (last: true, before: true)
     /// Memory for answers that are being made.
     private(set) var heldBytes = 0
 
     var isEmpty: Bool { answers.isEmpty }
     var hasWork: Bool { !turns.isEmpty || sorts.contains { $0.hasRoom && !$0.waiting.isEmpty } }
 
+    /// The scan that was taken out takes turns with other answers, whose pieces are much longer than its slices.
+    var alternatesWithPieces: Bool { !wereScans.before && hasWork }
+
+    /// The answer's bytes are counted for `source`, if there is such an answer.
+    mutating func count(_ call: ClientStream, to source: TrafficLog.Source) { answers[call]?.source = source }
+
     /// It is continued when the client's turn comes. `goesOn`: as in `FairTurns.add`.
     mutating func add(_ answer: LongAnswer, goesOn: Bool = false) {
         keep(answer)
-        if let size = answer.sortSize {
-            guard sorts[size.rawValue].begin(answer.call) else { return sorts[size.rawValue].waiting.add(answer.call, of: answer.client) }
+        if let size = answer.isScan ? sorts.count - 1 : answer.sortSize?.rawValue {
+            guard sorts[size].begin(answer.call) else { return sorts[size].waiting.add(answer.call, of: answer.client) }
         }
         turns.add(answer.call, of: answer.client, goesOn: goesOn)
     }
@@ -136,6 +157,7 @@ struct LongAnswers {
             guard let answer = answers[call], !answer.isSuspended else { continue }
             // If it is not done, it comes back before another may begin.
             endSort(call)
+            wereScans = (answer.isScan, wereScans.last)
             return remove(call)
         }
         return nil

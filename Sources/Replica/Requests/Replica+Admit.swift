@@ -73,6 +73,7 @@ extension Replica {
                 case .peerDowngradeEnabled: try gather(request, batch)
                 case .peerVersion: preconditionFailure("the peer transport answers this question itself")
                 case .probeLinearizable: try gather(request, batch)
+                case .children, .search, .top: try admitUsage(request, batch, responses)
                 case .watchClients: tellWatchClients(request, responses)
                 case .v2, .v2Watch: try serveV2(request, batch, responses, into: &effects)
                 case .v2PasswordHash: hashPasswordV2(request, batch, into: &effects)
@@ -101,6 +102,7 @@ extension Replica {
             let range: Etcdserverpb.RangeRequest.View
             do throws(WireError) { range = try .init(decoding: batch.block.span.subscripted(request.range)) } catch { throw .malformed(error) }
             if range.serializable { return }
+        case .children, .search, .top: if try isSerializable(usage: request, batch) { return }
         case .rangeStream, .put, .deleteRange, .txn, .compact, .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseLeases, .leaseKeepAlive, .watch,
             .alarm, .defragment, .hash, .hashKV, .moveLeader, .memberList, .memberAdd, .memberRemove, .memberUpdate, .memberPromote,
             .downgrade, .authEnable, .authDisable, .authStatus, .authenticate, .userAdd, .userGet, .userList, .userDelete,
@@ -177,6 +179,7 @@ extension Replica {
             do throws(CallError) { try answerTxn(request, of: client, by: user, in: message, responses) } catch { failure = error }
             noteRead(request, in: batch.block, answer: (responses.producedBytes - produced, responses), failure: failure, into: &effects)
             if let failure { throw failure }
+            countRead(WaitingRequest(request, of: batch), answerBytes: responses.producedBytes - produced)
             return
         }
         try checkQuota(cost: Quota.cost(of: state.plan))

@@ -48,6 +48,7 @@ extension Replica {
             LongAnswer(
                 call: request.call, client: request.connection, method: .rangeStream, content: .stream(rows), visible: state.store.currentRevision,
                 began: now))
+        countRead(request, answerBytes: 0)
     }
 
     /// Whether the request has to wait until its client's turn comes: it can only be served as a whole, and this turn is long already.
@@ -86,6 +87,7 @@ extension Replica {
                 try continueMessage(answer, outline, responses)
                 rows = outline.cost - before
             case .stream(let cursor): rows = try sendStreamPart(answer, cursor, responses)
+            case .scan(let scan, _): try continueScan(answer, scan, responses)
             case .whole(let request): try serveWhole(request, responses, into: &effects)
             }
         } catch {
@@ -96,6 +98,7 @@ extension Replica {
             responses.fail(answer.call.ticket, answer.method, failure)
         }
         let bytes = responses.producedBytes - produced
+        if let source = answer.source, bytes > 0 { traffic.add(TrafficTable.Counts(readBytes: Int64(bytes)), to: source) }
         return max(1, rows, bytes * Self.rowsPerPiece / configuration.answerPartBytes)
     }
 

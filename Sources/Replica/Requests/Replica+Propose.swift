@@ -38,10 +38,12 @@ extension Replica {
     /// Proposes a client's request. The client waits for the answer.
     mutating func propose(_ message: RawSpan, field: Int, _ request: Request, _ batch: RequestBatch) throws(CallError) {
         try propose(message, field: field, request, from: batch.caller(of: request), in: batch.block, loop: batch.loop)
+        countProposed(WaitingRequest(request, of: batch), bytes: message.byteCount)
     }
 
     mutating func propose(_ message: RawSpan, field: Int, _ waiting: WaitingRequest) throws(CallError) {
         try propose(message, field: field, waiting.request, from: waiting.caller, in: waiting.block, loop: waiting.loop)
+        countProposed(waiting, bytes: message.byteCount)
     }
 
     private mutating func propose(

@@ -26,6 +26,7 @@ extension Replica {
         do throws(CallError) { try answerRange(range, request, of: client, by: user, in: message, responses) } catch { failure = error }
         noteRead(request, in: batch.block, answer: (responses.producedBytes - produced, responses), failure: failure, into: &effects)
         if let failure { throw failure }
+        countRead(WaitingRequest(request, of: batch), answerBytes: responses.producedBytes - produced)
     }
 
     private mutating func answerRange(
@@ -77,6 +78,7 @@ extension Replica {
         case .txn:
             do throws(WireError) { try state.plan.decode(message) } catch { throw .malformed(error) }
             try answerTxn(request, of: waiting.connection, by: user, in: message, responses)
+        case .children, .search: try beginUsage(waiting, by: user, responses)
         default:
             let start = responses.bytes.count
             try state.read(request, by: user, in: waiting.block.span, stamp: stamp, into: &responses.bytes)
@@ -102,6 +104,7 @@ extension Replica {
             report(request.ticket, request.method, message, askedAt: askedAt, answerBytes: answerBytes, in: responses)
         }
         if let failure { throw failure }
+        countRead(read, answerBytes: answerBytes)
     }
 
     /// Answers that no client reads must not fill the memory.

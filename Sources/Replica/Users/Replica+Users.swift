@@ -50,6 +50,7 @@ extension Replica {
             .peerHashKV,
             .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
+        case .children, .search, .top: return
         case .status where Self.isFromProxy(status: request, batch): return
         case .leaseGrant, .leaseRevoke, .leaseTimeToLive, .status:
             try state.requireUser(try user(of: request, batch))

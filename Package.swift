@@ -93,7 +93,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         8, "EtcdctlCommands",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "EtcdClientCore", "MemberFlags",
-            "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
+            "MVCC", "Auth", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
         ]
     ),
     (

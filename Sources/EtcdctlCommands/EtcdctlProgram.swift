@@ -38,6 +38,7 @@ package enum EtcdctlProgram {
                     MakeMirrorCommand.command, MemberCommand.command,
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,
                     TxnCommand.command,
+                    DuCommand.command, FindCommand.command, TopCommand.command,
                     UserCommand.command, VersionCommand.command, WatchCommand.command,
                 ]), style: .sections(version: Release.etcd, apiVersion: Release.api))
     }

@@ -60,6 +60,7 @@ SCENARIOS = {
         "ops$ etcdctl member list | grep -c 'https://.*:2380, https://'\n3", "security.md#renew-certificates", "security.md#users-and-roles",
         "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#audit-log",
     ],
+    "usage": [*CLUSTER, "usage.md#which-prefix-takes-the-space", "usage.md#find-a-text", "usage.md#who-is-busiest", "usage.md#the-calls"],
     "discovery": [SETTINGS, "discovery.md#with-a-token", voters(3)],
     "configuration files": [*CLUSTER, "confd.md#a-first-file"],
     "metadata": [*CLUSTER, "metad.md#start-it", "metad.md#wait-for-a-change", "metad.md#access-rules"],

@@ -11,9 +11,12 @@ package struct GRPCMethod: Sendable {
     /// The request's stream ends only after the response. At an earlier end, etcd's `grpc-proxy` drops the request.
     let staysOpen: Bool
 
-    private init(_ service: String, _ name: String, repeatable: Bool, carriesToken: Bool = true, needsUser: Bool = true, staysOpen: Bool = false) {
+    private init(
+        _ service: String, _ name: String, in package: String = "etcdserverpb", repeatable: Bool, carriesToken: Bool = true, needsUser: Bool = true,
+        staysOpen: Bool = false
+    ) {
         self.staysOpen = staysOpen
-        path = "/etcdserverpb.\(service)/\(name)"
+        path = "/\(package).\(service)/\(name)"
         isRepeatable = repeatable
         self.carriesToken = carriesToken
         self.needsUser = carriesToken && needsUser
@@ -37,6 +40,9 @@ package struct GRPCMethod: Sendable {
     package static let leaseKeepAlive = GRPCMethod("Lease", "LeaseKeepAlive", repeatable: true, staysOpen: true)
     package static let leaseTimeToLive = GRPCMethod("Lease", "LeaseTimeToLive", repeatable: true)
     package static let leaseLeases = GRPCMethod("Lease", "LeaseLeases", repeatable: true)
+    package static let children = GRPCMethod("Usage", "Children", in: "usagepb", repeatable: true)
+    package static let search = GRPCMethod("Usage", "Search", in: "usagepb", repeatable: true)
+    package static let top = GRPCMethod("Usage", "Top", in: "usagepb", repeatable: true)
     package static let memberAdd = GRPCMethod("Cluster", "MemberAdd", repeatable: false)
     package static let memberRemove = GRPCMethod("Cluster", "MemberRemove", repeatable: false)
     package static let memberUpdate = GRPCMethod("Cluster", "MemberUpdate", repeatable: false)

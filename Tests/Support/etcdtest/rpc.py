@@ -39,6 +39,7 @@ import lease_pb2 as lease  # noqa: E402
 import lock_pb2 as lock  # noqa: E402
 import maintenance_pb2 as maintenance  # noqa: E402
 import mvcc_pb2 as mvcc  # noqa: E402
+import usage_pb2 as usage  # noqa: E402
 import watch_pb2 as watch  # noqa: E402
 
 _UNARY = {
@@ -67,6 +68,8 @@ for _name in ("Lock", "Unlock"):
     UNARY[_name] = (f"/v3lockpb.Lock/{_name}", getattr(lock, _name + "Request"), getattr(lock, _name + "Response"))
 for _name in ("Campaign", "Proclaim", "Leader", "Resign"):
     UNARY[_name] = (f"/v3electionpb.Election/{_name}", getattr(election, _name + "Request"), getattr(election, _name + "Response"))
+for _name in ("Children", "Search", "Top"):
+    UNARY[_name] = (f"/usagepb.Usage/{_name}", getattr(usage, _name + "Request"), getattr(usage, _name + "Response"))
 
 _OPTIONS = [
     ("grpc.max_receive_message_length", -1), ("grpc.max_send_message_length", -1),

@@ -1,0 +1,162 @@
+import Auth
+import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+import MVCC
+
+/// Answers the requests of `du` and `find`: by the member's own calls, or from paged ranges once a member has said that it lacks them. Both ways use
+/// the same `ChildTally` and `KeySearch`, and so give the same answers.
+final class UsageSource {
+    private let context: CommandContext
+    private let client: EtcdClient
+    private var hasOwnCalls = true
+    /// For ranges. Nil until it is needed.
+    private var readable: KeyIntervals?
+    /// Keys in the next range. It follows the size of the values.
+    private var pageKeys = 32
+    private var progress: ProgressBar
+    private let began = Clock.now
+
+    private static let (pageBytes, pageKeysMax) = (8 << 20, 20_000)
+
+    init(_ context: CommandContext, title: String) throws(ExitError) {
+        self.context = context
+        client = try context.client()
+        progress = ProgressBar(title)
+    }
+
+    /// Short work shows no bar.
+    func showProgress(_ done: Int64, of total: Int64) {
+        if Clock.now - began > .milliseconds(500) { progress.update(Int(done), of: Int(total)) }
+    }
+
+    func endProgress() { progress.interrupt() }
+
+    func children(_ request: Usagepb.ChildrenRequest) throws(ClientError) -> Usagepb.ChildrenResponse {
+        if let response: Usagepb.ChildrenResponse = try ownCall(.children, request) { return response }
+        var tally: ChildTally
+        do throws(UsageRefusal) { tally = try ChildTally(request, isPaged: false) } catch { throw ClientError(error) }
+        var pages = try pages(request.prefix, from: [], at: request.revision, isSerializable: request.serializable)
+        var done: Int64 = 0
+        while let page = try next(&pages) {
+            for pair in page { tally.add(pair.key.rawSpan, valueBytes: pair.value.count) }
+            done += Int64(page.count)
+            showProgress(done, of: done + pages.remaining)
+        }
+        var response = tally.finish()
+        (response.revision, response.partial) = (pages.request.revision, pages.isPartial)
+        return response
+    }
+
+    func search(_ request: Usagepb.SearchRequest) throws(ClientError) -> Usagepb.SearchResponse {
+        if let response: Usagepb.SearchResponse = try ownCall(.search, request) { return response }
+        var search: KeySearch
+        do throws(UsageRefusal) { search = try KeySearch(request) } catch { throw ClientError(error) }
+        var pages = try pages(request.prefix, from: request.start, at: request.revision, isSerializable: request.serializable)
+        pages.request.keysOnly = !search.readsValues
+        var unread = try next(&pages)?[...] ?? []
+        while !search.isFull, let pair = unread.popFirst() { search.add(pair.key.rawSpan, pair.value.rawSpan, modRevision: pair.modRevision) }
+        var response = search.response
+        (response.next, response.remaining) = (unread.first?.key ?? pages.parts.first?.start ?? [], pages.remaining + Int64(unread.count))
+        (response.revision, response.partial) = (pages.request.revision, pages.isPartial)
+        return response
+    }
+
+    /// Nil: the member lacks it.
+    private func ownCall<Response: WireMessage>(_ method: GRPCMethod, _ request: some WireMessage) throws(ClientError) -> Response? {
+        guard hasOwnCalls else { return nil }
+        do throws(ClientError) {
+            return try client.call(method, request, returning: Response.self)
+        } catch {
+            guard error.code == GRPCCode.unimplemented else { throw error }
+            hasOwnCalls = false
+            return nil
+        }
+    }
+
+    // MARK: Ranges
+
+    /// The readable keys of a prefix that are still to be read.
+    private struct Pages {
+        var parts: ArraySlice<(start: [UInt8], end: [UInt8])>
+        let isPartial: Bool
+        /// After the first page it has that page's revision.
+        var request = Etcdserverpb.RangeRequest()
+        /// Keys that are left in the present part.
+        var remaining: Int64 = 0
+    }
+
+    private func pages(_ prefix: [UInt8], from start: [UInt8], at revision: Int64, isSerializable: Bool) throws(ClientError) -> Pages {
+        let keys = try readableKeys(under: prefix)
+        guard !keys.parts(ofPrefix: prefix).isEmpty else { throw ClientError(.permissionDenied) }
+        var pages = Pages(parts: keys.parts(ofPrefix: prefix, from: start)[...], isPartial: !keys.contains(prefix: prefix))
+        (pages.request.revision, pages.request.serializable) = (revision, isSerializable)
+        return pages
+    }
+
+    private func next(_ pages: inout Pages) throws(ClientError) -> [Mvccpb.KeyValue]? {
+        guard let part = pages.parts.first else { return nil }
+        (pages.request.key, pages.request.rangeEnd) = part
+        let response = try read(pages.request)
+        if pages.request.revision == 0 { pages.request.revision = response.header?.revision ?? 0 }
+        pages.remaining = max(0, response.count - Int64(response.kvs.count))
+        if response.more, let last = response.kvs.last {
+            pages.parts[pages.parts.startIndex].start = last.key + [0]
+        } else {
+            pages.parts.removeFirst()
+        }
+        return response.kvs
+    }
+
+    /// A page that is too large to be sent is asked for again with fewer keys.
+    private func read(_ request: Etcdserverpb.RangeRequest) throws(ClientError) -> Etcdserverpb.RangeResponse {
+        var request = request
+        while true {
+            request.limit = Int64(pageKeys)
+            do throws(ClientError) {
+                let response: Etcdserverpb.RangeResponse = try client.call(.range, request)
+                let keyBytes = response.encodedSize / max(1, response.kvs.count) + 1
+                if response.more { pageKeys = max(1, min(Self.pageBytes / keyBytes, 4 * pageKeys, Self.pageKeysMax)) }
+                return response
+            } catch {
+                guard error.code == GRPCCode.resourceExhausted, pageKeys > 1 else { throw error }
+                pageKeys = max(1, pageKeys / 8)
+            }
+        }
+    }
+
+    // MARK: Permissions
+
+    /// etcd refuses a range unless all of it is readable. But it tells users their own roles, and what those permit.
+    private func readableKeys(under prefix: [UInt8]) throws(ClientError) -> KeyIntervals {
+        if let readable { return readable }
+        var probe = Etcdserverpb.RangeRequest()
+        let range = KeyRange.prefix(prefix)
+        (probe.key, probe.rangeEnd, probe.countOnly, probe.serializable) = (range.key, range.end, true, true)
+        var keys = KeyIntervals.all
+        do throws(ClientError) {
+            _ = try client.call(.range, probe, returning: Etcdserverpb.RangeResponse.self)
+        } catch {
+            guard error.known == .permissionDenied, let userName else { throw error }
+            var permissions: [Authpb.Permission] = []
+            for role in try client.userGet(userName).roles { permissions += try client.roleGet(role).perm }
+            keys = KeyIntervals(permissions.filter { $0.permType != .write })
+        }
+        readable = keys
+        return keys
+    }
+
+    /// From `--user`, or from the client's certificate. A token does not tell it.
+    private var userName: String? {
+        guard client.configuration.user.isEmpty else { return client.configuration.user }
+        guard context.text("auth-jwt-token").isEmpty else { return nil }
+        return try? TLSSettings.Identity(certificateFile: context.text("cert"), keyFile: context.text("key")).commonName()
+    }
+}
+
+extension ClientError {
+    fileprivate init(_ refusal: UsageRefusal) { self.init(code: GRPCCode.invalidArgument, message: refusal.text) }
+}

@@ -37,7 +37,8 @@ package enum EtcdctlProgram {
                     GetCommand.command, LeaseCommand.command, LockCommand.command,
                     MakeMirrorCommand.command, MemberCommand.command,
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,
-                    QuotaCommand.command, TxnCommand.command,
+                    TxnCommand.command,
+                    DuCommand.command, FindCommand.command, TopCommand.command, QuotaCommand.command,
                     UserCommand.command, VersionCommand.command, WatchCommand.command,
                 ]), style: .sections(version: Release.etcd, apiVersion: Release.api))
     }

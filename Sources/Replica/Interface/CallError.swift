@@ -40,8 +40,8 @@ package enum CallError: Error, Equatable, Sendable {
     /// The write would exceed the quota of a prefix, and was not proposed. Its code is FailedPrecondition: clients retry ResourceExhausted, or take
     /// it for the space alarm, with which the outcome of a write is unknown.
     case quotaExceeded(String)
-    /// A put below `QuotaRule.keyPrefix` sets no quota that could hold.
-    case invalidQuota(String)
+    /// A field of a request to one of our own calls is out of its range, or a put sets a quota that could not hold.
+    case invalid(String)
     /// The call exists, and not with these options.
     case unsupported(String)
     /// etcd has no fixed text for this failure.
@@ -92,7 +92,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .authenticationPending: GRPCError.stopped.code
         case .notRun: TrackedCall.refusalCode
         case .quotaExceeded: 9
-        case .invalidQuota: 3
+        case .invalid: 3
         case .unsupported: 12
         case .earlyToken: GRPCError.invalidAuthToken.code
         case .other: 2
@@ -117,8 +117,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .earlyToken: GRPCError.invalidAuthToken.text
         case .notRun(let index): TrackedCall.refusalText(after: index)
         case .quotaExceeded(let text): "etcdserver: prefix quota exceeded: \(text)"
-        case .invalidQuota(let text): "etcdserver: \(text)"
-        case .unsupported(let text), .other(let text): text
+        case .invalid(let text), .unsupported(let text), .other(let text): text
         }
     }
 }

@@ -10,14 +10,14 @@ import pathlib
 import statistics
 import sys
 import time
+from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "Support"))
 
 from load import KEY, Load, key_name, load_keys, measure
 
-from etcdtest import metrics, ops, paths
-from etcdtest.rpc import Client
-from etcdtest.server import Server
+from etcdtest import ops
+from etcdtest.cluster import Cluster, Member
 from etcdtest.waiting import PATIENCE
 
 RULES = b"__etcd/quota/"
@@ -26,24 +26,27 @@ CASES = {"no quota": [], "1 quota": [KEY[:8]], "1,000 quotas": [b"", KEY[:4], KE
 VALUE_BYTES = 64
 
 
-def member() -> Server:
-    return Server(paths.OURS, flags=["--max-txn-ops", "1000", "--quota-backend-bytes", "-1"]).start()
+@contextlib.contextmanager
+def member() -> Iterator[Member]:
+    with Cluster(["ours"], flags=["--max-txn-ops", "1000", "--quota-backend-bytes", "-1"]) as cluster:
+        yield cluster.start().members[0]
 
 
 def puts(prefixes: list[bytes], seconds: float) -> dict[str, float]:
-    with member() as server, contextlib.closing(Client(server.address)) as client:
-        client.call("Txn", success=[ops.put(RULES + prefix, ROOMY) for prefix in prefixes])
+    with member() as server:
+        server.call("Txn", success=[ops.put(RULES + prefix, ROOMY) for prefix in prefixes])
         return measure(server, Load("put"), seconds)
 
 
 def first_count(keys: int) -> tuple[float, float]:
     """The seconds until the metrics have all bytes, and those of the slowest read meanwhile."""
     expected = keys * (len(key_name(0)) + VALUE_BYTES)
-    with member() as server, contextlib.closing(Client(server.address)) as client:
+    with member() as server:
+        client = server.client
         load_keys(client, keys, VALUE_BYTES)
         began, slowest = time.monotonic(), 0.0
         client.call("Put", key=RULES, value=ROOMY)
-        while sum(metrics.values(metrics.scrape(server), "etcd_swift_prefix_quota_used_bytes").values()) != expected:
+        while server.metric("etcd_swift_prefix_quota_used_bytes") != expected:
             assert time.monotonic() < began + PATIENCE, "the count does not end"
             for _ in range(20):
                 asked = time.monotonic()

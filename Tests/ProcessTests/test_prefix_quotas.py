@@ -8,7 +8,6 @@ import os
 import random
 import subprocess
 
-import grpc
 import pytest
 
 from etcdtest import metrics, ops, paths
@@ -119,6 +118,11 @@ def test_concurrent_writes_fill_a_prefix_exactly(one):
     assert at_once(one, "Put", [kv.PutRequest(key=b"/s/same")] * 100) == {"OK": 100}
     # Each would fit, but only the first frees a key.
     assert at_once(one, "Txn", [kv.TxnRequest(success=[ops.delete(b"/s/same"), ops.put(b"/s/%d" % n)]) for n in range(50)])["OK"] == 1
+    # A key that makes room for another one must not come back as an overwrite.
+    for n in range(10):
+        old = next(key for key in stored(one) if key.startswith(b"/s/"))
+        assert at_once(one, "Txn", [
+            kv.TxnRequest(success=[ops.delete(old), ops.put(b"/s/new%d" % n)]), *[kv.TxnRequest(success=[ops.put(old)])] * 5])["OK"] >= 1
     assert [usage(stored(one), prefix)[0] for prefix in (b"/k/", b"/b/", b"/s/")] == [50, 10, 1]
 
 
@@ -318,7 +322,7 @@ def is_refused(member, key: bytes) -> bool:
     """Repeats only what an election has interrupted."""
     def decided():
         got = member.answer("Put", key=key)
-        return got.code in (grpc.StatusCode.OK.name, grpc.StatusCode.FAILED_PRECONDITION.name) and got
+        return got.code in ("OK", "FAILED_PRECONDITION") and got
     return until(decided, f"a decision of {member}").details.startswith(EXCEEDED)
 
 

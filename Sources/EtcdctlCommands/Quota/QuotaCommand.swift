@@ -4,7 +4,7 @@ import EtcdClientCore
 import EtcdWire
 import MVCC
 
-/// `etcdctl quota`. A quota is an ordinary key (`QuotaRule`), so these commands need only calls that every etcd has.
+/// `etcdctl quota`. A quota is an ordinary key (`QuotaRule`), so these commands work with every etcd.
 enum QuotaCommand {
     static var command: Command {
         Command(
@@ -65,7 +65,7 @@ enum QuotaCommand {
             throw missing(prefix)
         }
         let before = try? client.get(.range(QuotaRule.keyPrefix, stored.message.key), countOnly).count
-        try QuotaStanding.print([try QuotaStanding(stored.message, position: Int(before ?? 0), client)], asList: false, context.output)
+        try QuotaStanding.print([try QuotaStanding(stored.message, position: Int(before ?? 0), context)], asList: false, context.output)
     }
 
     private static var countOnly: GetOptions {
@@ -78,7 +78,7 @@ enum QuotaCommand {
         let client = try context.client()
         let stored = try attempt(explain) { () throws(ClientError) in try client.get(.prefix(QuotaRule.keyPrefix)) }.message.kvs
         var quotas: [QuotaStanding] = []
-        for (position, pair) in stored.enumerated() { quotas.append(try QuotaStanding(pair, position: position, client)) }
+        for (position, pair) in stored.enumerated() { quotas.append(try QuotaStanding(pair, position: position, context)) }
         try QuotaStanding.print(quotas, asList: true, context.output)
     }
 

@@ -32,7 +32,9 @@ enum QuotaEnforcement {
     }
 
     /// Our members answer the proxy's form of a status request without their version. The official etcd gives its usual answer, or wants a user.
-    private static func ask(_ members: [Etcdserverpb.Member], _ client: EtcdClient, patience: Interval) -> [UInt64: (isOurs: Bool, endpoint: Endpoint)] {
+    private static func ask(_ members: [Etcdserverpb.Member], _ client: EtcdClient, patience: Interval) -> [UInt64: (
+        isOurs: Bool, endpoint: Endpoint
+    )] {
         var answers: [UInt64: (isOurs: Bool, endpoint: Endpoint)] = [:]
         var open: [(member: UInt64, endpoint: Endpoint, call: UnaryCall)] = []
         var ended: Set<Endpoint> = []

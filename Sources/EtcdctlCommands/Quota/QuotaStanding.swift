@@ -14,33 +14,25 @@ struct QuotaStanding {
     private var used: (keys: Int64, bytes: Int64)?
 
     /// `position`: among the stored quotas.
-    init(_ stored: Mvccpb.KeyValue, position: Int, _ client: EtcdClient) throws(ExitError) {
+    init(_ stored: Mvccpb.KeyValue, position: Int, _ context: CommandContext) throws(ExitError) {
         let (key, value) = (stored.key, stored.value)
         prefix = Array(key.dropFirst(QuotaRule.keyPrefix.count))
         do throws(QuotaRule.Fault) { rule = try QuotaRule(key: key.rawSpan, value: value.rawSpan) } catch { fault = error.description }
         if position >= QuotaRule.countMax { fault = "there are more than \(QuotaRule.countMax) quotas" }
-        do throws(ClientError) { used = try Self.measure(prefix, client) } catch {
+        let source = try UsageSource(context, title: "Counting \(GoText.quote(prefix))")
+        do throws(ClientError) { used = try Self.measure(prefix, source) } catch {
             guard error.known == .permissionDenied else { throw error.exit }
         }
     }
 
-    /// Reads the prefix page by page, each at the present revision, so that no compaction can interrupt it.
-    private static func measure(_ prefix: [UInt8], _ client: EtcdClient) throws(ClientError) -> (keys: Int64, bytes: Int64) {
-        var (keys, bytes): (Int64, Int64) = (0, 0)
-        var (rest, options, bar) = (KeyRange.prefix(prefix), GetOptions(), ProgressBar("Counting \(GoText.quote(prefix))"))
-        defer { bar.interrupt() }
-        options.limit = 64
-        while true {
-            let (page, before) = (try client.get(rest, options).message, bytes)
-            for pair in page.kvs where !pair.key.starts(with: QuotaRule.keyPrefix) {
-                keys += 1
-                bytes += Int64(pair.key.count + pair.value.count)
-            }
-            guard page.more, let last = page.kvs.last else { return (keys, bytes) }
-            rest = .range(last.key + [0], rest.end)
-            options.limit = bytes - before < 2 << 20 ? min(options.limit * 2, 8192) : max(options.limit / 2, 1)
-            if keys > 10_000 { bar.update(Int(keys), of: Int(keys + page.count) - page.kvs.count) }
-        }
+    /// As `du` counts, without the quotas' own keys. Nil if the user may read only a part.
+    private static func measure(_ prefix: [UInt8], _ source: UsageSource) throws(ClientError) -> (keys: Int64, bytes: Int64)? {
+        defer { source.endProgress() }
+        let all = try source.children(.with { ($0.prefix, $0.limit, $0.order) = (prefix, 1, .name) })
+        guard !all.partial else { return nil }
+        guard QuotaRule.keyPrefix.starts(with: prefix) else { return (all.keys, all.size) }
+        let rules = try source.children(.with { ($0.prefix, $0.limit, $0.revision) = (QuotaRule.keyPrefix, 1, all.revision) })
+        return (all.keys - rules.keys, all.size - rules.size)
     }
 
     private var mode: String { rule.onlyWarns ? "warn" : "enforce" }
@@ -75,7 +67,7 @@ struct QuotaStanding {
     }
 
     private func row(isHex: Bool) -> [String] {
-        func size(_ bytes: Int64) -> String { GoText.size(UInt64(bytes)) }
+        func size(_ bytes: Int64) -> String { GoText.size(UInt64(max(0, bytes))) }
         return [
             isHex ? GoText.hexBytes(prefix) : GoText.quote(prefix), used.map { String($0.keys) } ?? "?", rule.keys.map { String($0) } ?? "-",
             used.map { size($0.bytes) } ?? "?", rule.bytes.map(size) ?? "-", fault == nil ? mode : "-", state,
@@ -83,7 +75,10 @@ struct QuotaStanding {
     }
 
     private var numbers: [(field: String, json: String, value: Int64?)] {
-        [("Keys", "keys", used?.keys), ("KeyLimit", "key_limit", rule.keys), ("Bytes", "bytes", used?.bytes), ("ByteLimit", "byte_limit", rule.bytes)]
+        [
+            ("Keys", "keys", used?.keys), ("KeyLimit", "key_limit", rule.keys), ("Bytes", "bytes", used?.bytes),
+            ("ByteLimit", "byte_limit", rule.bytes),
+        ]
     }
 
     private var fields: String {

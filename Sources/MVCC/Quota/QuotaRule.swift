@@ -63,7 +63,7 @@ package struct QuotaRule: Equatable, Sendable {
     /// Whether the key is below `keyPrefix`. Asked for every put: all but a few keys differ in their first eight bytes, `__etcd/q`.
     @inlinable
     package static func isRuleKey(_ key: RawSpan) -> Bool {
-        key.byteCount >= 8 && key.loadBigEndian64(at: 0) == 0x5F5F_6574_6364_2F71 && key.begins(withPrefix: keyPrefix.rawSpan)
+        key.byteCount >= 8 && key.loadBigEndian64(at: 0) == 0x5F5F_6574_6364_2F71 && key.begins(with: keyPrefix.rawSpan)
     }
 
     /// A prefix for messages and labels. What is not printable is written as `\xff`; different prefixes have different texts.
@@ -74,12 +74,5 @@ package struct QuotaRule: Equatable, Sendable {
         }
         guard let text = String(validating: prefix, as: UTF8.self) else { return prefix.map(plain).joined() }
         return text.unicodeScalars.map { !$0.isASCII && $0.properties.isAlphabetic ? String($0) : $0.utf8.map(plain).joined() }.joined()
-    }
-}
-
-extension RawSpan {
-    @inlinable
-    package func begins(withPrefix prefix: RawSpan) -> Bool {
-        byteCount >= prefix.byteCount && _extracting(unchecked: 0, count: prefix.byteCount).equals(prefix)
     }
 }

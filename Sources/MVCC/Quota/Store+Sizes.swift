@@ -10,9 +10,11 @@ extension Store {
 
     /// The length of the key's present value. Nil if the key does not exist.
     package func valueLength(of key: RawSpan) -> Int? {
-        guard let ref = index.find(key), ref.isAlive else { return nil }
-        return valueLength(at: ref.latest)
+        guard let ref = index.find(key) else { return nil }
+        return presentLength(ref)
     }
+
+    private func presentLength(_ ref: KeyRef) -> Int? { ref.isAlive ? ref.valueBytes ?? valueLength(at: ref.latest) : nil }
 
     package func copyValue(at row: Revision) -> Bytes {
         guard let bytes = try? rowBytes(row), let view = try? rowView(of: bytes, at: row) else { return Bytes() }
@@ -27,10 +29,10 @@ extension Store {
         return index.liveCount(BorrowedKeyRange(prefix.rawSpan, end.rawSpan))
     }
 
-    /// Calls `body` for the keys of a range in their order, with the present row of each, until it returns false. A deleted key has no row.
-    package func visitKeys(from start: RawSpan, rangeEnd: RawSpan, _ body: (RawSpan, Revision?) -> Bool) {
+    /// Calls `body` for the keys of a range in their order, until it returns false. A deleted key has no row and no length.
+    package func visitKeys(from start: RawSpan, rangeEnd: RawSpan, _ body: (RawSpan, _ row: Revision?, _ valueLength: Int?) -> Bool) {
         var walk = index.walk(BorrowedKeyRange(start, rangeEnd))
-        while let ref = walk.next(), body(ref.key, ref.isAlive ? ref.latest : nil) {}
+        while let ref = walk.next(), body(ref.key, ref.isAlive ? ref.latest : nil, presentLength(ref)) {}
     }
 
     /// For each of the plan's operations, whether it would run if the transaction were applied now.

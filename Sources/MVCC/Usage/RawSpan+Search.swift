@@ -14,6 +14,6 @@ extension RawSpan {
         }
     }
 
-    @inline(__always)
+    @inlinable
     package func begins(with start: RawSpan) -> Bool { byteCount >= start.byteCount && extracting(first: start.byteCount).equals(start) }
 }

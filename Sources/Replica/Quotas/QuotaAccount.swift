@@ -61,7 +61,7 @@ final class QuotaAccount {
 
     func covers(_ key: RawSpan) -> Bool {
         let prefix = prefix
-        return key.begins(withPrefix: prefix.rawSpan)
+        return key.begins(with: prefix.rawSpan)
     }
 
     // MARK: Judging
@@ -81,6 +81,9 @@ final class QuotaAccount {
 
     /// Whether the demand fits depends on what the proposals in flight come to.
     var dependsOnReserved: Bool { reserved.keys > 0 && overflows(demand.growthMax, with: reserved) }
+
+    /// The demand fits only because a transaction frees room, or leaves a branch out. A later overwrite could take the same room again.
+    var needsFreedRoom: Bool { overflows(demand.growthMax) }
 
     func awaitsCount(now: Instant) -> Bool { uncounted != nil && report.rule.bytes != nil && now < countAwaitedUntil }
 
@@ -109,21 +112,20 @@ final class QuotaAccount {
         countAwaitedUntil = awaitedUntil
     }
 
-    /// Counts further keys. `rowsLeft` is reduced by one for each, and by one more for each 2 KiB of its value.
-    func continueCount(in store: borrowing Store, rowsLeft: inout Int) {
+    /// Counts further keys. `keysLeft` is reduced by one for each, and by more for a long one, whose row may have to be read.
+    func continueCount(in store: borrowing Store, keysLeft: inout Int) {
         guard let start = uncounted.take() else { return }
         let toTheEnd: [UInt8] = [0]
-        store.visitKeys(from: start.rawSpan, rangeEnd: toTheEnd.rawSpan) { key, row in
+        store.visitKeys(from: start.rawSpan, rangeEnd: toTheEnd.rawSpan) { key, _, length in
             guard covers(key) else { return false }
-            guard rowsLeft > 0 else {
+            guard keysLeft > 0 else {
                 uncounted = key.array
                 return false
             }
-            rowsLeft -= 1
-            guard let row, !QuotaRule.isRuleKey(key) else { return true }
-            let length = store.valueLength(at: row)
+            keysLeft -= 1
+            guard let length, !QuotaRule.isRuleKey(key) else { return true }
             report.used.bytes += Int64(key.byteCount + length)
-            rowsLeft -= length >> 11
+            keysLeft -= key.byteCount >> 7 + length >> 11
             return true
         }
     }

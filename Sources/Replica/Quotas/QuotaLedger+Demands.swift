@@ -46,12 +46,12 @@ extension QuotaLedger {
             guard case .deleteRange(let delete) = plan.operations[index] else { continue }
             let first = message.subscripted(delete.key).array
             let start = !delete.rangeEnd.isEmpty && first.lexicographicallyPrecedes(account.prefix) ? account.prefix : first
-            store.visitKeys(from: start.rawSpan, rangeEnd: message.subscripted(delete.rangeEnd)) { key, row in
+            store.visitKeys(from: start.rawSpan, rangeEnd: message.subscripted(delete.rangeEnd)) { key, _, length in
                 guard account.covers(key), account.refusesDemand, keysLeft > 0 else { return false }
-                guard let row else { return true }
+                guard let length else { return true }
                 keysLeft -= 1
                 guard !QuotaRule.isRuleKey(key), seen.insert(key.array).inserted else { return true }
-                account.demand.growth -= QuotaAmount(keys: 1, bytes: Int64(key.byteCount + store.valueLength(at: row)))
+                account.demand.growth -= QuotaAmount(keys: 1, bytes: Int64(key.byteCount + length))
                 return true
             }
         }
@@ -60,6 +60,7 @@ extension QuotaLedger {
     /// The present request was proposed.
     mutating func reserve(for proposal: UInt64) {
         for account in demanded {
+            if account.needsFreedRoom { account.hasWaiters = true }
             account.reserved += account.demand.whole
             reservations.append((proposal, account, account.demand.whole))
         }

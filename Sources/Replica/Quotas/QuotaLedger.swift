@@ -24,8 +24,8 @@ struct QuotaLedger {
     var warnings: [String] = []
     private var warningsOfInterval: (count: Int, until: Instant)?
 
-    /// About a millisecond.
-    private static let rowsPerTurn = 1000
+    /// Less than a millisecond: the index knows the lengths of all but very long keys and values.
+    private static let keysPerTurn = 5000
     /// After a larger deletion the rest of the prefix is counted again in slices, since each deleted row would have to be read now.
     private static let deletionsMax = 10_000
     private static let warningInterval = Interval.seconds(60)
@@ -55,7 +55,7 @@ struct QuotaLedger {
         var (former, accounts) = (known, [QuotaAccount]())
         known = [:]
         let (start, toTheEnd) = (QuotaRule.keyPrefix, [UInt8(0)])
-        store.visitKeys(from: start.rawSpan, rangeEnd: toTheEnd.rawSpan) { key, row in
+        store.visitKeys(from: start.rawSpan, rangeEnd: toTheEnd.rawSpan) { key, row, _ in
             guard QuotaRule.isRuleKey(key) else { return false }
             guard let row else { return true }
             guard known.count < QuotaRule.countMax else {
@@ -151,9 +151,9 @@ struct QuotaLedger {
 
     /// One slice of the counts.
     mutating func continueCounts(in store: borrowing Store, now: Instant) {
-        var rowsLeft = Self.rowsPerTurn
-        while rowsLeft > 0, let account = counting.popLast() {
-            account.continueCount(in: store, rowsLeft: &rowsLeft)
+        var keysLeft = Self.keysPerTurn
+        while keysLeft > 0, let account = counting.popLast() {
+            account.continueCount(in: store, keysLeft: &keysLeft)
             // They take turns, so that a small prefix does not wait for a large one.
             guard account.uncounted == nil else { return counting.insert(account, at: 0) }
             if known[account.prefix]?.account === account { warnIfExceeded(account, now: now) }

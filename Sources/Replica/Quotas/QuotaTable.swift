@@ -30,7 +30,7 @@ struct QuotaTable {
             if text.subscripted(entries[middle].prefix).compare(key) <= 0 { low = middle + 1 } else { high = middle }
         }
         var found = low == 0 ? nil : low - 1
-        while let position = found, !key.begins(withPrefix: text.subscripted(entries[position].prefix)) { found = entries[position].outer }
+        while let position = found, !key.begins(with: text.subscripted(entries[position].prefix)) { found = entries[position].outer }
         return found
     }
 

@@ -58,12 +58,12 @@ extension Replica {
         let key = message.subscripted(put.key)
         guard QuotaRule.isRuleKey(key), !put.ignoreValue else { return nil }
         do throws(QuotaRule.Fault) { _ = try QuotaRule(key: key, value: message.subscripted(put.value)) } catch {
-            return .invalidQuota(QuotaRule.explain(error, key: key))
+            return .invalid("etcdserver: \(QuotaRule.explain(error, key: key))")
         }
         guard state.store.valueLength(of: key) == nil else { return nil }
         newRules += 1
         guard state.store.countKeys(withPrefix: QuotaRule.keyPrefix) + newRules > QuotaRule.countMax else { return nil }
-        return .invalidQuota("there may be at most \(QuotaRule.countMax) prefix quotas; delete one first")
+        return .invalid("etcdserver: there may be at most \(QuotaRule.countMax) prefix quotas; delete one first")
     }
 
     /// Proposes, holds or refuses the request whose demands were just made. `put`: nil for the transaction in `state.plan`.

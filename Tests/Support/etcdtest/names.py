@@ -264,6 +264,7 @@ def metric_pages(services: Services) -> dict[str, str]:
         ask(leader.endpoint + path)
     leader.put(b"a")
     leader.get(b"a")
+    leader.put(b"__etcd/quota/limited/", b'{"keys":1,"bytes":1}')
     leader.answer("MemberPromote", ID=leader.id)
     leader.call("Alarm", action="ACTIVATE", alarm="NOSPACE", memberID=leader.id)
     ask(services.lost_proxy.endpoint + "/version")
@@ -279,6 +280,7 @@ def metric_pages(services: Services) -> dict[str, str]:
 
     with contextlib.closing(Watching(leader)), contextlib.closing(Watching(services.grpc_proxy)):
         until(lambda: leader.metric("etcd_swift_client_watches"), "the watch among the metrics")
+        until(lambda: leader.metric("etcd_swift_prefix_quota_limit_keys"), "the quota among the metrics")
         # The caller reports those that stay away.
         with contextlib.suppress(AssertionError):
             until(lambda: promised <= _metric_names(shown()), "all recorded metrics", pause=0.2)

@@ -38,6 +38,7 @@ package enum EtcdctlProgram {
                     MakeMirrorCommand.command, MemberCommand.command,
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,
                     TxnCommand.command,
+                    DuCommand.command, FindCommand.command, TopCommand.command, QuotaCommand.command,
                     UserCommand.command, VersionCommand.command, WatchCommand.command,
                     ExportCommand.command, ImportCommand.command, UndoCommand.command,
                 ]), style: .sections(version: Release.etcd, apiVersion: Release.api))

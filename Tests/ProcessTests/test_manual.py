@@ -64,12 +64,14 @@ SCENARIOS = {
         "ops$ etcdctl member list | grep -c 'https://.*:2380, https://'\n3", "security.md#renew-certificates", "security.md#users-and-roles",
         "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#audit-log",
     ],
+    "usage": [*CLUSTER, "usage.md#which-prefix-takes-the-space", "usage.md#find-a-text", "usage.md#who-is-busiest", "usage.md#the-calls"],
     "discovery": [SETTINGS, "discovery.md#with-a-token", voters(3)],
     "undo and export": [
         *CLUSTER, "undo.md#undo-a-deletion", "undo.md#undo-from-a-snapshot-or-backup", "export.md#export-a-prefix", "export.md#import-it",
     ],
     "configuration files": [*CLUSTER, "confd.md#a-first-file"],
     "metadata": [*CLUSTER, "metad.md#start-it", "metad.md#wait-for-a-change", "metad.md#access-rules"],
+    "quotas": [*CLUSTER, "quotas.md#set-a-quota"],
     "from etcd and back": [
         "m1,m2,m3$ ln -sf /srv/go/etcd /usr/local/bin/etcd", *CLUSTER, "upgrades.md#from-etcd", ALL_HAVE_THE_KEY,
         "m1$ ls /var/lib/etcd/m1/member/snap\nbbolt.before-takeover\nlmdb…", "upgrades.md#finish-the-move", "upgrades.md#to-a-newer-release",

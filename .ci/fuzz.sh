@@ -19,7 +19,7 @@ export TMPDIR=$PWD/$scratch/tmp
 if [ $# -gt 0 ]; then exec "$fuzz" "$@"; fi
 
 failed=
-for target in ${TARGET:-$(sed -n 's/.*static let all = \[\(.*\)\]/\1/p' Tests/FuzzTests/FuzzTarget.swift | tr -d ,)}; do
+for target in ${TARGET:-$(sed -n '/static let all = \[/,/\]/p' Tests/FuzzTests/FuzzTarget.swift | sed '1d;$d' | tr -d ,)}; do
     corpus=$scratch/corpus/$target
     known=Tests/FuzzTests/Corpus/$target
     log=.build/log/fuzz-$target.log

@@ -27,6 +27,8 @@ package struct Command: Sendable {
     package var argumentsMax: Int?
     /// Its arguments need not be UTF-8, because the action reads them with `ByteText.bytes`.
     package var takesBytes = false
+    /// A prefix that it shares with one other command selects that one.
+    private var yieldsAbbreviations = false
 
     package init(
         _ name: String, arguments: String = "", _ summary: String, text: String = "", examples: String = "",
@@ -62,12 +64,20 @@ package struct Command: Sendable {
         return command
     }
 
+    /// The same command, for one that must not make an abbreviation ambiguous that scripts may use: `etcdctl t` is `txn`, although there is `top`.
+    package var yieldingAbbreviations: Command {
+        var command = self
+        command.yieldsAbbreviations = true
+        return command
+    }
+
     var hasSubcommands: Bool { subcommands.contains { !$0.isHidden } }
 
     /// Finds a subcommand by its name, or by a prefix that no other subcommand has.
     func subcommand(_ word: String) -> Command? {
         if let exact = subcommands.first(where: { $0.name == word }) { return exact }
-        let matches = subcommands.filter { $0.name.hasPrefix(word) }
+        var matches = subcommands.filter { $0.name.hasPrefix(word) }
+        if matches.count > 1 { matches.removeAll { $0.yieldsAbbreviations } }
         return matches.count == 1 ? matches.first : nil
     }
 }

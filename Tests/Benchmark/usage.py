@@ -82,7 +82,8 @@ def neighbour(member: Server, call: str, seconds: float) -> None:
 
     rounds = [[p99(words) for words in (None, ["du", FLAT], ["find", "absent"])] for _ in range(ROUNDS)]
     alone, du, find = map(statistics.median, zip(*rounds, strict=True))
-    print(f"p99 of a {call}: {alone:,.0f} µs alone, {du:,.0f} µs beside du ({du / alone:.2f} times), {find:,.0f} µs beside find ({find / alone:.2f} times)")
+    for name, beside in (("du", du), ("find", find)):
+        print(f"p99 of a {call}: {alone:,.0f} µs alone, {beside:,.0f} µs beside {name}: {beside / alone:.2f} times")
 
 
 def counting(earlier: pathlib.Path, seconds: float) -> None:

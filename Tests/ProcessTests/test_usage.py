@@ -13,11 +13,13 @@ import grpc
 import pytest
 
 from etcdtest import paths
+from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import Cluster
 from etcdtest.ctl import environment
 from etcdtest.pair import http
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import UNARY, Client, kv
+from etcdtest.server import Server
 from etcdtest.users import permission
 from etcdtest.waiting import PATIENCE, until
 
@@ -25,7 +27,7 @@ SEED = int(os.environ.get("SEED", "33"))
 
 
 def command(server, *words) -> list:
-    return [paths.ETCDCTL, "--endpoints", server.address, "--command-timeout=60s", "--dial-timeout=60s", *words]
+    return [paths.ETCDCTL, "--endpoints", server.endpoint, "--command-timeout=60s", "--dial-timeout=60s", *words]
 
 
 def ctl(server, *words, status=0) -> subprocess.CompletedProcess:
@@ -99,8 +101,9 @@ def alone(clusters):
     (b"", b"/", 1), (b"/", b"/", 2), (b"/app", b"/", 1), (b"a", b"::", 1), (b"\xff", b"/", 1), (b"none", b"/", 1),
 ])
 def test_du_sums_the_children_of_any_prefix(filled, prefix, separator, depth):
+    expected = expected_children(PAIRS, prefix, separator, depth)
     for member in filled:
-        assert children(member, prefix, b"--separator=" + separator, f"--depth={depth}", "--limit=0") == expected_children(PAIRS, prefix, separator, depth)
+        assert children(member, prefix, b"--separator=" + separator, f"--depth={depth}", "--limit=0") == expected
 
 
 @pytest.mark.parametrize("words", [
@@ -223,7 +226,8 @@ def test_a_user_sees_only_what_it_may_read(clusters, kind):
     load(member, readable | {b"/app/b/other": b"word", b"/app/inbox/1": b"word", b"/secret/1": b"word"})
     member.call("Range", key=b"/app/", range_end=b"/app0")
     member.call("RoleAdd", name="reader")
-    for granted in (("READ", b"/app/a/", b"/app/a0"), ("READWRITE", b"/app/b/one"), ("WRITE", b"/app/inbox/", b"/app/inbox0"), ("READ", b"/z", b"\0")):
+    grants = [("READ", b"/app/a/", b"/app/a0"), ("READWRITE", b"/app/b/one"), ("WRITE", b"/app/inbox/", b"/app/inbox0"), ("READ", b"/z", b"\0")]
+    for granted in grants:
         member.call("RoleGrantPermission", name="reader", perm=permission(*granted))
     for user, role in (("root", "root"), ("alice", "reader")):
         member.call("UserAdd", name=user, password="pw")
@@ -233,7 +237,8 @@ def test_a_user_sees_only_what_it_may_read(clusters, kind):
 
     assert children(member, alice, "--depth=2") == expected_children(readable, b"", depth=2)
     assert found(member, alice, "word") == [b"/app/a/1", b"/app/b/one", b"/zz"]
-    assert [report(member, "du", user, prefix)["partial"] for user, prefix in ((alice, "/app/"), (alice, "/app/a/"), (root, ""))] == [True, False, False]
+    for user, prefix, is_partial in ((alice, "/app/", True), (alice, "/app/a/", False), (root, "", False)):
+        assert report(member, "du", user, prefix)["partial"] == is_partial
     for words in (["du", "/secret/"], ["find", "word", "/app/inbox/"]):
         assert b"permission denied" in ctl(member, alice, *words, status=1).stderr
     assert b"user name is empty" in ctl(member, "du", status=1).stderr
@@ -244,6 +249,21 @@ def test_a_user_sees_only_what_it_may_read(clusters, kind):
         assert limited["partial"] and not limited["users"] and not limited["addresses"]
         assert counts(whole["users"]) == {"alice": (1, 0)} and counts(whole["prefixes"])["/app/"] == (1, 0)
         assert b"user name is empty" in ctl(member, "top", status=1).stderr
+
+
+@pytest.mark.parametrize("program", [paths.OURS, paths.REFERENCE], ids=["ours", "3.5.16"])
+def test_a_certificate_names_the_user(program):
+    with contextlib.closing(Authority()) as authority:
+        alice = authority.issue("alice")
+        tls = [f"--cacert={authority.certificate}", f"--cert={alice.certificate}", f"--key={alice.key}"]
+        with Server(program, flags=["--bcrypt-cost", "4"], security=Security(authority, authority.issue("member"), alice)) as member:
+            member.start()
+            for words in (
+                "put /a/1 v", "put /b/1 v", "role add reader", "role grant-permission reader read /a/ --prefix", "user add alice --no-password",
+                "user grant-role alice reader", "user add root:pw", "user grant-role root root", "auth enable",
+            ):
+                ctl(member, *tls, *words.split())
+            assert children(member, *tls) == [(b"/a/", 1, 5)] and found(member, *tls, "v") == [b"/a/1"]
 
 
 def test_top_counts_exactly_at_a_low_rate(alone):

@@ -44,7 +44,8 @@ extension Replica {
         if answerBytes == 0 { longAnswers.count(waiting.call, to: source) }
     }
 
-    /// Of a transaction that writes, only the writes count. Its outcome is not known yet: they are those of its success branches, if it has any there.
+    /// Of a transaction that writes, only the writes count. Its outcome is not known yet: they are those of its success branches, if
+    /// it has any there.
     private mutating func operations(of method: RequestMethod, _ message: RawSpan) -> [TxnPlan.Operation] {
         do throws(WireError) {
             switch method {

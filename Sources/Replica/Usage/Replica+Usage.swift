@@ -63,10 +63,13 @@ extension Replica {
         } catch { throw CallError(error) }
     }
 
-    /// One slice. Another client's request waits for it, so it takes about 20 µs. In a turn that is long anyway it grows in proportion, so that
+    /// One slice. Another client's request may wait for it, so it takes about 15 µs. In a turn that is long anyway it grows in proportion, so that
     /// the call ends also under load.
     mutating func continueScan(_ answer: LongAnswer, _ scan: any UsageScan, _ responses: ResponseBuilder) throws(CallError) {
-        let effort = longAnswers.alternatesWithPieces ? 1 << 16 : min(1 << 16, 1024 + 32 * commitNews.turnWeight)
+        // What a short turn has made leaves only at its end. So the slice waits for the next turn, which follows at once; but not twice in a row.
+        scan.hasYielded = !scan.hasYielded && (1...Input.lightWeight).contains(commitNews.turnWeight)
+        guard !scan.hasYielded else { return longAnswers.add(answer, goesOn: true) }
+        let effort = longAnswers.alternatesWithPieces ? 1 << 16 : min(1 << 16, 768 + 32 * commitNews.turnWeight)
         let start = responses.bytes.count
         responses.bytes.appendResponseHeader(stamp, revision: answer.visible)
         let isDone: Bool

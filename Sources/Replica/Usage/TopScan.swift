@@ -20,6 +20,7 @@ final class TopScan: UsageScan {
     private var sums = [TrafficTable](repeating: TrafficTable(), count: 3)
     private var hasFoldedKeys = false
     private var response = Usagepb.TopResponse()
+    var hasYielded = false
 
     private static let entryEffort = 24
 

@@ -6,6 +6,8 @@ import MVCC
 protocol UsageScan: AnyObject {
     /// The revision that the index has to keep for it.
     var revision: Int64 { get }
+    /// It has left its last turn to other clients.
+    var hasYielded: Bool { get set }
 
     /// Works for about `effort` (`UsageCursor`). True: it is done, and has appended its response, which has no header.
     func advance(in store: borrowing Store, effort: Int, into out: inout ByteBuffer) throws(StoreError) -> Bool
@@ -16,6 +18,7 @@ final class ChildrenScan: UsageScan {
     private var cursor: UsageCursor
     private var tally: ChildTally
     private let isPartial: Bool
+    var hasYielded = false
 
     init(_ cursor: UsageCursor, _ tally: consuming ChildTally, isPartial: Bool) {
         self.cursor = cursor
@@ -40,6 +43,7 @@ final class SearchScan: UsageScan {
     private var cursor: UsageCursor
     private var search: KeySearch
     private let isPartial: Bool
+    var hasYielded = false
 
     /// About a tenth of a second. So a client can show progress, and needs no longer timeout for a larger store.
     private static let effortMax = 4 << 20

@@ -215,6 +215,7 @@ def _possible_paths() -> set[str]:
         if re.fullmatch(r"(/(\w+|{key}|{user}|{role}))+", row["path"]):
             found.add(row["path"])
     found |= {row["path"].replace("/v3/", prefix) for row in table("gateway.tsv") for prefix in ("/v3/", "/v3beta/")}
+    found |= {f"{prefix}usage/{call}" for call in ("children", "search", "top") for prefix in ("/v3/", "/v3beta/")}
     checks = ("data_corruption", "serializable_read", "linearizable_read", "non_learner")
     return found | {f"/{page}/{check}" for page in ("livez", "readyz") for check in checks}
 

@@ -87,6 +87,8 @@ def test_gateway_routes(member):
         # etcd's library sometimes writes a space after a comma and sometimes not.
         ours = f"{status} {error}".replace(", ", ",")
         findings[row["path"]] = NOT_THERE if status == 404 else AS_IN_THE_CONTRACT if ours == refusal["v3.6.14"] else ours
+    for path in ("/v3/usage/children", "/v3/usage/search", "/v3/usage/top"):
+        findings[path] = NOT_THERE if answer_to(member.endpoint, "GET", path)[0] == 404 else "ours alone"
     check("gateway.tsv", findings)
 
 

@@ -292,6 +292,13 @@ def test_a_flood_of_keys_keeps_the_sums_and_a_flood_of_prefixes_the_busiest(alon
     assert counts(top["prefixes"])["/app/events/"] == (0, 3000)
 
 
+def test_a_busy_key_keeps_its_count_in_a_flood(alone):
+    chance = random.Random(SEED)
+    keys = [b"/flood/%d/x" % chance.getrandbits(64) if number % 10 else b"/flood/busy" for number in range(2000)]
+    alone.call("Txn", success=[kv.RequestOp(request_range=kv.RangeRequest(key=key)) for key in keys])
+    assert counts(report(alone, "top", "/flood/", "--window=5m", "--limit=0")["prefixes"])["/flood/busy"] == (200, 0)
+
+
 def test_a_high_rate_is_sampled(alone):
     request = kv.TxnRequest(success=[kv.RequestOp(request_range=kv.RangeRequest(key=b"/a/b/c", serializable=True))] * 20)
     sent = 0

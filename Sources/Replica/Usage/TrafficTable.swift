@@ -69,12 +69,15 @@ struct TrafficTable {
         private let entries: [Entry]
         /// Bytes that each name shares with the one before.
         private let shared: [Int]
+        /// A name with more weight is always kept. It is such a share of all that there are few of them.
+        private let busyWeight: Int64
         private var threshold: Int64 = 0
         private(set) var kept: [Entry] = []
         private(set) var hasLostLevels = false
 
         init(_ entries: [Entry]) {
             self.entries = entries
+            busyWeight = entries.reduce(0) { $0 + $1.counts.weight } / 64
             shared = entries.indices.map { $0 == 0 ? 0 : entries[$0].name.text.sharedBytes(with: entries[$0 - 1].name.text) }
         }
 
@@ -102,7 +105,7 @@ struct TrafficTable {
             guard entry.counts != Counts() else { return Counts() }
             let own = entry.name.text.slice(parentBytes, count: entry.name.text.count - parentBytes)
             let endsLevel = TrafficTable.separators.contains { own.span.position(of: $0) != nil }
-            guard entry.counts.weight * (endsLevel ? 64 : 1) < threshold else {
+            guard entry.counts.weight * (endsLevel ? 64 : 1) < threshold, entry.counts.weight <= busyWeight else {
                 kept.append(entry)
                 return Counts()
             }

@@ -45,8 +45,8 @@ enum LogCommand {
         var listing = ReportListing(call.format, "entries", head: head(log), columns: ["index", "term", "state", "type", "user", "request"])
         try log.forEach(applied: applied) { entry, fate in
             guard filter.indexes.contains(entry.index), fate != .replaced || filter.takesReplaced else { return true }
+            guard filter.takesAllRequests || filter.takes(LoggedRequest(entry, call, showsValues: false)) else { return true }
             let request = LoggedRequest(entry, call)
-            guard filter.takes(request) else { return true }
             left -= 1
             return listing.add(cells(entry, fate, request), simple: line(entry, fate, request)) && left > 0
         }
@@ -87,6 +87,8 @@ enum LogCommand {
                 throw ToolError("--type=\(GoText.quote(unknown)): the types are \(LoggedRequest.types.joined(separator: ", "))", status: 128)
             }
         }
+
+        var takesAllRequests: Bool { types.isEmpty && keys == nil }
 
         /// Type and prefix have to fit the same operation of a transaction.
         func takes(_ request: LoggedRequest) -> Bool {

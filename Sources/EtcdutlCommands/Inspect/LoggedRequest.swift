@@ -13,14 +13,16 @@ struct LoggedRequest {
     /// All that name keys, also inside of transactions.
     private(set) var operations: [(type: String, keys: KeySelection)] = []
     private let call: InspectionCall
+    private let showsValues: Bool
 
     /// The fields of InternalRaftRequest, and the entries that are none of them.
     static let types =
         "\(Etcdserverpb.InternalRaftRequest.jsonNames)".split(separator: ",").map { String($0.prefix { $0 != "|" }) }
         .filter { $0 != "ID" && $0 != "header" } + ["conf_change", "empty", "unknown"]
 
-    init(_ entry: WALEntry, _ call: InspectionCall) {
-        self.call = call
+    /// Without `showsValues` it is quick, and enough for a filter.
+    init(_ entry: WALEntry, _ call: InspectionCall, showsValues: Bool = true) {
+        (self.call, self.showsValues) = (call, showsValues)
         do throws(WireError) {
             switch entry.kind {
             case .normal: if !entry.data.isEmpty { try read(entry.data.span) }
@@ -79,6 +81,7 @@ struct LoggedRequest {
         case .requestRange(let range): return note("range", range.key, range.rangeEnd)
         case .requestDeleteRange(let deletion): return note("delete_range", deletion.key, deletion.rangeEnd)
         case .requestPut(let put):
+            guard showsValues else { return note("put", put.key, []) }
             let value = put.ignoreValue ? [("ignore_value", .flag(true))] : call.value(put.value, of: put.key).fields(call.format)
             return note("put", put.key, [], value + [put.ignoreLease ? ("ignore_lease", .flag(true)) : ("lease", .lease(put.lease))])
         case .requestTxn(let txn):
@@ -94,7 +97,7 @@ struct LoggedRequest {
         let operand: ReportCell =
             switch compare.targetUnion {
             case .version(let number), .createRevision(let number), .modRevision(let number): .number(number)
-            case .value(let value): call.value(value, of: compare.key).cell(call.format)
+            case .value(let value): showsValues ? call.value(value, of: compare.key).cell(call.format) : .none
             case .lease(let id): id == 0 ? .number(0) : .lease(id)
             case nil: compare.target == .value ? .bytes([]) : .number(0)
             }

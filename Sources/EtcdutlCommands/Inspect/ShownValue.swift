@@ -24,11 +24,12 @@ struct ShownValue {
         return text.utf8.last == UInt8(ascii: "\n") ? String(text.dropLast()) : text
     }
 
-    /// A few words for people, and all bytes for programs.
+    /// A few words for people, or the Secret that they have asked for; all bytes for programs.
     func cell(_ format: ReportFormat) -> ReportCell {
         guard format == .simple || format == .table else { return isHidden ? .none : .bytes(bytes) }
         var size: String { ReportCell.size(bytes.count).text }
         if let object {
+            if object.isSecret, showsSecrets { return .json(object.json(showsSecrets: true)) }
             let name = [object.namespace, object.name].compactMap { $0 }.filter { !$0.isEmpty }.joined(separator: "/")
             let words = [object.kind ?? object.encoding, name].filter { !$0.isEmpty }.map { ReportCell.name($0).text }
             return .text("(\(words.joined(separator: " ")), \(size))")

@@ -15,7 +15,10 @@ struct FuzzTarget: Sendable {
     /// Throws the rule that the bytes break.
     let check: @Sendable ([UInt8]) throws(Finding) -> Void
 
-    static let all = [protobuf, json, grpc, http2, http1, webSocket, peer, raft, wal, bolt, lmdb, storedKeys, logSurvey, yaml, export, age, ageKeys, zstd, kubernetes]
+    static let all = [
+        protobuf, json, grpc, http2, http1, webSocket, peer, raft, wal, bolt, lmdb, yaml, age, ageKeys, zstd, kubernetes, storedKeys, logSurvey,
+        export,
+    ]
 }
 
 /// A broken rule.

@@ -30,13 +30,18 @@ package struct Unpacking: Sendable {
         return content
     }
 
+    /// Some compress after they have encrypted, although that gains nothing.
     private func unpacked(_ packed: ArchiveStream) throws(ArchiveError) -> ArchiveStream {
-        var stream = packed
-        if AgeArmor.begins(try stream.peek(Self.headBytes)) {
-            stream = try AgePayload.decrypting(AgeArmor.decoding(stream), with: identities)
-        } else if AgeHeader.begins(try stream.peek(Self.headBytes)) {
-            stream = try AgePayload.decrypting(stream, with: identities)
-        }
-        return ZstdDecompressor.isFrame(try stream.peek(4)) ? ZstdDecompressor.stream(stream) : stream
+        try Self.isEncrypted(head: packed.peek(Self.headBytes)) ? decompressed(decrypted(packed)) : decrypted(decompressed(packed))
+    }
+
+    private func decrypted(_ stream: ArchiveStream) throws(ArchiveError) -> ArchiveStream {
+        let head = try stream.peek(Self.headBytes)
+        guard Self.isEncrypted(head: head) else { return stream }
+        return try AgePayload.decrypting(AgeArmor.begins(head) ? AgeArmor.decoding(stream) : stream, with: identities)
+    }
+
+    private func decompressed(_ stream: ArchiveStream) throws(ArchiveError) -> ArchiveStream {
+        ZstdDecompressor.isFrame(try stream.peek(4)) ? ZstdDecompressor.stream(stream) : stream
     }
 }

@@ -14,12 +14,11 @@ package final class UnpackedFile {
     private let original: String
     private let copy: TemporaryCopy?
 
-    /// `identityPath` is read only if the file is encrypted; empty is as nil. `scratch`: the first place to try for the copy.
+    /// `identityPath` is read only if the file is packed; empty is as nil. `scratch`: the first place to try for the copy.
     /// What is no readable file is left to the caller.
     package init(path: String, identityPath: String?, scratch: String? = nil) throws(ToolError) {
-        let head = Self.head(of: path)
         original = path
-        copy = Unpacking.isPacked(head: head) ? try Self.unpack(path, Unpacking.isEncrypted(head: head) ? identityPath ?? "" : "", scratch) : nil
+        copy = Unpacking.isPacked(head: Self.head(of: path)) ? try Self.unpack(path, identityPath ?? "", scratch) : nil
         self.path = copy?.path ?? path
     }
 

@@ -54,6 +54,7 @@ extension FuzzTarget {
             let found = try? unpacking.unpack(input, bytesMax: 1 << 20)
             try require((found?.count ?? 0) <= 1 << 20, "more is unpacked than the limit")
             try require(Unpacking.isPacked(head: Array(input.prefix(Unpacking.headBytes))) || found == input, "a plain file is changed")
+            guard !Unpacking.isEncrypted(head: Array(input.prefix(Unpacking.headBytes))) else { return }
             let copy = try? unpacking.unpack(Packing(compresses: true, recipients: []).pack(input), bytesMax: input.count)
             try require(copy == input, "compressed and decompressed, the bytes are others")
         })

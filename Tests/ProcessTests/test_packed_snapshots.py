@@ -54,7 +54,8 @@ def test_every_way_of_packing_gives_the_status_of_the_plain_file(source, file):
     ways = [
         source.plain, piped(source.plain, "zstd", "--long=27"), piped(source.plain, "pzstd", "-p", 1, "-c"),
         piped(source.plain[:half], "zstd", "--no-check") + piped(source.plain[half:], "zstd", "-9"),
-        source.encrypted(source.plain, "-i", source.other), source.packed, source.encrypted(piped(source.plain, "zstd"), "--armor")]
+        source.encrypted(source.plain, "-i", source.other), source.packed, source.encrypted(piped(source.plain, "zstd"), "--armor"),
+        piped(source.encrypted(source.plain), "zstd")]
     for content in ways:
         file.write_bytes(content)
         assert utl("snapshot", "status", file, "--identity", source.identity).stdout == source.status

@@ -33,7 +33,7 @@ package struct AgeRecipient: Hashable, Sendable, CustomStringConvertible {
         guard let point = Bech32.decode(word.bytes, prefix: "age"), point.count == AgeCrypto.keyBytes,
             AgeCrypto.x25519(AgeCrypto.basePoint, point) != nil
         else {
-            let shown = String(decoding: word.bytes.prefix(70), as: UTF8.self)
+            let shown = String(decoding: word.bytes.prefix(16), as: UTF8.self) + (word.bytes.count > 16 ? "…" : "")
             throw ArchiveError("\(word.place): \(shown) is not a valid public key: a character is wrong or missing. Copy it again")
         }
         return AgeRecipient(point: point)

@@ -17,6 +17,7 @@ struct FuzzTarget: Sendable {
 
     static let all = [
         protobuf, json, grpc, http2, http1, webSocket, peer, raft, wal, bolt, lmdb, yaml, age, ageKeys, zstd, kubernetes, storedKeys, logSurvey,
+        export,
     ]
 }
 

@@ -19,7 +19,8 @@ export TMPDIR=$PWD/$scratch/tmp
 if [ $# -gt 0 ]; then exec "$fuzz" "$@"; fi
 
 failed=
-for target in ${TARGET:-$(sed -n 's/.*static let all = \[\(.*\)\]/\1/p' Tests/FuzzTests/FuzzTarget.swift | tr -d ,)}; do
+all=$(tr -d '\n,' <Tests/FuzzTests/FuzzTarget.swift | sed 's/.*static let all = \[\([^]]*\)\].*/\1/')
+for target in ${TARGET:-$all}; do
     corpus=$scratch/corpus/$target
     known=Tests/FuzzTests/Corpus/$target
     log=.build/log/fuzz-$target.log

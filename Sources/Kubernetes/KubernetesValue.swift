@@ -72,7 +72,8 @@ package struct KubernetesValue {
             if let field, !members.contains(where: { $0.name == name }) { members.append((name, field)) }
         }
         add("kind", kind.map { .text($0) })
-        let names: KubernetesField.Members = [("name", name), ("namespace", namespace)].compactMap { member in member.1.map { (member.0, .text($0)) } }
+        let names: KubernetesField.Members = [("name", name), ("namespace", namespace)].compactMap { member in member.1.map { (member.0, .text($0)) }
+        }
         add("metadata", names.isEmpty ? nil : .object(names))
         let first = ["apiVersion", "kind", "metadata"]
         members = first.flatMap { name in members.filter { $0.name == name } } + members.filter { !first.contains($0.name) }

@@ -81,7 +81,9 @@ struct ProtobufTree {
         count += fields.count
         var (groups, places) = ([[Field]](), [UInt32: Int]())
         for field in fields {
-            if let place = places[field.number] { groups[place].append(field) } else {
+            if let place = places[field.number] {
+                groups[place].append(field)
+            } else {
                 places[field.number] = groups.count
                 groups.append([field])
             }

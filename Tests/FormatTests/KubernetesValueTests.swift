@@ -67,8 +67,10 @@ import Testing
         let start = #"{"kind":"Secret","metadata":{"name":"login","namespace":"shop"},"encrypted":{"provider":"aescbc","version":"v1","key":"key1","#
         #expect(value.isSecret && value.encoding == "encrypted" && json(value).hasPrefix(start))
         let keys = [
-            ("/registry/minions/n1", "Node n1"), ("/registry/services/specs/a/b", "Service a b"), ("/kubernetes.io/networkpolicies/a/b", "NetworkPolicy a b"),
-            ("/registry/example.com/widgets/a/b", "widgets a b"), ("/one/two/secrets/a/b", "Secret a b"), ("/registry/configmaps/secrets/b", "ConfigMap secrets b"),
+            ("/registry/minions/n1", "Node n1"), ("/registry/services/specs/a/b", "Service a b"),
+            ("/kubernetes.io/networkpolicies/a/b", "NetworkPolicy a b"),
+            ("/registry/example.com/widgets/a/b", "widgets a b"), ("/one/two/secrets/a/b", "Secret a b"),
+            ("/registry/configmaps/secrets/b", "ConfigMap secrets b"),
         ]
         for (key, expected) in keys {
             let value = try decoded(bytes("k8s:enc:kms:v2:vault:\u{1}"), key: key)
@@ -99,13 +101,17 @@ import Testing
 
     @Test func `a namespace that is called secrets hides nothing, and values of other programs are none of Kubernetes`() throws {
         #expect(try !decoded(fixture("configmap.protobuf"), key: "/registry/configmaps/secrets/settings").isSecret)
-        for value in ["", "k8s", "plain", #"{"kind":"x"}"#, #"{"a":"apiVersion"}"#] { #expect(KubernetesValue(key: [47], value: bytes(value)) == nil) }
+        for value in ["", "k8s", "plain", #"{"kind":"x"}"#, #"{"a":"apiVersion"}"#] {
+            #expect(KubernetesValue(key: [47], value: bytes(value)) == nil)
+        }
         #expect(KubernetesValue(key: bytes("/app/secrets/db"), value: bytes("plain")) == nil)
     }
 
     @Test func `text is told from messages`() throws {
         let name = String(repeating: "a", count: 40)
-        let message = [field(2, bytes("hi")), field(3, field(1, bytes(name))), field(4, bytes("\nline")), field(5, [0, 1]), field(6, bytes("\u{1B}[0m"))]
+        let message = [
+            field(2, bytes("hi")), field(3, field(1, bytes(name))), field(4, bytes("\nline")), field(5, [0, 1]), field(6, bytes("\u{1B}[0m")),
+        ]
         let value = try decoded(protobuf(message.flatMap { $0 }))
         #expect(json(value).hasSuffix(#""2":"hi","3":{"1":"\#(name)"},"4":"\nline","5":{"base64":"AAE="},"6":"\u001b[0m"}"#))
         #expect(value.text(showsSecrets: false).hasSuffix(#"6: "\x1b[0m""# + "\n"))

@@ -12,7 +12,8 @@ extension FuzzTarget {
         seeds: {
             let recipients = identities.map(\.recipient)
             let files = [(false, recipients), (true, recipients + recipients)].map { try! Packing(compresses: $0, recipients: $1).pack(content) }
-            let armor = "-----BEGIN AGE ENCRYPTED FILE-----\nYWdlLWVuY3J5cHRpb24ub3JnL3YxCi0+IHNjcnlwdAoKLS0tIEFBQUEK\n-----END AGE ENCRYPTED FILE-----\n"
+            let armor =
+                "-----BEGIN AGE ENCRYPTED FILE-----\nYWdlLWVuY3J5cHRpb24ub3JnL3YxCi0+IHNjcnlwdAoKLS0tIEFBQUEK\n-----END AGE ENCRYPTED FILE-----\n"
             return files + [Array(armor.utf8)]
         },
         words: ["\n-> X25519 ", "\n-> scrypt ", "\n--- ", "\n\n", "\r\n", "=", String(repeating: "A", count: 43), String(repeating: "A", count: 64)],
@@ -26,7 +27,9 @@ extension FuzzTarget {
     static let ageKeys = FuzzTarget(
         name: "ageKeys",
         seeds: {
-            let texts = ["# created: today\n# public key: \(identities[0].recipient)\n\(secret)\n", "\u{FEFF}# ours\r\n\r\n\(identities[0].recipient)\r\n"]
+            let texts = [
+                "# created: today\n# public key: \(identities[0].recipient)\n\(secret)\n", "\u{FEFF}# ours\r\n\r\n\(identities[0].recipient)\r\n",
+            ]
             return texts.map { Array($0.utf8) } + [[0xFF, 0xFE] + secret.utf8.flatMap { [$0, 0] }]
         },
         words: ["age1", "AGE-SECRET-KEY-1", "AGE-PLUGIN-", "ssh-rsa ", "Public key: ", "#", "\r", "\"", "\u{A0}"],

@@ -7,7 +7,9 @@ enum AgeArmor {
     private static let last = Array("-----END AGE ENCRYPTED FILE-----".utf8)
     private static let lineBytesMax = 1024
 
-    static func begins(_ head: [UInt8]) -> Bool { head.dropFirst(head.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0).drop(while: isBlank).starts(with: first) }
+    static func begins(_ head: [UInt8]) -> Bool {
+        head.dropFirst(head.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0).drop(while: isBlank).starts(with: first)
+    }
 
     /// Requires that the input `begins` with armor.
     static func decoding(_ input: ArchiveStream) throws(ArchiveError) -> ArchiveStream {

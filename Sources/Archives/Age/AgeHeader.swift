@@ -85,7 +85,8 @@ struct AgeHeader {
             throw ArchiveError("\(name) is encrypted; name the file with its private key: --identity FILE", lacksIdentity: true)
         }
         guard stanzas.count * identities.count <= Self.attemptsMax else {
-            throw ArchiveError("\(name) has \(stanzas.count) recipients: too many to try \(identities.count) identities; give fewer", lacksIdentity: true)
+            throw ArchiveError(
+                "\(name) has \(stanzas.count) recipients: too many to try \(identities.count) identities; give fewer", lacksIdentity: true)
         }
         for identity in identities {
             for stanza in stanzas { if let key = identity.unwrap(stanza) { return key } }

@@ -29,7 +29,9 @@ package struct AgeRecipient: Hashable, Sendable, CustomStringConvertible {
             throw ArchiveError("\(word.place) has \(kind), which is not supported; give an X25519 key of age-keygen, age1…")
         }
         // Other text is not shown: it may be a part of a private key, or a passphrase.
-        guard word.begins("age1") else { throw ArchiveError("\(word.place) has no public key of age; give one that begins with age1, from age-keygen") }
+        guard word.begins("age1") else {
+            throw ArchiveError("\(word.place) has no public key of age; give one that begins with age1, from age-keygen")
+        }
         guard let point = Bech32.decode(word.bytes, prefix: "age"), point.count == AgeCrypto.keyBytes,
             AgeCrypto.x25519(AgeCrypto.basePoint, point) != nil
         else {

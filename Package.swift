@@ -181,7 +181,7 @@ let tests: [(name: String, dependencies: [String])] = [
         "FuzzTests",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "DataFiles", "MemberFlags", "Peer",
-            "CEtcdSystem", "TestSupport",
+            "Offline", "CEtcdSystem", "TestSupport",
         ]
     ),
 ]

@@ -15,7 +15,7 @@ struct FuzzTarget: Sendable {
     /// Throws the rule that the bytes break.
     let check: @Sendable ([UInt8]) throws(Finding) -> Void
 
-    static let all = [protobuf, json, grpc, http2, http1, webSocket, peer, raft, wal, bolt, lmdb, yaml]
+    static let all = [protobuf, json, grpc, http2, http1, webSocket, peer, raft, wal, bolt, lmdb, yaml, changes]
 }
 
 /// A broken rule.

@@ -9,9 +9,11 @@ struct Backup: Equatable, Sendable {
     /// The store's revision.
     var revision: Int64
     var bytes: Int
+    /// Says how it is packed (`Packing.suffix`).
+    var suffix = ""
 
     /// `etcd-2026-12-21T10-00-00Z-cluster-8fd95ce30f013867-revision-5123.db`. File names of some systems have no colons. Names sort by date.
-    var name: String { "etcd-\(String(time.map { $0 == ":" ? "-" : $0 }))-cluster-\(cluster.hex)-revision-\(revision).db" }
+    var name: String { "etcd-\(String(time.map { $0 == ":" ? "-" : $0 }))-cluster-\(cluster.hex)-revision-\(revision).db\(suffix)" }
 
     /// RFC 3339, in UTC.
     var time: String { WallTime.shortest(seconds * 1_000_000_000) }
@@ -25,16 +27,23 @@ struct Backup: Equatable, Sendable {
 
     /// Nil for a name that no backup has.
     init?(name: String, bytes: Int) {
-        guard name.hasPrefix("etcd-"), name.hasSuffix(".db") else { return nil }
-        let parts = name.dropFirst(5).dropLast(3).split(separator: "-revision-")
+        let (stem, suffix) = Self.splittingSuffix(name)
+        guard stem.hasPrefix("etcd-"), stem.hasSuffix(".db") else { return nil }
+        let parts = stem.dropFirst(5).dropLast(3).split(separator: "-revision-")
         guard parts.count == 2, let revision = Int64(parts[1]) else { return nil }
         let origin = parts[0].split(separator: "-cluster-")
         guard origin.count == 2, let cluster = UInt64(origin[1], radix: 16) else { return nil }
         let halves = origin[0].split(separator: "T", omittingEmptySubsequences: false)
         guard halves.count == 2, let time = WallTime.parse("\(halves[0])T\(String(halves[1].map { $0 == "-" ? ":" : $0 }))") else { return nil }
         self.init(seconds: time / 1_000_000_000, cluster: ClusterID(cluster), revision: revision, bytes: bytes)
+        self.suffix = suffix
         // Every backup has one name, so that it can be found and removed by it.
         guard self.name == name else { return nil }
+    }
+
+    static func splittingSuffix(_ name: String) -> (stem: Substring, suffix: String) {
+        let suffix = [".zst.age", ".zst", ".age"].first { name.hasSuffix($0) } ?? ""
+        return (name.dropLast(suffix.count), suffix)
     }
 }
 

@@ -50,7 +50,8 @@ struct BackupChoice {
     func parsedMoment() throws(BackupFailure) -> Moment? {
         guard !moment.isEmpty else { return nil }
         do throws(Moment.Mistake) { return try Moment(moment, now: now) } catch {
-            throw BackupFailure(.storage, "--at is \(GoText.quote(String(moment.prefix(Moment.textBytesMax)))): \(error.reason)")
+            let hint = Int64(moment).map { $0 > 0 ? "; a revision is written revision:\($0)" : "" } ?? ""
+            throw BackupFailure(.storage, "--at is \(GoText.quote(String(moment.prefix(Moment.textBytesMax)))): \(error.reason)\(hint)")
         }
     }
 }

@@ -1,10 +1,12 @@
 import CEtcdSystem
 import EtcdBase
 import EtcdPlatform
+import Offline
 
 /// Backups as files of one folder, which may be of another machine. Files with other names are left alone.
 final class BackupFolder: BackupStorage {
     private let path: String
+    private var hasStoredChanges = false
     var place: String { path }
 
     init(_ path: String) { self.path = path }
@@ -61,5 +63,42 @@ final class BackupFolder: BackupStorage {
             try? Files.remove(part)
             throw error
         }
+    }
+
+    // MARK: Changes
+
+    private var changes: String { "\(path)/\(ChangeFile.folder)" }
+
+    func listChanges() throws(BackupFailure) -> [ChangeFile] {
+        var names: [String] = []
+        do throws(FileError) { names = try Files.list(changes) } catch { if !error.isNotFound, error.code != ENOTDIR { throw BackupFailure(error) } }
+        return names.compactMap { name in Files.stamp("\(changes)/\(name)").flatMap { ChangeFile(name: name, bytes: Int($0.bytes)) } }
+    }
+
+    func store(_ bytes: [UInt8], as file: ChangeFile) throws(BackupFailure) {
+        try BackupFailure.reporting { () throws(FileError) in
+            if !hasStoredChanges {
+                try Files.makeDirectories(changes, permissions: 0o750)
+                try Files.syncDirectory(path)
+                try removeUnfinishedChanges(before: file.until - 3_600_000)
+                hasStoredChanges = true
+            }
+            try Files.replace("\(changes)/\(file.name)", with: Bytes(bytes))
+        }
+    }
+
+    /// Of a process that was killed. A younger one may be another recorder's.
+    private func removeUnfinishedChanges(before milliseconds: Int64) throws(FileError) {
+        for name in try Files.list(changes) where name.hasSuffix(".new") {
+            if let file = ChangeFile(name: String(name.dropLast(4)), bytes: 0), file.until < milliseconds { try? Files.remove("\(changes)/\(name)") }
+        }
+    }
+
+    func read(_ file: ChangeFile) throws(BackupFailure) -> Bytes {
+        try BackupFailure.reporting { () throws(FileError) in try Files.read("\(changes)/\(file.name)", bytesMax: ChangeRecords.fileBytesMax) }
+    }
+
+    func remove(_ file: ChangeFile) throws(BackupFailure) {
+        do throws(FileError) { try Files.remove("\(changes)/\(file.name)") } catch { if !error.isNotFound { throw BackupFailure(error) } }
     }
 }

@@ -24,10 +24,13 @@ package enum BackupProgram {
                     Backups of other clusters, and so those from before such a
                     restore, stay until you delete them.
 
+                    With --continuous all changes between the snapshots are recorded too, and `fetch` gives the state of any second or revision.
+
                     Each flag can be given as a variable: --keep-daily is ETCD_BACKUP_KEEP_DAILY.
                     """,
                 examples: """
                     etcd-backup --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 --to /backup
+                    etcd-backup --endpoints 10.0.0.1:2379 --to s3://bucket/prefix --continuous --compress --encrypt-to recipients.txt
                     etcd-backup list --to /backup
                     etcd-backup fetch --to /backup --at 2026-12-21T10:00 restore.db
                     """, flags: BackupSettings.flags, subcommands: [StoredBackups.list, StoredBackups.fetch, version]

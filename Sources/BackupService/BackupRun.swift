@@ -1,3 +1,4 @@
+import Archives
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
@@ -9,6 +10,8 @@ import Offline
 struct BackupRun {
     let settings: BackupSettings
     let logger: Logger
+    /// Is called with a verified backup before the storage gets it.
+    var willStore: (Backup) -> Void = { _ in }
 
     func make(in storage: any BackupStorage) throws(BackupFailure) -> Backup {
         let work = try WorkDirectory(in: settings.workDirectory)
@@ -48,8 +51,11 @@ struct BackupRun {
         }
         let cluster = ClusterID(before.clusterID)
         let witness = try compare(&trial, of: member, with: others, source, cluster)
-        let backup = Backup(seconds: seconds, cluster: cluster, revision: trial.revision, bytes: try size(work.snapshot))
-        try storage.store(work.snapshot, as: backup)
+        let file = try pack(in: work)
+        var backup = Backup(seconds: seconds, cluster: cluster, revision: trial.revision, bytes: try size(file))
+        backup.suffix = settings.packing.suffix
+        willStore(backup)
+        try storage.store(file, as: backup)
         logger.info(
             "made a verified backup",
             [
@@ -58,6 +64,16 @@ struct BackupRun {
                 "size-bytes": .int(Int64(backup.bytes)), "took": .interval(Clock.now - began),
             ])
         return backup
+    }
+
+    /// Returns the file to store. Comes after the verification: what is encrypted cannot be read here again.
+    private func pack(in work: borrowing WorkDirectory) throws(BackupFailure) -> String {
+        guard !settings.packing.isPlain else { return work.snapshot }
+        do throws(ArchiveError) { try settings.packing.pack(file: work.snapshot, to: work.packed) } catch {
+            let isFull = (try? Files.freeBytes(settings.workDirectory)) ?? .max < Int64(try size(work.snapshot))
+            throw BackupFailure(isFull ? .space : .storage, "the snapshot cannot be packed: \(error)")
+        }
+        return work.packed
     }
 
     private func tryOut(_ snapshot: String, in directory: String) throws(BackupFailure) -> TrialRestore {

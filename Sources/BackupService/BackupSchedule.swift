@@ -6,11 +6,14 @@ struct BackupSchedule {
     let settings: BackupSettings
     let state: BackupState
     let logger: Logger
+    /// Nil unless changes are recorded.
+    var changes: ChangeQueue?
     private static let retryPauses = (first: Interval.seconds(5), last: Interval.seconds(300))
 
     /// The next backup is due one interval after the newest one, also after a restart.
     func run() -> Never {
-        let waker = Waker()
+        let waker = changes?.schedule ?? Waker()
+        let upkeep = changes.map { ChangeUpkeep($0, logger: logger) }
         var pause = Self.retryPauses.first
         var made: Backup?
         while true {
@@ -22,7 +25,7 @@ struct BackupSchedule {
                 state.note(all)
                 let kept = all.of(try SnapshotSource(configuration: settings.client, logger: logger).cluster())
                 state.note(kept)
-                wait(until: Self.due(after: kept, made, every: settings.interval, now: now), waker)
+                wait(until: Self.due(after: kept, made, every: settings.interval, now: now), waker, upkeep)
                 made = try makeOne()
                 pause = Self.retryPauses.first
             } catch {
@@ -51,7 +54,7 @@ struct BackupSchedule {
         // Credentials may have been replaced since the last time.
         let storage = try settings.storage.open(logger: logger)
         try storage.prepare()
-        let made = try BackupRun(settings: settings, logger: logger).make(in: storage)
+        let made = try makeForRecording(in: storage)
         state.noteSuccess(made, took: Clock.now - began)
         do throws(BackupFailure) { try removeSuperfluous(storage, besides: made) } catch {
             logger.warn("the backup was made, but the old ones cannot be listed", ["error": .string(error.description)])
@@ -59,9 +62,27 @@ struct BackupSchedule {
         return made
     }
 
+    /// A snapshot belongs to a recording that was under way before it began and after it ended.
+    private func makeForRecording(in storage: any BackupStorage) throws(BackupFailure) -> Backup {
+        guard let changes else { return try BackupRun(settings: settings, logger: logger).make(in: storage) }
+        changes.wait(atMost: .seconds(10)) { $0.recording != nil }
+        let (recording, wasWanted) = changes.with { fields in
+            defer { fields.wantsSnapshot = false }
+            fields.snapshotsBegun += 1
+            return (fields.recording, fields.wantsSnapshot)
+        }
+        let run = BackupRun(settings: settings, logger: logger) { changes.offer($0, takenDuring: recording) }
+        do throws(BackupFailure) { return try run.make(in: storage) } catch {
+            if wasWanted { changes.requestSnapshot() }
+            throw error
+        }
+    }
+
     private func removeSuperfluous(_ storage: any BackupStorage, besides made: Backup) throws(BackupFailure) {
         var kept = try storage.list().of(made.cluster)
-        for backup in settings.retention.superfluous(kept, besides: made) {
+        let files = try storage.listChanges().filter { $0.cluster == made.cluster }
+        let rule = ChangeRetention(keeping: settings.changesRetention.milliseconds / 1000, of: kept, files, now: made.seconds)
+        for backup in settings.retention.superfluous(kept, besides: made) where !rule.neededSnapshots.contains(backup) {
             do throws(BackupFailure) { try storage.remove(backup) } catch {
                 logger.warn("an old backup cannot be removed", ["name": .string(backup.name), "error": .string(error.description)])
                 continue
@@ -70,12 +91,24 @@ struct BackupSchedule {
             logger.info("removed a backup that the rule no longer keeps", ["name": .string(backup.name)])
         }
         state.note(kept)
+        guard !settings.retention.keepsEverything else { return }
+        do throws(BackupFailure) { for file in rule.superfluous { try storage.remove(file) } } catch {
+            logger.warn("old changes cannot be removed", ["error": .string(error.description)])
+        }
     }
 
     private var now: Int64 { Clock.wallNanoseconds / 1_000_000_000 }
 
     /// Looks at the clock each minute, which may be set meanwhile, and stands still for the monotonic one while the machine sleeps.
-    private func wait(until seconds: Int64, _ waker: Waker) {
-        while now < seconds { waker.park(until: Clock.now + .seconds(min(60, seconds - now))) }
+    private func wait(until seconds: Int64, _ waker: Waker, _ upkeep: ChangeUpkeep?) {
+        let pause: Int64 = upkeep != nil && settings.storage.isFolder ? 10 : 60
+        changes?.wait(atMost: .seconds(10)) { $0.recording != nil }
+        var isDue: Bool { now >= seconds || changes?.with { $0.wantsSnapshot } == true }
+        repeat {
+            do throws(BackupFailure) { try upkeep?.run(in: try settings.storage.open(logger: logger)) } catch {
+                logger.warn("the stored changes cannot be checked", ["error": .string(error.description)])
+            }
+            if !isDue { waker.park(until: Clock.now + .seconds(min(pause, seconds - now))) }
+        } while !isDue
     }
 }

@@ -5,16 +5,18 @@ import EtcdHTTP
 import EtcdPlatform
 import Service
 
-/// The service's two threads: one makes backups, the main one answers requests and signals.
+/// The service's threads: one makes backups, the main one answers requests and signals. With `--continuous`, two more record and store changes.
 struct BackupServer {
     private let settings: BackupSettings
     private let state: BackupState
+    private let changes: ChangeQueue?
     private let logger: Logger
 
     init(_ settings: BackupSettings, logger: Logger) {
         self.settings = settings
         self.logger = logger
         state = BackupState(interval: settings.interval)
+        changes = settings.isContinuous ? ChangeQueue(state.registry) : nil
     }
 
     /// Returns the exit status, if it returns: a signal ends the process wherever the other thread is.
@@ -27,10 +29,11 @@ struct BackupServer {
             logger.info("serving metrics", ["url": .string(url.text)])
         }
         // An old backup is no reason to start the service again: it fails `/health`, and not `/livez`.
-        let routes = HTTPRoute.standard(state.registry) { [state] in state.complaint }
+        let routes = HTTPRoute.standard(state.registry) { [state, changes] in state.complaint ?? changes?.complaint(snapshotFailure: state.failure) }
         try service.serve(PageService(routes, notFoundText: "this service has /metrics and /health\n"), on: listeners, registry: state.registry)
         do throws(SystemError) { try startBackups() } catch { throw StartError("\(error)") }
-        try service.run { [settings] signal in
+        try service.run { [settings, changes] signal in
+            changes?.stop()
             WorkDirectory.clearOwn(in: settings.workDirectory)
             leave(settings.isOnce ? 128 + signal : 0)
         }
@@ -38,7 +41,11 @@ struct BackupServer {
     }
 
     private func startBackups() throws(SystemError) {
-        let schedule = BackupSchedule(settings: settings, state: state, logger: logger)
+        let schedule = BackupSchedule(settings: settings, state: state, logger: logger, changes: changes)
+        if let changes {
+            try Thread.start(name: "recorder") { [settings, logger] in ChangeRecorder(settings, changes, logger: logger).run() }.detach()
+            try Thread.start(name: "changes") { [settings, logger] in ChangeWriter(settings, changes, logger: logger).run() }.detach()
+        }
         try Thread.start(name: "backup") { [settings, logger] in
             guard settings.isOnce else { schedule.run() }
             do throws(BackupFailure) {

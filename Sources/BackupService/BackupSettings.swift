@@ -1,3 +1,4 @@
+import Archives
 import CommandLine
 import EtcdBase
 import EtcdClientCore
@@ -9,6 +10,10 @@ struct BackupSettings: Sendable {
     var storage: StorageSettings
     var interval: Interval
     var retention: Retention
+    var packing: Packing
+    var isContinuous: Bool
+    /// For how long every revision stays restorable.
+    var changesRetention: Interval
     let workDirectory: String
     var listenURLs: [TransportURL]
     var isOnce: Bool
@@ -27,6 +32,12 @@ struct BackupSettings: Sendable {
             CommandFlag("keep-hourly", nil, .uint, "24", "keep the newest backup of each of the last so many hours that have one"),
             CommandFlag("keep-daily", nil, .uint, "7", "the same for days"),
             CommandFlag("keep-weekly", nil, .uint, "4", "the same for weeks; if all three are 0, everything is kept"),
+            CommandFlag(
+                "continuous", nil, .bool, "false", "also record all changes between the snapshots, so that fetch can give any second or revision"),
+            CommandFlag("keep-changes", nil, .duration, "24h", "keep the changes of that long, and the snapshot that they follow"),
+            CommandFlag("compress", nil, .bool, "false", "compress backups and changes with zstd"),
+            CommandFlag(
+                "encrypt-to", nil, .strings, "", "encrypt backups and changes to these public keys of age (age1...), or files with such keys"),
             CommandFlag("listen-urls", nil, .strings, "http://localhost:8089", "where to serve /metrics and /health"),
             CommandFlag("once", nil, .bool, "false", "make one backup and end, for cron; serves nothing"),
             CommandFlag("log-level", nil, .string, "info", "debug, info, warn or error"),
@@ -63,10 +74,28 @@ struct BackupSettings: Sendable {
             do throws(TransportURLError) { listenURLs.append(try TransportURL(text)) } catch { throw Self.mistake("listen-urls", text, "\(error)") }
         }
         if let url = listenURLs.first(where: \.isTLS) { throw Self.mistake("listen-urls", url.text, "metrics are served without TLS; use http") }
-        isOnce = flags.bool("once")
+        (isOnce, isContinuous, changesRetention) = (flags.bool("once"), flags.bool("continuous"), flags.duration("keep-changes"))
+        guard !flags.bool("once") || !flags.bool("continuous") else { throw UsageError("--once and --continuous exclude each other", status: 2) }
+        guard changesRetention > .zero else { throw Self.mistake("keep-changes", flags.text("keep-changes"), "must be more than 0") }
+        packing = Packing(compresses: flags.bool("compress"), recipients: try Self.recipients(flags.list("encrypt-to")))
         let level = flags.text("log-level")
         guard let known = LogLevel.allCases.first(where: { $0.name == level }) else { throw Self.mistake("log-level", level, "no such level") }
         logLevel = known
+    }
+
+    /// Somebody may give the private key by mistake, so no message repeats the value.
+    private static func recipients(_ values: [String]) throws(UsageError) -> [AgeRecipient] {
+        var recipients: [AgeRecipient] = []
+        for value in values.map(\.trimmed) where !value.isEmpty {
+            let isKey = Files.stamp(value) == nil && (["age1", "ssh-"].contains { value.lowercased().hasPrefix($0) } || value.contains("AGE-"))
+            do {
+                let text = isKey ? Array(value.utf8) : try Files.read(value, bytesMax: 1 << 20).array
+                recipients += try AgeRecipient.parse(text, source: isKey ? "--encrypt-to" : value)
+            } catch let error as FileError {
+                throw UsageError("--encrypt-to is neither a public key (age1...) nor a file with such keys: \(error)", status: 2)
+            } catch { throw UsageError("\(error)", status: 2) }
+        }
+        return recipients
     }
 
     private static func client(_ flags: CommandFlags) throws(UsageError) -> ClientConfiguration {

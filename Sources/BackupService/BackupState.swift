@@ -59,6 +59,9 @@ final class BackupState: Sendable {
         fields.withLock { $0.failure = failure.description }
     }
 
+    /// Why the last attempt gave no backup.
+    var failure: String? { fields.withLock { $0.failure } }
+
     /// Nil while backups come in time: one of the last two intervals is there, or the service has not had that long.
     var complaint: String? {
         let (newest, failure) = fields.withLock { ($0.newest, $0.failure) }

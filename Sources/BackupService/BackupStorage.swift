@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Where backups are kept. Holds verified ones only. For one thread.
 protocol BackupStorage: AnyObject {
     /// For log lines.
@@ -11,4 +13,12 @@ protocol BackupStorage: AnyObject {
     func remove(_ backup: Backup) throws(BackupFailure)
     /// All of it is in the file and durable on return.
     func fetch(_ backup: Backup, into copy: BackupCopy) throws(BackupFailure)
+
+    /// All files of changes, in any order.
+    func listChanges() throws(BackupFailure) -> [ChangeFile]
+    /// The file appears complete and durable, or not at all. Other threads may use the same place meanwhile.
+    func store(_ bytes: [UInt8], as file: ChangeFile) throws(BackupFailure)
+    func read(_ file: ChangeFile) throws(BackupFailure) -> Bytes
+    /// It is no error if the file is gone.
+    func remove(_ file: ChangeFile) throws(BackupFailure)
 }

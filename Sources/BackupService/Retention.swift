@@ -5,13 +5,15 @@ struct Retention: Equatable, Sendable {
     var days: Int
     var weeks: Int
 
+    var keepsEverything: Bool { hours + days + weeks == 0 }
+
     /// Those that may be removed. `made` has just been verified and stays. So do those that a clock which was wrong has dated after it: they count
     /// when their time has come. With three zeros there is no rule, and all stay.
     ///
     /// Backups of other clusters stay too. They may be the last good ones of a cluster that was restored or founded anew, or another service may keep
     /// its own in the same place.
     func superfluous(_ backups: [Backup], besides made: Backup) -> [Backup] {
-        guard hours + days + weeks > 0 else { return [] }
+        guard !keepsEverything else { return [] }
         let newestFirst = backups.filter { $0.cluster == made.cluster && $0.seconds <= made.seconds }
             .sorted { ($0.seconds, $0.revision) > ($1.seconds, $1.revision) }
         var kept: Set<String> = [made.name]

@@ -103,11 +103,10 @@ struct SnapshotSource {
             defer { client.close() }
             client.timeout = Self.answerTime
             return try body(client)
-        } catch { throw explained(error, endpoint) }
+        } catch { throw Self.explained(error, endpoint, user: configuration.user) }
     }
 
-    private func explained(_ error: ClientError, _ endpoint: Endpoint) -> BackupFailure {
-        let user = configuration.user
+    static func explained(_ error: ClientError, _ endpoint: Endpoint, user: String) -> BackupFailure {
         switch error.known {
         case .authFailed?: return BackupFailure(.login, "the cluster refuses user \"\(user)\" (\(error)); check --user and --password")
         case .userEmpty?, .permissionDenied?:

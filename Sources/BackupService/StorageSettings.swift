@@ -13,6 +13,8 @@ struct StorageSettings: Sendable {
     /// For snapshots that are not verified yet.
     let workDirectory: String
 
+    var isFolder: Bool { if case .folder = place { true } else { false } }
+
     struct Bucket: Sendable {
         var name: String
         /// Before the names of all backups: empty, or with a slash at its end.
@@ -55,7 +57,7 @@ struct StorageSettings: Sendable {
     func open(logger: Logger) throws(BackupFailure) -> any BackupStorage {
         switch place {
         case .folder(let path): BackupFolder(path)
-        case .bucket(let bucket): try S3Bucket(bucket, logger: logger)
+        case .bucket(let bucket): try S3Bucket(bucket, workDirectory: workDirectory, logger: logger)
         }
     }
 }

@@ -11,6 +11,7 @@ struct WorkDirectory: ~Copyable {
 
     static let name = ".etcd-backup"
     var snapshot: String { path + "/snapshot.db" }
+    var packed: String { path + "/packed" }
     var trial: String { path + "/trial" }
 
     init(in parent: String) throws(BackupFailure) {

@@ -38,6 +38,7 @@ SCENARIOS = {
         "m1,m2,m3$ systemctl start --no-block etcd", "recovery.md#members-were-restored-differently",
         "ops$ mv first.db backup.db", "backups.md#restore-the-cluster", ALL_HAVE_THE_KEY,
     ],
+    "continuous backups": [*CLUSTER, "continuous-backups.md#record-and-fetch"],
     "one member fails": [
         *CLUSTER, "recovery.md#a-disk-stalls-or-is-slow", "recovery.md#members-hold-different-data",
         "m1,m2,m3$ echo ETCD_QUOTA_BACKEND_BYTES=200000 >> /etc/default/etcd && systemctl reload etcd",

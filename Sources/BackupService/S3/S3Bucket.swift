@@ -1,15 +1,19 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
+import Offline
 
 /// Backups as objects of a bucket. An object appears when all of it has come, so that an interrupted upload leaves no backup.
 final class S3Bucket: BackupStorage {
     private let settings: StorageSettings.Bucket
     private let client: S3Client
+    /// Files of changes pass through it.
+    private let workDirectory: String
     var place: String { "s3://\(settings.name)/\(settings.prefix)" }
 
-    init(_ settings: StorageSettings.Bucket, logger: Logger) throws(BackupFailure) {
+    init(_ settings: StorageSettings.Bucket, workDirectory: String, logger: Logger) throws(BackupFailure) {
         self.settings = settings
+        self.workDirectory = workDirectory
         client = try S3Client(settings, logger: logger)
     }
 
@@ -19,21 +23,24 @@ final class S3Bucket: BackupStorage {
     func prepare() {}
 
     func list() throws(BackupFailure) -> [Backup] {
-        var backups: [Backup] = []
+        try objects(in: settings.prefix).compactMap { Backup(name: $0.name, bytes: $0.bytes) }.sorted { $0.name < $1.name }
+    }
+
+    private func objects(in prefix: String) throws(BackupFailure) -> [(name: String, bytes: Int)] {
+        var objects: [(name: String, bytes: Int)] = []
         var token: String?
         repeat {
-            let query = [("list-type", "2"), ("prefix", settings.prefix)] + (token.map { [("continuation-token", $0)] } ?? [])
+            let query = [("list-type", "2"), ("prefix", prefix)] + (token.map { [("continuation-token", $0)] } ?? [])
             let text = try client.send(S3Client.Request("GET", "", query)).text[...]
             for object in S3Text.elements("Contents", in: text) {
-                guard let key = S3Text.value("Key", in: object), key.hasPrefix(settings.prefix),
-                    let bytes = S3Text.value("Size", in: object).flatMap({ Int($0) }),
-                    let backup = Backup(name: String(key.dropFirst(settings.prefix.count)), bytes: bytes)
+                guard let key = S3Text.value("Key", in: object), key.hasPrefix(prefix),
+                    let bytes = S3Text.value("Size", in: object).flatMap({ Int($0) })
                 else { continue }
-                backups.append(backup)
+                objects.append((String(key.dropFirst(prefix.count)), bytes))
             }
             token = S3Text.value("NextContinuationToken", in: text)
         } while token != nil
-        return backups.sorted { $0.name < $1.name }
+        return objects
     }
 
     func store(_ path: String, as backup: Backup) throws(BackupFailure) {
@@ -50,6 +57,33 @@ final class S3Bucket: BackupStorage {
         request.target = copy
         _ = try client.send(request)
     }
+
+    // MARK: Changes
+
+    private var changes: String { "\(settings.prefix)\(ChangeFile.folder)/" }
+
+    func listChanges() throws(BackupFailure) -> [ChangeFile] { try objects(in: changes).compactMap { ChangeFile(name: $0.name, bytes: $0.bytes) } }
+
+    func store(_ bytes: [UInt8], as file: ChangeFile) throws(BackupFailure) {
+        try BackupFailure.reporting { () throws(FileError) in try Files.makeDirectories(workDirectory) }
+        let copy = try BackupCopy.unnamed(in: workDirectory)
+        defer { withExtendedLifetime(copy) {} }
+        try BackupFailure.reporting { () throws(FileError) in try copy.file.write(bytes.rawSpan, at: 0) }
+        var request = S3Client.Request("PUT", changes + file.name)
+        request.upload = S3Exchange.Upload(path: copy.path, offset: 0, count: bytes.count)
+        _ = try client.send(request)
+    }
+
+    func read(_ file: ChangeFile) throws(BackupFailure) -> Bytes {
+        let copy = try BackupCopy.unnamed(in: workDirectory)
+        defer { withExtendedLifetime(copy) {} }
+        var request = S3Client.Request("GET", changes + file.name)
+        request.target = copy
+        _ = try client.send(request)
+        return try BackupFailure.reporting { () throws(FileError) in try Files.read(copy.path, bytesMax: ChangeRecords.fileBytesMax) }
+    }
+
+    func remove(_ file: ChangeFile) throws(BackupFailure) { _ = try client.send(S3Client.Request("DELETE", changes + file.name)) }
 
     // MARK: Uploads in parts
 

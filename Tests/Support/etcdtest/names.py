@@ -165,7 +165,7 @@ class Services(contextlib.ExitStack):
             self.grpc_proxy = stack.enter_context(Proxy("grpc", [self.member.address], "--metrics-addr", f"http://{self.scrapers['etcd-proxy']}"))
             self.http_proxy = stack.enter_context(Proxy("http", [self.member.address]))
             self.lost_proxy = stack.enter_context(Proxy("http", [f"127.0.0.1:{free_port()}"]))
-            self.backup = stack.enter_context(Backup(self.member.address, folder / "backups"))
+            self.backup = stack.enter_context(Backup(self.member.address, folder / "backups", "--continuous"))
             for server in (self.member, self.discovery, self.secure, self.grpc_proxy, self.http_proxy, self.lost_proxy, self.backup):
                 server.start()
             for url in (self.discovery.endpoint + "/health", self.grpc_proxy.endpoint + "/version", self.http_proxy.endpoint + "/version"):

@@ -1,0 +1,233 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+
+/// One watch on all keys, at one member. It is never resumed by the client: whoever answers next may have another history. The recorder's thread.
+///
+/// The watch begins with the last recorded revision, which is compared and not taken again. Beside it, a linearizable read four times a second shows
+/// that nothing is missing, that the member is not cut off, and whether the cluster was compacted. Events are recorded during every wait.
+final class RecorderSession: WatchReceiver {
+    enum End: Error {
+        case stopped
+        /// Too much waits for the storage.
+        case full
+        /// The recording cannot go on, for that reason.
+        case gap(String)
+        case failed(BackupFailure)
+    }
+
+    private(set) var hasConfirmed = false
+    private let source: ClientConfiguration
+    private let endpoint: Endpoint
+    private let queue: ChangeQueue
+    private var client: EtcdClient?
+    private var recording: Recording?
+    private var end: End?
+    private var isEstablished = false
+    /// The last recorded revision has not come again yet.
+    private var isComparing = false
+    private var lastEvent = Clock.now
+    /// The newest read whose revision the watch has not reached, and a snapshot that was complete before it.
+    private var awaited: (time: Int64, revision: Int64, snapshot: Backup?)?
+    /// The index that the member had applied before the next read.
+    private var appliedIndex: Int64?
+    private var authDue = Clock.now
+    /// Leases that were seen since the last read. An id may be used again, so they are asked for again after that.
+    private var recentLeases: Set<Int64> = []
+    private var unaskedLeases: [Int64] = []
+    private var leaseCalls = 0
+
+    private static let readPause = Interval.milliseconds(250)
+    private static let authPause = Interval.seconds(10)
+    private static let silenceMax = Interval.seconds(20)
+    private static let (leaseCallsMax, openLeasesMax) = (128, 200_000)
+
+    init(_ source: ClientConfiguration, at endpoint: Endpoint, _ queue: ChangeQueue) {
+        (self.source, self.endpoint, self.queue) = (source, endpoint, queue)
+    }
+
+    /// `choose` gets the first answer of the cluster.
+    func run(_ choose: (Etcdserverpb.ResponseHeader) -> Recording) -> End {
+        var configuration = source
+        configuration.endpoints = [endpoint]
+        do throws(ClientError) { client = try EtcdClient(configuration) } catch { return failure(error) }
+        defer { client.take()?.close() }
+        do throws(End) {
+            let recording = choose(try result(of: read(at: 0)))
+            self.recording = recording
+            try check(recording, at: 0)
+            watch(recording)
+            while true {
+                let due = Clock.now + Self.readPause
+                try check(recording, at: max(1, recording.file.compactRevision))
+                try checkUsers()
+                while Clock.now < due { try turn() }
+            }
+        } catch {
+            end = error
+            return error
+        }
+    }
+
+    private func failure(_ error: ClientError) -> End { .failed(SnapshotSource.explained(error, endpoint, user: source.user)) }
+
+    // MARK: Calls
+
+    private func turn() throws(End) {
+        if end == nil { client?.loop.turn(until: Clock.now + .milliseconds(50)) }
+        if let end { throw end }
+        if queue.with({ $0.isStopping }) { throw .stopped }
+        askForLeases()
+        recording?.handOverIfDue()
+    }
+
+    private func ask(_ method: GRPCMethod, _ request: Bytes) throws(End) -> Result<Bytes, ClientError> {
+        var outcome: Result<Bytes, ClientError>?
+        // Another member may do better. The first call connects and signs in.
+        let deadline = Clock.now + Interval.milliseconds(isEstablished && source.endpoints.count > 1 ? 1500 : 5000)
+        _ = client?.channel.unary(method, request, deadline: deadline) { outcome = $0.mapError { ClientError(status: $0) } }
+        while true {
+            if let outcome { return outcome }
+            try turn()
+        }
+    }
+
+    private func result<Response: WireMessage>(_ outcome: Result<Bytes, ClientError>) throws(End) -> Response {
+        do throws(ClientError) { return try Response(answer: .success(try outcome.get())) } catch { throw failure(error) }
+    }
+
+    private func result(of read: Result<Bytes, ClientError>) throws(End) -> Etcdserverpb.ResponseHeader {
+        (try result(read) as Etcdserverpb.RangeResponse).header ?? .init()
+    }
+
+    private func read(at revision: Int64) throws(End) -> Result<Bytes, ClientError> {
+        try ask(.range, Etcdserverpb.RangeRequest.with { ($0.key, $0.countOnly, $0.revision) = ([0], true, revision) }.encoded())
+    }
+
+    /// The read fails if the cluster is compacted beyond `revision`.
+    private func check(_ recording: Recording, at revision: Int64) throws(End) {
+        let (recorded, time) = (recording.file, recording.now)
+        guard time - Clock.wallNanoseconds / 1_000_000 <= ChangeRecorder.clockSlackMilliseconds else { throw .gap("the clock was set back") }
+        let snapshot = queue.with { $0.offer?.recording == recorded.recording ? $0.offer?.backup : nil }
+        recentLeases = []
+        let answer = try read(at: revision)
+        if case .failure(let error) = answer, error.isCompacted, revision > 0 {
+            try learnCompaction(recording, beyond: revision)
+            return try check(recording, at: 0)
+        }
+        let header = try result(of: answer)
+        let status: Etcdserverpb.StatusResponse = try result(ask(.status, Bytes()))
+        if let reason = HistoryCheck.objection(to: recorded, header, status) { throw .gap(reason) }
+        if let appliedIndex { recording.note(idleEntries: saturatingDifference(appliedIndex, header.revision)) }
+        appliedIndex = Int64(clamping: status.raftAppliedIndex)
+        if awaited == nil {
+            awaited = (time, header.revision, snapshot)
+            lastEvent = Clock.now
+        }
+        confirm(recording)
+        guard Clock.now - lastEvent > Self.silenceMax else { return }
+        if isComparing, isEstablished, header.revision == recorded.last { throw .gap("revision \(recorded.last) is another now: it was restored") }
+        throw .failed(BackupFailure(.cluster, "\(endpoint) has changes, and does not send them"))
+    }
+
+    private func confirm(_ recording: Recording) {
+        guard isEstablished, !isComparing, let awaited, awaited.revision <= recording.file.last else { return }
+        (self.awaited, hasConfirmed) = (nil, true)
+        recording.confirm(awaited.time)
+        queue.with { fields in
+            fields.clusterFailure = nil
+            if fields.offer?.backup == awaited.snapshot { fields.offer = nil }
+        }
+        if let snapshot = awaited.snapshot, snapshot.cluster == recording.file.cluster, snapshot.revision <= recording.file.last {
+            recording.adopt(snapshot)
+        }
+    }
+
+    /// Only a refused watch tells the revision of a compaction without hashing the whole store.
+    private func learnCompaction(_ recording: Recording, beyond revision: Int64) throws(End) {
+        var options = WatchOptions()
+        options.revision = revision
+        guard let probe = client?.watch(.key([0]), options) else { return }
+        defer { probe.cancel() }
+        let limit = Clock.now + .seconds(2)
+        while Clock.now < limit {
+            do throws(ClientError) { _ = try probe.next(within: 0) } catch {
+                return recording.note(compaction: error.watchCanceled?.compactRevision ?? 0)
+            }
+            try turn()
+        }
+    }
+
+    /// A watch does not see users and roles, so a change of them calls for a snapshot. Members before 3.5 do not know the call.
+    private func checkUsers() throws(End) {
+        guard Clock.now >= authDue else { return }
+        authDue = Clock.now + Self.authPause
+        let answer = try ask(.authStatus, Bytes())
+        guard let status: Etcdserverpb.AuthStatusResponse = try? result(answer) else { return }
+        let state = status.authRevision &* 2 &+ (status.enabled ? 1 : 0)
+        let earlier = queue.with { fields in
+            defer { fields.authState = state }
+            return fields.authState
+        }
+        if let earlier, earlier != state { queue.requestSnapshot() }
+    }
+
+    private func askForLeases() {
+        while leaseCalls < Self.leaseCallsMax, let id = unaskedLeases.popLast() {
+            leaseCalls += 1
+            let request = Etcdserverpb.LeaseTimeToLiveRequest.with { $0.id = id }.encoded()
+            _ = client?.channel.unary(.leaseTimeToLive, request, deadline: Clock.now + .seconds(10)) { [self] outcome in
+                leaseCalls -= 1
+                guard end == nil else { return }
+                do throws(ClientError) {
+                    recording?.note(lease: id, seconds: try Etcdserverpb.LeaseTimeToLiveResponse(answer: outcome).grantedTTL)
+                } catch {
+                    if error.isUnavailable || error.isTimeout { failed(error) } else { recording?.note(lease: id, seconds: 0) }
+                }
+            }
+        }
+    }
+
+    // MARK: The watch
+
+    private func watch(_ recording: Recording) {
+        var options = WatchOptions()
+        (options.revision, options.fragment) = (recording.file.last, true)
+        (isComparing, unaskedLeases) = (recording.file.fingerprint != 0, Array(recording.openLeases.keys))
+        _ = client?.watchStream.watch(options.request(.all), self)
+    }
+
+    func established() {
+        if isEstablished, end == nil { end = .failed(BackupFailure(.cluster, "the watch at \(endpoint) has broken")) }
+        isEstablished = true
+    }
+
+    func failed(_ error: ClientError) { if end == nil { end = failure(error) } }
+
+    func received(_ response: Etcdserverpb.WatchResponse) {
+        guard end == nil, let recording else { return }
+        guard !response.canceled else {
+            guard response.compactRevision > 0 else { return failed(ClientError(WatchCanceled(response))) }
+            end = .gap("the cluster was compacted to revision \(response.compactRevision) before the changes up to it were recorded")
+            return
+        }
+        guard let first = response.events.first?.kv?.modRevision else { return }
+        let last = recording.file.last
+        if let reason = isComparing && first != last ? "revision \(last) is another now: it was restored" : recording.add(response.events) {
+            end = .gap(reason)
+            return
+        }
+        (isComparing, lastEvent) = (false, Clock.now)
+        for event in response.events {
+            guard let row = event.kv, row.lease != 0, recording.openLeases.count < Self.openLeasesMax, recentLeases.insert(row.lease).inserted,
+                recording.openLeases[row.lease] == nil
+            else { continue }
+            recording.openLeases[row.lease] = row.modRevision
+            unaskedLeases.append(row.lease)
+        }
+        confirm(recording)
+        if queue.with({ $0.bytes }) > ChangeQueue.bytesMax { end = .full }
+    }
+}

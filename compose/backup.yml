@@ -10,6 +10,10 @@
 # They are kept in a volume of this machine, which `make down VOLUMES=1` leaves alone, or in the folder ETCD_BACKUP_FOLDER, which user 65532 must be
 # able to write. Better is another machine:
 # ETCD_BACKUP_TO=s3://bucket/prefix, with ETCD_BACKUP_S3_ENDPOINT for a storage that is not Amazon's, and the usual AWS_… variables.
+#
+# ETCD_BACKUP_CONTINUOUS=true records all changes too. ETCD_BACKUP_ENCRYPT_TO=age1… encrypts; the service never gets the private key:
+#
+#   docker compose -f compose/static.yml run --rm -T backup etcd-backup fetch --identity - - < key.txt > restore.db
 services:
   backup:
     extends: {file: common.yml, service: program}
@@ -24,9 +28,13 @@ services:
       ETCD_BACKUP_KEEP_HOURLY: ${ETCD_BACKUP_KEEP_HOURLY:-24}
       ETCD_BACKUP_KEEP_DAILY: ${ETCD_BACKUP_KEEP_DAILY:-7}
       ETCD_BACKUP_KEEP_WEEKLY: ${ETCD_BACKUP_KEEP_WEEKLY:-4}
+      ETCD_BACKUP_CONTINUOUS: ${ETCD_BACKUP_CONTINUOUS:-false}
+      ETCD_BACKUP_KEEP_CHANGES: ${ETCD_BACKUP_KEEP_CHANGES:-24h}
+      ETCD_BACKUP_COMPRESS: ${ETCD_BACKUP_COMPRESS:-false}
       # Without a value here, these are taken from where this command runs, if they are set there.
       ETCD_BACKUP_S3_ENDPOINT:
       ETCD_BACKUP_CLUSTER:
+      ETCD_BACKUP_ENCRYPT_TO:
       ETCD_BACKUP_USER:
       ETCD_BACKUP_PASSWORD:
       AWS_ACCESS_KEY_ID:

@@ -137,8 +137,16 @@ class Containers:
 
     def fetch_backup(self, moment: str, file: str) -> None:
         """From where the service of compose/backup.yml keeps them, whether it runs or not."""
+        fetch = ["run", "--rm", "--no-deps", "-T", "backup", "etcd-backup", "fetch", "--at", moment, "-"]
+        identity = os.environ.get("ETCD_BACKUP_IDENTITY")
+        if identity and not os.access(identity, os.R_OK):
+            sys.exit("ETCD_BACKUP_IDENTITY names no file that can be read; it has to be the file with the private key")
         with open(file, "wb") as copy:
-            self.compose("run", "--rm", "--no-deps", "-T", "backup", "etcd-backup", "fetch", "--at", moment, "-", stdout=copy)
+            if identity:
+                # The container's user could not read the file.
+                self.compose(*fetch, "--identity", "-", input=pathlib.Path(identity).read_text(), stdout=copy)
+            else:
+                self.compose(*fetch, stdout=copy)
 
     # Snapshots
 

@@ -119,6 +119,12 @@ backup:
   keepHourly: 24
   keepDaily: 7
   keepWeekly: 4
+  # Records all changes between the snapshots, and keeps those of so long.
+  continuous: false
+  keepChanges: 24h
+  compress: false
+  # Public keys of age (age1...).
+  encryptTo: []
   persistence:
     existingClaim: ""
     storageClass: ""
@@ -145,6 +151,8 @@ startFromSnapshot:
   # Which backup: the newest by that date, and of the cluster with that id.
   at: ""
   cluster: ""
+  # For encrypted backups: a Secret with the private key of age under the name "identity".
+  identitySecret: ""
   # Is added to the revision, and the earlier ones count as compacted, so that watchers list anew.
   bumpRevision: 0
 

@@ -36,6 +36,16 @@ spec:
             - {name: ETCD_BACKUP_KEEP_HOURLY, value: "{{ int $backup.keepHourly }}"}
             - {name: ETCD_BACKUP_KEEP_DAILY, value: "{{ int $backup.keepDaily }}"}
             - {name: ETCD_BACKUP_KEEP_WEEKLY, value: "{{ int $backup.keepWeekly }}"}
+            {{- if $backup.continuous }}
+            - {name: ETCD_BACKUP_CONTINUOUS, value: "true"}
+            - {name: ETCD_BACKUP_KEEP_CHANGES, value: {{ $backup.keepChanges | default "24h" | quote }}}
+            {{- end }}
+            {{- if $backup.compress }}
+            - {name: ETCD_BACKUP_COMPRESS, value: "true"}
+            {{- end }}
+            {{- with $backup.encryptTo }}
+            - {name: ETCD_BACKUP_ENCRYPT_TO, value: {{ join "," . | quote }}}
+            {{- end }}
             {{- include "etcd-swift.clientEnv" (list . "ETCD_BACKUP") | indent 12 }}
           {{- include "etcd-swift.backupPlaceEnv" . | indent 10 }}
           ports:

@@ -47,7 +47,10 @@ spec:
             - {{ printf "--%s=%s" $flag . | replace "$" "$$" | toJson }}
             {{- end }}
             {{- end }}
-            {{- if not (or $source.at $source.cluster) }} []{{ end }}
+            {{- if $source.identitySecret }}
+            - --identity=/etc/etcd/identity/identity
+            {{- end }}
+            {{- if not (or $source.at $source.cluster $source.identitySecret) }} []{{ end }}
           env:
           {{- include "etcd-swift.backupPlaceEnv" . | indent 10 }}
           resources: {{ .Values.backup.resources | default dict | toJson }}
@@ -55,6 +58,9 @@ spec:
             - {name: tmp, mountPath: /tmp}
             {{- if $claim }}
             - {name: source, mountPath: /backup}
+            {{- end }}
+            {{- if $source.identitySecret }}
+            - {name: identity, mountPath: /etc/etcd/identity, readOnly: true}
             {{- end }}
       {{- end }}
       containers:
@@ -73,6 +79,9 @@ spec:
             - --bump-revision={{ int64 . }}
             - --mark-compacted
             {{- end }}
+            {{- if and $source.existingClaim $source.identitySecret }}
+            - --identity=/etc/etcd/identity/identity
+            {{- end }}
           env:
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
           resources: {{ .Values.resources | default dict | toJson }}
@@ -81,10 +90,16 @@ spec:
             - {name: tmp, mountPath: /tmp}
             {{- if $source.existingClaim }}
             - {name: source, mountPath: /snapshot, readOnly: true}
+            {{- if $source.identitySecret }}
+            - {name: identity, mountPath: /etc/etcd/identity, readOnly: true}
+            {{- end }}
             {{- end }}
       volumes:
         - {name: data, persistentVolumeClaim: {claimName: data-{{ $first }}}}
         - {name: tmp, emptyDir: {}}
+        {{- with $source.identitySecret }}
+        - {name: identity, secret: {secretName: {{ quote . }}}}
+        {{- end }}
         {{- with $claim }}
         - {name: source, persistentVolumeClaim: {claimName: {{ quote . }}}}
         {{- end }}

@@ -57,7 +57,7 @@ package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
     /// `0.0.0.0` or `::`.
     package var isWildcard: Bool { isTCP && hostBytes.allSatisfy { $0 == 0 } }
 
-    var isLoopback: Bool { hostBytes.count == 4 ? hostBytes[0] == 127 : hostBytes == SocketAddress.loopbackIPv6(port: 0).hostBytes }
+    package var isLoopback: Bool { hostBytes.count == 4 ? hostBytes[0] == 127 : hostBytes == SocketAddress.loopbackIPv6(port: 0).hostBytes }
 
     package var description: String {
         switch self {

@@ -114,8 +114,10 @@ package final class TLSCredentials: Sendable {
 
 extension Dialer {
     /// Opens connections with TLS where the user asked for it, and plain ones elsewhere. `application` is the protocol to agree on with
-    /// the server (ALPN); nil for HTTP/1.1, as etcd's members do it among each other.
-    package static func secure(_ credentials: TLSCredentials, application: String?) -> Dialer {
+    /// the server (ALPN); nil for HTTP/1.1, as etcd's members do it among each other. `onCertificates` gets what each server shows, trusted or not.
+    package static func secure(
+        _ credentials: TLSCredentials, application: String?, onCertificates: (@Sendable ([CertificateSummary]) -> Void)? = nil
+    ) -> Dialer {
         Dialer { target, loop throws(SystemError) in
             guard target.isSecure else { return try Dialer.plain.connect(to: target, on: loop) }
             let context: TLSContext
@@ -123,6 +125,7 @@ extension Dialer {
             let descriptor = try Socket.connect(to: target.address, from: target.source)
             do throws(SystemError) {
                 let layer = try TLSLayer(connecting: descriptor, to: target.host, application: application, context, loop: loop)
+                layer.onCertificates = onCertificates
                 return ByteStream(descriptor, layer: layer, loop: loop)
             } catch {
                 close(descriptor)

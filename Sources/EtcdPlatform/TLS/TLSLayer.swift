@@ -42,6 +42,8 @@ package final class TLSLayer: ByteStreamLayer {
     private var callAgain: () -> Void = {}
     /// Is kept until the end, because it must not be released while it calls.
     private var addressCheck: ClientAddressCheck?
+    /// Gets the other side's certificates before they are judged.
+    var onCertificates: (([CertificateSummary]) -> Void)?
 
     /// The server's side of an accepted connection.
     package convenience init(accepted descriptor: Int32, _ context: TLSContext, loop: EventLoop) throws(SystemError) {
@@ -282,6 +284,7 @@ package final class TLSLayer: ByteStreamLayer {
 
     /// Returns OpenSSL's number for the fault.
     private func judge(sent: OpaquePointer) -> Int32 {
+        onCertificates?(unsafe CertificateSummary.all(sent: sent))
         guard context.settings.verifiesPeer else { return X509_V_OK }
         do throws(CertificateFault) { accepted = try unsafe context.verify(sent: sent, host: host) } catch {
             refusal = "tls: \(error)"

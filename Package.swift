@@ -151,7 +151,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
     ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
     ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "BackupService", "TestSupport"]),
-    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "CommandLine", "EtcdctlCommands"]),
+    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdctlCommands"]),
     (
         "MemberTests",
         [

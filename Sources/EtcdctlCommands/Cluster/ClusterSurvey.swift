@@ -144,13 +144,7 @@ final class ClusterSurvey {
     // MARK: Failures
 
     /// Why the last attempt to connect has failed. Calls would wait for the next attempt; the survey does not.
-    private func connectionError(_ endpoint: Endpoint) -> String? {
-        let channel = client.channel(to: endpoint)
-        guard !channel.hasMember, let prefix = channel.unavailableText.firstRange(of: "last connection error: ") else { return nil }
-        let text = channel.unavailableText[prefix.upperBound...]
-        let wrapping = ["connection error: desc = \"", "transport: ", "Error while dialing "]
-        return String(wrapping.reduce(text) { $0.trimmingPrefix($1) }.prefix { $0 != "\"" })
-    }
+    private func connectionError(_ endpoint: Endpoint) -> String? { client.channel(to: endpoint).connectionError }
 
     /// Why a member has given no status at its address.
     private func failure(_ endpoint: Endpoint) -> String {
@@ -177,5 +171,14 @@ final class ClusterSurvey {
         // Nothing but the login uses the client's own channel.
         guard client.channel.hasMember, client.channel.login.token == nil else { return nil }
         return ExitError(ExitError.Status.error, "cannot sign in within \(patience.text): a login needs a quorum, so the cluster may have none")
+    }
+}
+
+extension Channel {
+    /// Why the last attempt to connect has failed, without gRPC's wrapping. Nil while there is a connection.
+    var connectionError: String? {
+        guard !hasMember, let prefix = unavailableText.firstRange(of: "last connection error: ") else { return nil }
+        let wrapping = ["connection error: desc = \"", "transport: ", "Error while dialing "]
+        return String(wrapping.reduce(unavailableText[prefix.upperBound...]) { $0.trimmingPrefix($1) }.prefix { $0 != "\"" })
     }
 }

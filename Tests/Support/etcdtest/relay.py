@@ -7,6 +7,7 @@ import random
 import socket
 import threading
 import time
+from collections.abc import Callable
 
 from .server import free_port
 
@@ -52,6 +53,8 @@ class _Connection:
             while data := source.recv(1 << 16):
                 if source is self.caller:
                     self._look_at(data)
+                elif self.relay.rewrite:
+                    data = self.relay.rewrite(data)
                 if source not in self.muted:
                     under_way.put((self.relay.arrival(), data))
         under_way.put((self.relay.arrival(), b""))
@@ -81,6 +84,8 @@ class Relay:
         self.target, self.port = target, port or free_port()
         self.delay = self.jitter = 0.0
         self.trap: Trap | None = None
+        # Changes each piece of the server's answers.
+        self.rewrite: Callable[[bytes], bytes] | None = None
         self._connections: set[_Connection] = set()
         self.listen()
 

@@ -1,0 +1,161 @@
+import CommandLine
+import EtcdBase
+import EtcdWire
+
+/// The rules about the quorum, and about members that are down, cut off or behind.
+extension Diagnosis {
+    /// A member lags if it has not applied what the leader had committed this long before.
+    private static let lagSecondsMax = 2.0
+
+    mutating func checkAvailability() {
+        let silent = facts.members.filter { member in !answering.contains { $0.id == member.id } }
+        guard hasQuorum else { return reportNoQuorum(silent) }
+        var down: [Member] = []
+        for member in silent where judgeSilent(member) { down.append(member) }
+        for member in answering { checkProgress(member) }
+        failed.formUnion(down.map(\.id))
+        let working = voters.count { !failed.contains($0.id) }
+        let quorum = voters.count / 2 + 1
+        let count = "\(working) of \(voters.count) voters work, and a quorum needs \(quorum): the next failure stops all writes"
+        let isLast = working <= quorum && voters.count > 1
+        for member in down where !(isLast && member.votes) { suspect(absence(.memberDown, .warning, [member], "")) }
+        if isLast { reportNoTolerance(down.filter(\.votes), count) }
+    }
+
+    /// A linearizable read proves it. If the caller may not read, the members' word has to do.
+    private var hasQuorum: Bool {
+        facts.members.contains { member in
+            guard member.status?.leader != 0 else { return false }
+            if let read = member.reads.last { return read.at >= facts.seconds - 2 * Self.silenceSeconds }
+            return member.votes && member.failures[.read] != nil && member.status != nil
+        }
+    }
+
+    private mutating func reportNoQuorum(_ silent: [Member]) {
+        wantsMoreTime = true
+        for member in silent { omitAll(for: member, silence(of: member)) }
+        omit(.lag, for: nil, "there is no quorum")
+        let present = answering.count(where: \.votes)
+        let quorum = voters.count / 2 + 1
+        let effect = "no member has answered a linearizable read; \(present) of \(voters.count) voters answer, and a quorum needs \(quorum)"
+        if present >= quorum, let cause = findings.firstIndex(where: { !failed.isDisjoint(with: $0.members) }) {
+            return findings[cause].evidence += "; there is no quorum: " + effect
+        }
+        let missing = silent.filter(\.votes)
+        let cure =
+            missing.isEmpty
+            ? "The voters run but do not agree. Check the peer ports between them, their peer certificates, and whether their disks answer."
+            : "Start the missing members with their data; if they run, check their peer ports and certificates. No acknowledged write is lost "
+                + "that way. Force a new cluster only if a majority can never come back."
+        let evidence = effect + missing.map { "; \($0.label): \(silence(of: $0))" }.joined()
+        let commands = missing.map { "systemctl start etcd  # on \($0.label)" } + ["etcdctl cluster status"]
+        findings.append(
+            Finding(.noQuorum, .critical, missing.map(\.id), evidence, cure: cure + " See docs/recovery.md, \"No leader\".", commands: commands))
+    }
+
+    private mutating func reportNoTolerance(_ down: [Member], _ count: String) {
+        if !down.isEmpty { return suspect(absence(.noTolerance, .critical, down, count + "; ")) }
+        let lost = failed.filter { id in voters.contains { $0.id == id } }
+        guard let cause = findings.firstIndex(where: { !lost.isDisjoint(with: $0.members) }) else {
+            let cure = "Add a third voter: two tolerate no more failures than one. See docs/cluster.md, \"Add a member\"."
+            return findings.append(Finding(.noTolerance, .warning, [], count, cure: cure))
+        }
+        findings[cause].severity = .critical
+        findings[cause].evidence += "; no tolerance is left: " + count
+    }
+
+    // MARK: Members that do not answer
+
+    /// Whether the member is down, as opposed to out of the caller's reach or shut out by a certificate.
+    private mutating func judgeSilent(_ member: Member) -> Bool {
+        let isHeard = isHeardByPeers(member)
+        let reason = isHeard == true ? "its peers hear it, but it is out of reach from here: " + silence(of: member) : silence(of: member)
+        omitAll(for: member, reason)
+        guard let isHeard else {
+            omit(.availability, for: member.id, reason)
+            wantsMoreTime = true
+            return false
+        }
+        guard !isHeard, has(.certificateExpired, for: member.id) else { return !isHeard }
+        failed.insert(member.id)
+        return false
+    }
+
+    private mutating func omitAll(for member: Member, _ reason: String) {
+        omit(.disk, .link, .lag, .space, .hashes, .watchers, .clock, .version, for: member.id, reason)
+    }
+
+    /// Nil if nothing tells.
+    private mutating func isHeardByPeers(_ member: Member) -> Bool? {
+        if Self.hasNotStarted(member) { return false }
+        // A follower answers every heartbeat, and a leader sends them. The connection to a frozen member stays open for seconds.
+        let witnesses = leader.map { [$0] } ?? answering
+        var isCounted = false
+        for witness in witnesses where witness.status?.leader == witness.id || witness.status?.leader == member.id {
+            let recent = witness.scrapes.filter { $0.at >= facts.seconds - Self.silenceSeconds }.map { $0.value[.receivedBytes, "From", member.id] }
+            guard recent.count > 1 else { continue }
+            if recent.first != recent.last { return true }
+            isCounted = true
+        }
+        if isCounted { return false }
+        wantsMoreTime = true
+        if answering.contains(where: { $0.status?.leader == member.id }) { return true }
+        let pages = answering.compactMap(\.metrics)
+        return pages.isEmpty ? nil : pages.contains { $0[.activePeers, "Remote", member.id] ?? 0 > 0 }
+    }
+
+    private static func hasNotStarted(_ member: Member) -> Bool { member.listed.name.isEmpty && member.listed.clientURLs.isEmpty }
+
+    private func silence(of member: Member) -> String {
+        Self.hasNotStarted(member) ? "it was added and has not started" : member.failures[.status] ?? "no answer"
+    }
+
+    private func absence(_ name: Finding.Name, _ severity: Finding.Severity, _ members: [Member], _ lead: String) -> Finding {
+        let evidence = members.map { "\($0.label) is down, and its peers have not heard it (\(silence(of: $0)))" }.joined(separator: "; ")
+        let cure =
+            "Start it with its data; if it runs, check whether it is frozen or cut off. If it cannot come back, remove it and add a new member "
+            + "(docs/recovery.md, \"Replace a member\"). \(Advice.keepData)."
+        return Finding(
+            name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.map { "systemctl start etcd  # on \($0.label)" })
+    }
+
+    // MARK: Members that answer
+
+    private mutating func checkProgress(_ member: Member) {
+        let behind = lag(of: member)
+        let hasLeader = member.status?.leader != 0
+        if hasLeader, behind == nil, leader == nil { omit(.lag, for: member.id, "the leader is out of reach from here") }
+        if let behind, behind.seconds > Self.lagSecondsMax / 8 { wantsMoreTime = true }
+        guard !hasLeader || behind?.seconds ?? 0 >= Self.lagSecondsMax else { return }
+        failed.insert(member.id)
+        guard !has(.slowDisk, .slowLink, .certificateExpired, for: member.id) else { return }
+        let distance = behind.map { "it lags \($0.entries) entries and at least \(Self.time($0.seconds)) behind the leader" }
+        guard hasLeader else {
+            let evidence = "it knows no leader, although the others have one" + (distance.map { "; " + $0 } ?? "")
+            return suspect(Finding(.memberCutOff, .warning, [member.id], evidence, cure: cure(forBehind: member), commands: Self.logOf(member)))
+        }
+        suspect(Finding(.memberLagging, .warning, [member.id], distance ?? "", cure: cure(forBehind: member), commands: Self.logOf(member)))
+    }
+
+    /// Compares with the leader's earlier samples only, so that load alone makes nobody look behind. Nil: it is not behind.
+    private func lag(of member: Member) -> (entries: UInt64, seconds: Double)? {
+        guard let last = member.states.last, let leader else { return nil }
+        let missed = leader.states.filter { $0.at <= last.at && $0.value.raftIndex > last.value.raftAppliedIndex }
+        guard let first = missed.first, let newest = missed.last else { return nil }
+        return (newest.value.raftIndex - last.value.raftAppliedIndex, last.at - first.at)
+    }
+
+    private func cure(forBehind member: Member) -> String {
+        if member.metrics?[.databaseLost] == 1 {
+            return "It has lost its database and waits for the leader's. Check its disk. See docs/recovery.md, \"The database file is damaged\"."
+        }
+        if member.metrics?[.otherOrigins] ?? 0 > 0 {
+            return "It began with other data than its peers. See docs/recovery.md, \"Members were restored differently\"."
+        }
+        let urls = member.listed.peerURLs.joined(separator: ", ")
+        return "Check the way between its peers and \(urls) in both directions, its peer certificate, and whether its disk or processor is "
+            + "saturated. It catches up by itself once the cause is gone; its log names what fails."
+    }
+
+    private static func logOf(_ member: Member) -> [String] { ["journalctl -u etcd  # on \(member.label)"] }
+}

@@ -1,0 +1,94 @@
+import CommandLine
+import EtcdBase
+import EtcdWire
+
+/// Decides from `DoctorFacts` what is wrong with a cluster and what could not be checked. Does no I/O.
+///
+/// Causes are looked for before their effects: a member that lags because of its disk, its link or its certificate gets that finding alone.
+struct Diagnosis {
+    typealias Member = DoctorFacts.Member
+
+    /// The thresholds that flags change. docs/doctor.md gives the source of each.
+    struct Limits {
+        var syncSeconds = 0.025
+        var roundTripSeconds = 0.1
+        var certificateSeconds = 14.0 * 86_400
+        var watchers = 10_000.0
+    }
+
+    /// A member that has not answered for this long at the end of the observation counts as silent.
+    static let silenceSeconds = 3.0
+
+    let facts: DoctorFacts
+    let limits: Limits
+    /// The members that have given their state, and still answer.
+    let answering: [Member]
+    var findings: [Finding] = []
+    private(set) var omitted: [OmittedChecks] = []
+    /// Something may be a passing disturbance, or has too few samples yet: a longer observation would tell.
+    var wantsMoreTime = false
+    /// Voters that cannot help to commit an entry in time.
+    var failed: Set<UInt64> = []
+
+    init(_ facts: DoctorFacts, limits: Limits = Limits()) {
+        self.facts = facts
+        self.limits = limits
+        answering = facts.members.filter { $0.status != nil && ($0.answeredAt ?? 0) >= facts.seconds - Self.silenceSeconds }
+        checkCertificates()
+        guard !facts.members.isEmpty else { return }
+        checkDisks()
+        checkLinks()
+        checkAvailability()
+        checkHashes()
+        checkSpace()
+        checkWatchers()
+        checkClocks()
+        checkVersions()
+        checkAccess()
+        findings = findings.filter { $0.severity == .critical } + findings.filter { $0.severity == .warning }
+    }
+
+    var voters: [Member] { facts.members.filter(\.votes) }
+    /// The one of the newest term, if it answers.
+    var leader: Member? { answering.filter { $0.status?.leader == $0.id }.max { $0.status?.raftTerm ?? 0 < $1.status?.raftTerm ?? 0 } }
+
+    func has(_ names: Finding.Name..., for member: UInt64) -> Bool { findings.contains { names.contains($0.name) && $0.members.contains(member) } }
+
+    /// For a finding that rests on timing, and so stands only after the longest observation.
+    mutating func suspect(_ finding: Finding) {
+        findings.append(finding)
+        wantsMoreTime = true
+    }
+
+    mutating func omit(_ checks: OmittedChecks.Check..., for member: UInt64?, _ reason: String) {
+        let members = member.map { [$0] } ?? []
+        guard let position = omitted.firstIndex(where: { $0.members == members && $0.reason == reason }) else {
+            return omitted.append(OmittedChecks(checks: checks, members: members, reason: reason))
+        }
+        omitted[position].checks += checks.filter { !omitted[position].checks.contains($0) }
+    }
+
+    /// The members whose metrics are known. For the others that answer, `check` is omitted.
+    mutating func scraped(for check: OmittedChecks.Check) -> [Member] {
+        for member in answering where member.scrapes.isEmpty {
+            omit(check, for: member.id, "no metrics: " + (member.failures[.metrics] ?? "no answer"))
+        }
+        return answering.filter { !$0.scrapes.isEmpty }
+    }
+
+    // MARK: Words
+
+    func labels(_ ids: [UInt64]) -> String { facts.members.filter { ids.contains($0.id) }.map(\.label).joined(separator: ", ") }
+
+    static func time(_ seconds: Double) -> String {
+        if seconds < 1 { return GoText.fixed(seconds * 1000, 0) + " ms" }
+        if seconds < 7200 { return GoText.fixed(seconds, seconds < 100 ? 1 : 0) + " s" }
+        return seconds < 172_800 ? GoText.fixed(seconds / 3600, 0) + " hours" : GoText.fixed(seconds / 86_400, 0) + " days"
+    }
+
+    static func size(_ bytes: Int64) -> String { GoText.size(UInt64(max(0, bytes))) }
+    static func count(_ value: Double) -> String { GoText.fixed(value, 0) }
+
+    /// The lower one of two in the middle, so that one outlier among two samples does not count.
+    static func median(_ values: [Double]) -> Double { values.isEmpty ? 0 : values.sorted()[(values.count - 1) / 2] }
+}

@@ -1,0 +1,74 @@
+import CommandLine
+import EtcdBase
+import EtcdWire
+
+/// `etcdctl doctor`: its flags, its exit status and its report.
+enum DoctorCommand {
+    static var command: Command {
+        Command(
+            "doctor", "Find what is wrong with a cluster, and say how to cure it",
+            text: """
+                Finds all members from one endpoint, and checks the quorum, disks, links, lag, space, hashes, certificates, watchers, clocks,
+                versions and access. It changes no data and shows no keys or values. It names the checks that it could not make.
+                The exit status is 0 without a finding, 1 with one, and 2 if the cluster could not be examined.
+                """,
+            examples: """
+                etcdctl doctor
+                etcdctl doctor --ignore=open-cluster,mixed-versions -w json
+                """,
+            flags: [
+                .duration("observe", default: "5s", "how long to observe the members; in doubt, up to --command-timeout longer"),
+                .string("ignore", "names of findings to leave out, separated by commas"),
+                .duration("slow-disk", default: "25ms", "time of a sync above which a disk is slow"),
+                .duration("slow-link", default: "100ms", "round trip between two members above which their link is slow"),
+                .int("certificate-days", default: 14, "report certificates that expire within so many days"),
+                .int("max-watchers", default: 10_000, "watchers on one member that count as a leak"),
+            ]
+        ) { invocation throws(ExitError) in try run(CommandContext(invocation)) }
+    }
+
+    private static func run(_ context: CommandContext) throws(ExitError) {
+        let (limits, ignored) = (try limits(context.invocation), try ignored(context.text("ignore")))
+        let time = context.invocation.duration("observe")
+        guard time >= .milliseconds(500), time <= .seconds(3600) else { throw .arguments("--observe is \(time.text); give between 500ms and 1h") }
+        let examination = try Examination(context)
+        guard context.output.format == .simple || context.output.format == .table || context.output.format == .json else {
+            throw context.output.unsupported
+        }
+        let facts = try examination.run(for: time) { Diagnosis($0, limits: limits).wantsMoreTime }
+        var diagnosis = Diagnosis(facts, limits: limits)
+        diagnosis.findings.removeAll { ignored.contains($0.name) }
+        let failure = "no endpoint lists the members: " + examination.listFailure
+        if facts.members.isEmpty {
+            // An expired certificate is the one cause that can be seen without an answer.
+            guard diagnosis.findings.contains(where: { $0.name == .certificateExpired }) else {
+                throw ExitError(ExitError.Status.badConnection, DoctorReport.printable(failure))
+            }
+            for check in OmittedChecks.Check.allCases where check != .certificates { diagnosis.omit(check, for: nil, failure) }
+        }
+        let report = DoctorReport(diagnosis: diagnosis)
+        try context.output.print(simple: { report.text }, fields: { "" }, table: { report.table }, json: { report.json })
+        try StandardStreams.checkOutput()
+        if !diagnosis.findings.isEmpty { throw .status(ExitError.Status.error) }
+    }
+
+    private static func limits(_ flags: Invocation) throws(ExitError) -> Diagnosis.Limits {
+        func positive(_ name: String, _ value: Double) throws(ExitError) -> Double {
+            guard value > 0 else { throw .arguments("--\(name) is \(flags.printed(name)); it must be above 0. To leave out a finding, use --ignore") }
+            return value
+        }
+        return Diagnosis.Limits(
+            syncSeconds: try positive("slow-disk", flags.seconds("slow-disk")),
+            roundTripSeconds: try positive("slow-link", flags.seconds("slow-link")),
+            certificateSeconds: try positive("certificate-days", Double(flags.int("certificate-days"))) * 86_400,
+            watchers: try positive("max-watchers", Double(flags.int("max-watchers"))))
+    }
+
+    private static func ignored(_ list: String) throws(ExitError) -> [Finding.Name] {
+        try list.split { $0 == "," || $0 == " " }.map { word throws(ExitError) in
+            if let name = Finding.Name(rawValue: String(word)) { return name }
+            let names = Finding.Name.allCases.map(\.rawValue).joined(separator: ", ")
+            throw .arguments("--ignore has \(GoText.quote(String(word))), which is no finding; the names are \(names)")
+        }
+    }
+}

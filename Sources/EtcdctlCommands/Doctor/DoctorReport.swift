@@ -1,0 +1,118 @@
+import CommandLine
+import EtcdWire
+
+/// A `Diagnosis` as text for people and as JSON for programs.
+struct DoctorReport {
+    let diagnosis: Diagnosis
+
+    private static let columns = 120
+
+    var text: String {
+        var blocks = diagnosis.findings.map { finding in
+            let title = "\(finding.severity.rawValue.uppercased()) \(finding.name.rawValue)" + suffix(finding.members)
+            let commands = finding.commands.map { "            \(Self.printable($0))\n" }.joined()
+            return Self.printable(title) + "\n" + Self.wrapped("  evidence: ", finding.evidence) + Self.wrapped("  cure:     ", finding.cure)
+                + commands
+        }
+        let lines = omissions.map { Self.wrapped("  ", "\($0.checks.map(\.rawValue).joined(separator: ", "))\(suffix($0.members)): \($0.reason)") }
+        if !lines.isEmpty { blocks.append("Not checked:\n" + lines.joined()) }
+        return (blocks + [summary + "\n"]).joined(separator: "\n")
+    }
+
+    var table: TextTable {
+        let found = diagnosis.findings.map {
+            [$0.severity.rawValue, $0.name.rawValue, diagnosis.labels($0.members), $0.evidence, ([$0.cure] + $0.commands).joined(separator: " $ ")]
+        }
+        let omitted = omissions.map {
+            ["not checked", $0.checks.map(\.rawValue).joined(separator: ", "), diagnosis.labels($0.members), $0.reason, ""]
+        }
+        return Output.table(["severity", "finding", "members", "evidence", "cure"], (found + omitted).map { $0.map(Self.printable) })
+    }
+
+    var json: [UInt8] {
+        Output.json { json in
+            json.open()
+            json.field("cluster_id", always: diagnosis.facts.clusterID)
+            write(diagnosis.facts.members.map(\.id), &json)
+            Self.list("findings", diagnosis.findings, &json) { finding, json in
+                json.field("name", always: finding.name.rawValue)
+                json.field("severity", always: finding.severity.rawValue)
+                write(finding.members, &json)
+                json.field("evidence", always: finding.evidence)
+                json.field("cure", always: finding.cure)
+                Self.list("commands", texts: finding.commands, &json)
+            }
+            Self.list("not_checked", omissions, &json) { omission, json in
+                Self.list("checks", texts: omission.checks.map(\.rawValue), &json)
+                write(omission.members, &json)
+                json.field("reason", always: omission.reason)
+            }
+            json.close()
+        }
+    }
+
+    /// Members for which the same checks were omitted for the same reason share a line.
+    private var omissions: [OmittedChecks] {
+        var joined: [OmittedChecks] = []
+        for next in diagnosis.omitted {
+            if let position = joined.firstIndex(where: { $0.checks == next.checks && $0.reason == next.reason }) {
+                joined[position].members += next.members
+            } else {
+                joined.append(next)
+            }
+        }
+        return joined
+    }
+
+    private var summary: String {
+        func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
+        let members = diagnosis.facts.members.count
+        let examined = diagnosis.answering.count == members ? count(members, "member") : "\(diagnosis.answering.count) of \(count(members, "member"))"
+        return (diagnosis.findings.isEmpty ? "No findings" : count(diagnosis.findings.count, "finding")) + "; \(examined) examined."
+    }
+
+    private func suffix(_ members: [UInt64]) -> String { members.isEmpty ? "" : " (\(diagnosis.labels(members)))" }
+
+    private func write(_ members: [UInt64], _ json: inout JSONWriter) {
+        Self.list("members", diagnosis.facts.members.filter { members.contains($0.id) }, &json) { member, json in
+            json.field("id", always: member.id)
+            json.field("name", always: member.listed.name)
+        }
+    }
+
+    private static func list<Row>(_ name: String, _ rows: [Row], _ json: inout JSONWriter, _ write: (Row, inout JSONWriter) -> Void) {
+        json.name(name)
+        json.openList()
+        for row in rows {
+            json.open()
+            write(row, &json)
+            json.close()
+        }
+        json.closeList()
+    }
+
+    private static func list(_ name: String, texts: [String], _ json: inout JSONWriter) {
+        json.name(name)
+        json.openList()
+        for text in texts { json.value(text) }
+        json.closeList()
+    }
+
+    /// Names of members, subjects of certificates and servers' errors must not control a terminal.
+    static func printable(_ text: String) -> String {
+        text.unicodeScalars.map { GoText.isPrintable($0) ? String($0) : String(GoText.quote(String($0)).dropFirst().dropLast()) }.joined()
+    }
+
+    private static func wrapped(_ lead: String, _ text: String) -> String {
+        var lines = [lead]
+        let indent = String(repeating: " ", count: max(4, lead.count))
+        for (number, word) in printable(text).split(separator: " ").enumerated() {
+            if number > 0, lines[lines.count - 1].count + word.count >= columns {
+                lines.append(indent + word)
+            } else {
+                lines[lines.count - 1] += (number > 0 ? " " : "") + word
+            }
+        }
+        return lines.joined(separator: "\n") + "\n"
+    }
+}

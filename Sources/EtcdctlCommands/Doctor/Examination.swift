@@ -1,0 +1,326 @@
+import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+
+/// Gathers `DoctorFacts` with requests that every etcd has and that change nothing. Decides whom to ask, how often and for how long, and
+/// leaves the judgement to `Diagnosis`. The client's thread.
+///
+/// Each address is asked at its own pace, so that a frozen member holds up no other. Answers are filed under the member id that they carry,
+/// because an address may lead to any member, or through a proxy to each in turn.
+final class Examination {
+    /// What is known of one address.
+    final class Address {
+        let endpoint: Endpoint
+        let url: TransportURL?
+        /// Those that have answered here.
+        var members: Set<UInt64> = []
+        var failures: [DoctorFacts.Question: String] = [:]
+        var clock: DoctorFacts.ClockOffset?
+        var isOfOtherCluster = false
+
+        init(_ endpoint: Endpoint, isTLS: Bool) {
+            self.endpoint = endpoint
+            url = try? TransportURL((isTLS ? "https://" : "http://") + endpoint.authority)
+        }
+    }
+
+    /// Something that is done again and again, but not twice at a time.
+    private final class Routine {
+        let pause: Interval
+        let run: (_ done: @escaping () -> Void) -> Void
+        var dueAt = Instant(nanoseconds: .min)
+
+        init(_ pause: Interval, _ run: @escaping (_ done: @escaping () -> Void) -> Void) {
+            self.pause = pause
+            self.run = run
+        }
+    }
+
+    let client: EtcdClient
+    /// For each answer.
+    let patience: Interval
+    var facts = DoctorFacts()
+    private(set) var addresses: [Address] = []
+    private let given: [Endpoint]
+    private let http: PooledHTTPClient
+    private let listeners: ListenerCheck
+    private var routines: [Routine] = []
+    private var began = Clock.now
+    private var isObserving = false
+    /// A wrong password, or endpoints of two clusters.
+    private var mistake: ExitError?
+
+    /// How often each member is asked in the shortest observation.
+    private static let samples: Int64 = 10
+    private static let tick = Interval.milliseconds(20)
+
+    init(_ context: CommandContext) throws(ExitError) {
+        client = try context.client()
+        // The report names each failure once.
+        if !context.bool("debug") { client.channel.onAttemptFailed = nil }
+        patience = context.invocation.duration("command-timeout")
+        given = context.endpoints
+        do throws(ClientError) {
+            var dialer = try client.configuration.security.makeDialer(application: nil)
+            if !context.text("discovery-srv").isEmpty, !context.bool("insecure-discovery") {
+                dialer = dialer.expecting(context.text("discovery-srv"))
+            }
+            http = PooledHTTPClient(client.loop, dialer: dialer)
+        } catch { throw .arguments(error.description) }
+        listeners = ListenerCheck(client.loop, patience: patience)
+        facts.identity = Self.file("cert", context)
+        facts.authorities = Self.file("cacert", context)
+        facts.isInContainer = ["/.dockerenv", "/run/.containerenv"].contains { Files.stamp($0) != nil }
+    }
+
+    private static func file(_ flag: String, _ context: CommandContext) -> DoctorFacts.File? {
+        (try? CertificateSummary.all(inFile: context.text(flag))).map { .init(flag: "--" + flag, path: context.text(flag), certificates: $0) }
+    }
+
+    /// Observes for `least`, and for up to `patience` more while `isInDoubt`. Without a member list, the facts hold only certificates.
+    func run(for least: Interval, isInDoubt: (DoctorFacts) -> Bool) throws(ExitError) -> DoctorFacts {
+        for endpoint in given { add(endpoint) }
+        listMembers()
+        if let mistake { throw mistake }
+        for url in facts.members.flatMap(\.listed.clientURLs) { add(Endpoint(url)) }
+        for address in addresses { listeners.check(client: address.endpoint, at: address.url, of: advertiser(address), clusterID: facts.clusterID) }
+        if facts.members.isEmpty {
+            wait(until: Clock.now + patience) { listeners.isDone }
+        } else {
+            observe(for: least, isInDoubt: isInDoubt)
+            if let mistake { throw mistake }
+            compareHashes()
+        }
+        collect()
+        return facts
+    }
+
+    /// Why there is no member list.
+    var listFailure: String { addresses.map { failure(.read, at: $0) }.joined(separator: "; ") }
+
+    private func add(_ endpoint: Endpoint) {
+        guard !addresses.contains(where: { $0.endpoint.place == endpoint.place }) else { return }
+        addresses.append(Address(endpoint, isTLS: endpoint.isTLS || endpoint.isIndifferentToTLS && client.configuration.security.isDefault))
+    }
+
+    private func advertiser(_ address: Address) -> UInt64? {
+        facts.members.first { $0.listed.clientURLs.contains { Endpoint($0).place == address.endpoint.place } }?.id
+    }
+
+    // MARK: The member list
+
+    /// Asks also without the user, whose login needs a quorum.
+    private func listMembers() {
+        var open: [ObjectIdentifier: Int] = [:]
+        var anonymous = client.configuration
+        (anonymous.user, anonymous.password, anonymous.token) = ("", "", nil)
+        var channels: [Channel] = []
+        for address in addresses {
+            anonymous.endpoints = [address.endpoint]
+            let own = client.configuration.user.isEmpty ? [] : [Channel(client.loop, anonymous)]
+            channels += own
+            for channel in own + [client.channel(to: address.endpoint)] {
+                open[ObjectIdentifier(address), default: 0] += 1
+                channel.onAttemptFailed = { [self] attempt, status in
+                    client.channel.onAttemptFailed?(attempt, status)
+                    guard status.message == GRPCError.notSupportedForLearner.text else { return }
+                    address.failures[.read] = "\(address.endpoint) is a learner, which does not list the members, so give a voter's address"
+                }
+                call(.memberList, Etcdserverpb.MemberListRequest(), .read, at: address, on: channel) {
+                    [self] (list: Etcdserverpb.MemberListResponse?) in
+                    open[ObjectIdentifier(address), default: 0] -= 1
+                    if let list { take(list, from: address) }
+                }
+            }
+        }
+        wait(until: Clock.now + patience) {
+            !facts.members.isEmpty || addresses.allSatisfy { open[ObjectIdentifier($0)] == 0 || connectionError($0) != nil }
+        }
+        for channel in channels { channel.close() }
+    }
+
+    private func take(_ list: Etcdserverpb.MemberListResponse, from address: Address) {
+        guard let header = list.header else {
+            return address.failures[.read] = "\(address.endpoint) is a proxy that lists itself instead of the members, so give a member's address"
+        }
+        guard facts.members.isEmpty else { return }
+        facts.clusterID = header.clusterID
+        facts.members = list.members.sorted { ($0.name, $0.id) < ($1.name, $1.id) }.map { DoctorFacts.Member(listed: $0) }
+    }
+
+    // MARK: The observation
+
+    private func observe(for least: Interval, isInDoubt: (DoctorFacts) -> Bool) {
+        began = Clock.now
+        isObserving = true
+        let pause = Interval.nanoseconds(least.nanoseconds / Self.samples)
+        for address in addresses {
+            // An address that no member advertises may be a proxy's, which has to be asked once for each member.
+            let pause = advertiser(address) == nil ? .nanoseconds(pause.nanoseconds / Int64(facts.members.count)) : pause
+            for ask in [scrape, askStatus, read] { routines.append(Routine(pause) { ask(address, $0) }) }
+        }
+        routines.append(Routine(pause, causeSyncs))
+        var bar = ProgressBar("observing")
+        var lookAt = began + least
+        let end = lookAt + patience
+        wait(until: end) {
+            bar.update(Int((Clock.now - began).milliseconds), of: Int((lookAt - began).milliseconds)) { Diagnosis.time(Double($0) / 1000) }
+            checkPeerPorts()
+            guard mistake == nil, Clock.now >= lookAt else { return mistake != nil }
+            lookAt = min(end, Clock.now + pause)
+            facts.seconds = (Clock.now - began).seconds
+            collect()
+            return listeners.isDone && !isInDoubt(facts)
+        }
+        bar.interrupt()
+        facts.seconds = (Clock.now - began).seconds
+        (routines, isObserving) = ([], false)
+    }
+
+    func wait(until deadline: Instant, _ isOver: () -> Bool) {
+        while Clock.now < deadline, !isOver() {
+            for routine in routines where routine.dueAt <= Clock.now {
+                let next = Clock.now + routine.pause
+                routine.dueAt = .distantFuture
+                routine.run { routine.dueAt = next }
+            }
+            client.loop.turn(until: min(deadline, Clock.now + Self.tick))
+        }
+    }
+
+    /// A loopback address is the member's own only if the member is on this machine.
+    private func checkPeerPorts() {
+        for member in facts.members where !listeners.hasCheckedPeerPorts(of: member.id) {
+            let urls = member.listed.peerURLs.compactMap { try? TransportURL($0) }
+            let isLocal = urls.contains { $0.isUnix || $0.host == "localhost" || SocketAddress(numericHost: $0.host, port: 0)?.isLoopback == true }
+            guard !isLocal || addresses.contains(where: { $0.members == [member.id] && advertiser($0) == member.id }) else { continue }
+            listeners.check(peers: urls, of: member.id)
+        }
+    }
+
+    private func askStatus(_ address: Address, _ done: @escaping () -> Void) {
+        let sent = Clock.now
+        call(.status, Etcdserverpb.StatusRequest(), .status, at: address) { [self] (status: Etcdserverpb.StatusResponse?) in
+            defer { done() }
+            guard isObserving, let status, let position = position(status.header, from: address) else { return }
+            facts.members[position].statusSeconds.append((Clock.now - sent).seconds)
+            facts.members[position].statuses.append(.init(at: (sent - began).seconds, value: status))
+        }
+    }
+
+    /// The linearizable member list is the read that needs no permission.
+    private func read(_ address: Address, _ done: @escaping () -> Void) {
+        let sent = Clock.now
+        call(.memberList, Etcdserverpb.MemberListRequest.with { $0.linearizable = true }, .read, at: address) {
+            [self] (list: Etcdserverpb.MemberListResponse?) in
+            defer { done() }
+            guard isObserving, let position = position(list?.header, from: address) else { return }
+            facts.members[position].reads.append(.init(at: (Clock.now - began).seconds, value: (Clock.now - sent).seconds))
+        }
+    }
+
+    private func scrape(_ address: Address, _ done: @escaping () -> Void) {
+        guard case .tcp = address.endpoint.place, let url = address.url else { return address.failures[.metrics] = "it is not a TCP address" }
+        var request = HTTP1ClientRequest("GET", "/metrics")
+        (request.deadline, request.lookupTimeout) = (patience, patience)
+        let (sent, sentByWall) = ((Clock.now - began).seconds, Clock.wallNanoseconds)
+        http.send(request, to: [url], bodyBytesMax: 32 << 20) { [self] result in
+            defer { done() }
+            switch result {
+            case .failure(let failure): address.failures[.metrics] = failure.reason
+            case .success(let response):
+                if let clock = DoctorFacts.ClockOffset(date: response.header("date"), sent: sentByWall) {
+                    address.clock = address.clock?.narrowed(by: clock) ?? clock
+                }
+                let metrics = ScrapedMetrics(page: response.body.span.array)
+                guard let position = facts.members.firstIndex(where: { $0.id == metrics.memberID }) else {
+                    return address.failures[.metrics] = "\(url.text)/metrics is no member's page (status \(response.status))"
+                }
+                address.members.insert(facts.members[position].id)
+                // Answers that come by two addresses may overtake each other.
+                guard isObserving, facts.members[position].scrapes.last?.at ?? -1 < sent else { return }
+                facts.members[position].scrapes.append(.init(at: (Clock.now - began).seconds, value: metrics))
+            }
+        }
+    }
+
+    /// The list of alarms is read through the log. So every member syncs and applies an entry, also in an idle cluster, and no data changes.
+    private func causeSyncs(_ done: @escaping () -> Void) {
+        let led = facts.members.filter { $0.status?.leader ?? 0 != 0 }
+        guard let member = led.first(where: { $0.status?.leader == $0.id }) ?? led.first(where: \.votes), let address = route(to: member.id) else {
+            facts.probeFailure = facts.members.contains { $0.status != nil } ? "there is no leader" : nil
+            return done()
+        }
+        let request = Etcdserverpb.AlarmRequest.with { $0.action = .get }
+        client.channel(to: address.endpoint).unary(.alarmList, request.encoded(), deadline: Clock.now + patience) { [self] outcome in
+            if case .failure(let status) = outcome { facts.probeFailure = refusal(status) } else { facts.probeFailure = nil }
+            done()
+        }
+    }
+
+    // MARK: Calls
+
+    /// The most direct address at which the member has answered.
+    func route(to member: UInt64) -> Address? { addresses.filter { $0.members.contains(member) }.min { $0.members.count < $1.members.count } }
+
+    /// That of the member that has answered, in `facts.members`.
+    func position(_ header: Etcdserverpb.ResponseHeader?, from address: Address) -> Int? {
+        guard let header else { return nil }
+        guard header.clusterID == facts.clusterID else {
+            address.isOfOtherCluster = true
+            guard given.contains(address.endpoint) else { return nil }
+            mistake = .arguments("the endpoints belong to different clusters: \(GoText.hex(facts.clusterID)), \(GoText.hex(header.clusterID))")
+            return nil
+        }
+        address.members.insert(header.memberID)
+        return facts.members.firstIndex { $0.id == header.memberID }
+    }
+
+    /// Notes a refusal as the address's failure for `question`.
+    func call<Response: WireMessage>(
+        _ method: GRPCMethod, _ request: some WireMessage, _ question: DoctorFacts.Question, at address: Address, on channel: Channel? = nil,
+        _ done: @escaping (Response?) -> Void
+    ) {
+        (channel ?? client.channel(to: address.endpoint)).unary(method, request.encoded(), deadline: Clock.now + patience) { [self] outcome in
+            switch outcome {
+            case .success(let bytes): done(try? Response(decoding: bytes))
+            case .failure(let status):
+                if let refusal = refusal(status) { address.failures[question] = refusal }
+                done(nil)
+            }
+        }
+    }
+
+    /// Nil if the call has only had no answer, or found no leader.
+    private func refusal(_ status: GRPCStatus) -> String? {
+        let error = ClientError(status: status)
+        if error.isRefusedLogin { mistake = error.exit }
+        if error.message.hasSuffix("user name is empty") { return "the cluster has authentication enabled, so give --user" }
+        if error.message.hasSuffix("permission denied") { return "permission denied: that needs the role root" }
+        return status.isPassing || status.code == GRPCCode.cancelled || error.message.hasPrefix("context ") ? nil : error.description
+    }
+
+    private func connectionError(_ address: Address) -> String? { client.channel(to: address.endpoint).connectionError }
+
+    private func failure(_ question: DoctorFacts.Question, at address: Address) -> String {
+        if address.isOfOtherCluster { return "another cluster answers at \(address.endpoint)" }
+        return address.failures[question] ?? "no answer from \(address.endpoint)" + (connectionError(address).map { ": " + $0 } ?? " in time")
+    }
+
+    /// Files what is known by address under the members.
+    private func collect() {
+        facts.now = Clock.wallNanoseconds / 1_000_000_000
+        let foreign = addresses.filter(\.isOfOtherCluster).map(\.endpoint.text)
+        facts.listeners = listeners.found.filter { !foreign.contains($0.url) }
+        for (position, member) in facts.members.enumerated() {
+            facts.members[position].clocks[.peerPort] = listeners.clocks[member.id]
+            guard let address = route(to: member.id) ?? addresses.first(where: { advertiser($0) == member.id }) else { continue }
+            if address.members == [member.id] { facts.members[position].clocks[.dateField] = address.clock }
+            facts.members[position].failures.merge(address.failures) { _, new in new }
+            facts.members[position].failures[.status] = failure(.status, at: address)
+        }
+    }
+}

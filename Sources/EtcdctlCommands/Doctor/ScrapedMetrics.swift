@@ -1,0 +1,87 @@
+/// The few series of a /metrics page that `etcdctl doctor` uses. Lines that cannot be read are left out.
+struct ScrapedMetrics {
+    /// All but those of `etcd_swift_` are the official etcd's too (metrics.tsv).
+    enum Name: String {
+        case id = "etcd_server_id"
+        case version = "etcd_server_version"
+        case hasLeader = "etcd_server_has_leader"
+        case isLeader = "etcd_server_is_leader"
+        case committed = "etcd_server_proposals_committed_total"
+        case applied = "etcd_server_proposals_applied_total"
+        case quota = "etcd_server_quota_backend_bytes"
+        case alarms = "etcd_debugging_server_alarms"
+        case size = "etcd_mvcc_db_total_size_in_bytes"
+        case sizeInUse = "etcd_mvcc_db_total_size_in_use_in_bytes"
+        case revision = "etcd_debugging_mvcc_current_revision"
+        case compactRevision = "etcd_debugging_mvcc_compact_revision"
+        case lastCompaction = "etcd_debugging_mvcc_db_compaction_last"
+        case keys = "etcd_debugging_mvcc_keys_total"
+        case watchers = "etcd_debugging_mvcc_watcher_total"
+        case slowWatchers = "etcd_debugging_mvcc_slow_watcher_total"
+        case syncSeconds = "etcd_disk_wal_fsync_duration_seconds_sum"
+        case syncs = "etcd_disk_wal_fsync_duration_seconds_count"
+        case commitSeconds = "etcd_disk_backend_commit_duration_seconds_sum"
+        case commits = "etcd_disk_backend_commit_duration_seconds_count"
+        case roundTripSeconds = "etcd_network_peer_round_trip_time_seconds_sum"
+        case roundTrips = "etcd_network_peer_round_trip_time_seconds_count"
+        case activePeers = "etcd_network_active_peers"
+        case receivedBytes = "etcd_network_peer_received_bytes_total"
+        case startTime = "process_start_time_seconds"
+        case diskStalled = "etcd_swift_disk_stalled"
+        case databaseLost = "etcd_swift_database_lost"
+        case otherOrigins = "etcd_swift_members_of_other_origin"
+        case clientWatches = "etcd_swift_client_watches"
+        case certificateExpiry = "etcd_swift_tls_certificate_expiry_seconds"
+    }
+
+    struct Series {
+        /// As written, without the braces.
+        var labels = ""
+        var value: Double
+
+        func label(_ name: String) -> String? {
+            let start = name + "=\""
+            return labels.split(separator: ",").first { $0.hasPrefix(start) }.map { String($0.dropFirst(start.count).prefix { $0 != "\"" }) }
+        }
+    }
+
+    /// Larger values are left out, so that each converts to an integer.
+    private static let valueMax = 9e18
+
+    var series: [Name: [Series]] = [:]
+
+    init() {}
+
+    init(page: [UInt8]) {
+        var (start, position) = (0, 0)
+        while position <= page.count {
+            if position == page.count || page[position] == UInt8(ascii: "\n") {
+                if start < position, page[start] == UInt8(ascii: "e") || page[start] == UInt8(ascii: "p") { add(page, start, position) }
+                start = position + 1
+            }
+            position += 1
+        }
+    }
+
+    private mutating func add(_ page: [UInt8], _ start: Int, _ end: Int) {
+        var nameEnd = start
+        while nameEnd < end, page[nameEnd] != UInt8(ascii: "{"), page[nameEnd] != UInt8(ascii: " ") { nameEnd += 1 }
+        guard nameEnd < end, let name = Name(rawValue: String(decoding: page[start..<nameEnd], as: UTF8.self)) else { return }
+        let rest = page[nameEnd..<end]
+        let brace = rest.lastIndex(of: UInt8(ascii: "}"))
+        let number = rest[(brace.map { $0 + 1 } ?? nameEnd)...].split { $0 <= UInt8(ascii: " ") }.first ?? []
+        guard let value = Double(String(decoding: number, as: UTF8.self)), value.magnitude < Self.valueMax else { return }
+        series[name, default: []].append(Series(labels: brace.map { String(decoding: rest[(nameEnd + 1)..<$0], as: UTF8.self) } ?? "", value: value))
+    }
+
+    subscript(name: Name) -> Double? { series[name]?.first?.value }
+
+    /// The series whose `label` names a member.
+    subscript(name: Name, label: String, member: UInt64) -> Double? { series[name]?.first { $0.label(label) == String(member, radix: 16) }?.value }
+
+    /// The values of `label` in the series that are not 0.
+    func labels(_ name: Name, _ label: String) -> [String] { series[name, default: []].filter { $0.value != 0 }.compactMap { $0.label(label) } }
+
+    /// Whose page this is; nil for that of a proxy.
+    var memberID: UInt64? { labels(.id, "server_id").first.flatMap { UInt64($0, radix: 16) } }
+}

@@ -1,0 +1,348 @@
+"""`etcdctl doctor` finds faults that are planted in real clusters, of our members and of the official ones, and nothing else."""
+
+import datetime
+import json
+import re
+import subprocess
+
+import pytest
+
+from etcdtest import chains, paths
+from etcdtest.certificates import Authority, Identity, Security
+from etcdtest.cluster import PROGRAMS, Writer
+from etcdtest.proxy import Proxy
+from etcdtest.relay import Links, Relay
+from etcdtest.rpc import watch
+from etcdtest.server import free_port
+from etcdtest.waiting import PATIENCE, until
+from syncs import delayed_syncs
+from test_changed_values import change
+
+QUICK = {"heartbeat": 50, "election": 500, "flags": ["--strict-reconfig-check=false"]}
+SECRET = b"a value that no report may show"
+# On a busy machine these are true at times without having been planted.
+OF_LOAD = {"slow-disk", "slow-link"}
+PASSING = OF_LOAD | {"no-quorum", "no-tolerance", "member-down", "member-cut-off", "member-lagging"}
+
+both_kinds = pytest.mark.parametrize("kind", ["ours", "3.5.16"])
+
+
+def etcdctl(at, *arguments) -> subprocess.CompletedProcess:
+    endpoints = ",".join(one.endpoint for one in at)
+    environment = at[0].security.variables if at[0].security else {}
+    return subprocess.run(
+        [paths.ETCDCTL, f"--endpoints={endpoints}", *arguments], capture_output=True, text=True, timeout=PATIENCE, env=environment)
+
+
+def omitted(report: dict) -> set[str]:
+    return {check for one in report["not_checked"] for check in one["checks"]}
+
+
+def finds(at, expected: dict[str, str], *flags, seconds=0.5, unchecked=None) -> dict:
+    """Waits for a report with just these findings, each with the names of its members. A finding that a busy machine cannot explain fails
+    at once. `unchecked` are the checks that it must name as not made. The findings of the result are keyed by their names."""
+    runs, wrong = [], []
+    ignored = [] if OF_LOAD & expected.keys() else ["--slow-disk=1h", "--slow-link=1h", "--ignore=slow-disk"]
+
+    def fits():
+        patience = min(seconds * 2 ** len(runs), 15)
+        runs.append(etcdctl(at, "doctor", "-w", "json", "--observe=500ms", f"--command-timeout={patience}s", *ignored, *flags))
+        report = json.loads(runs[-1].stdout)
+        found = sorted((one["name"], " ".join(member["name"] for member in one["members"])) for one in report["findings"])
+        wrong.extend(name for name, _ in found if name not in expected.keys() | PASSING)
+        return report if wrong or (found == sorted(expected.items()) and unchecked in (None, omitted(report))) else None
+
+    report = until(fits, lambda: f"{expected}: {runs[-1]}")
+    assert not wrong and runs[-1].returncode == (1 if expected else 0) and SECRET.decode() not in runs[-1].stdout, runs[-1]
+    assert all(one["cure"] and re.search(r"\d|alarm", one["evidence"]) for one in report["findings"]), report
+    return report | {"findings": {one["name"]: one for one in report["findings"]}}
+
+
+def cure(at, finding: dict) -> None:
+    for command in finding["commands"]:
+        until(lambda command=command: etcdctl(at, *command.split()[1:]).returncode == 0, command)
+
+
+# Health
+
+
+@both_kinds
+def test_a_healthy_cluster_has_no_finding_and_keeps_its_data(clusters, kind):
+    cluster = clusters(kind, kind, kind, **QUICK)
+    m1 = cluster.members[0]
+    revision = m1.put(b"key", SECRET).header.revision
+    finds([m1], {}, seconds=5, unchecked=set())
+    assert cluster.same_hash() == revision
+
+    m1.call("Compact", revision=revision)
+    finds([m1], {}, seconds=5, unchecked=set())
+
+    # Compactions fall between the members' hashes.
+    writer = Writer(cluster, pause=0.01)
+    command = [paths.ETCDCTL, f"--endpoints={m1.address}", "doctor", "--observe=500ms", "--command-timeout=2s"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, env={}) as busy:
+        while busy.poll() is None:
+            writer.wait_for(1)
+            m1.answer("Compact", revision=m1.revision)
+        assert set(re.findall(r"^(?:WARNING|CRITICAL) (\S+)", busy.stdout.read().decode(), re.M)) <= PASSING
+    writer.stop()
+
+
+def test_members_out_of_reach_are_not_dead_and_a_proxy_leads_to_them(clusters):
+    """As the compose cluster looks from its host."""
+    cluster = clusters("ours", "ours", "ours", start=False, **QUICK)
+    for member in cluster.members:
+        member.flags += ["--advertise-client-urls", f"http://127.0.0.1:{free_port()}"]
+    m1, _, m3 = cluster.start().members
+    with Proxy("grpc", cluster, "--advertise-client-url=") as proxy:
+        learner = cluster.join("ours", learner=True, flags=["--advertise-client-urls", f"http://127.0.0.1:{free_port()}"])
+        report = finds([m1], {})
+        unreached = {member["name"] for one in report["not_checked"] if "its peers hear it" in one["reason"] for member in one["members"]}
+        assert unreached == {"m2", "m3", "m4"}
+
+        proxy.start()
+        until(lambda: all(one["members"][0]["name"] == "m4" for one in finds([proxy], {})["not_checked"] if "hashes" in one["checks"]), "hashes")
+        until(lambda: "is a learner" in etcdctl([learner], "doctor", "--command-timeout=500ms").stderr, "the reason is given")
+        m3.kill()
+        finds([proxy], {"no-tolerance": "m3"})
+
+
+# Members that fail
+
+
+@both_kinds
+def test_members_that_are_lost_one_after_the_other(clusters, kind):
+    cluster = clusters(kind, kind, kind, **QUICK)
+    m1, m2, m3 = cluster.members
+    cluster.move_leader(m1)
+    learner = cluster.join(kind, learner=True)
+    learner.kill()
+    assert finds([m1], {"member-down": "m4"})["findings"]["member-down"]["severity"] == "warning"
+    cluster.remove(learner)
+    learner.close()
+
+    m3.freeze()
+    found = finds([m3, m1], {"no-tolerance": "m3"})["findings"]["no-tolerance"]
+    assert found["severity"] == "critical" and "2 of 3 voters" in found["evidence"]
+
+    m2.kill()
+    assert "connection refused" in finds([m1], {"no-quorum": "m2 m3"})["findings"]["no-quorum"]["evidence"]
+
+
+@both_kinds
+def test_a_member_that_is_cut_off_from_its_peers(clusters, kind):
+    cluster = clusters(kind, kind, kind, start=False, **QUICK)
+    links = Links(cluster.members)
+    try:
+        m1, m2, m3 = cluster.start().members
+        cluster.move_leader(m1)
+        for relay in links.before.values():
+            relay.refuse()
+        for other in (m1, m2):
+            links.break_between(other, m3)
+        found = finds([m3], {"member-cut-off": "m3"}, seconds=1)["findings"]["member-cut-off"]
+        assert "no tolerance is left" in found["evidence"] and found["severity"] == "critical"
+    finally:
+        links.close()
+
+
+@both_kinds
+def test_a_member_whose_entries_come_late_lags(clusters, kind):
+    cluster = clusters(kind, **QUICK)
+    m1 = cluster.any()
+    m1.stop()
+    links = Links([m1])
+    try:
+        m1.start()
+        cluster.join(kind, learner=True)
+        finds([m1], {})
+        links.slow_down(4, 0)
+        assert "entries" in finds([m1], {"member-lagging": "m2"}, seconds=2.2)["findings"]["member-lagging"]["evidence"]
+    finally:
+        links.close()
+
+
+@pytest.mark.timed
+@both_kinds
+def test_a_slow_disk_and_a_slow_link_in_an_idle_cluster_are_found_while_they_last(clusters, kind):
+    cluster = clusters(kind, kind, kind, start=False)
+    links = Links(cluster.members)
+    try:
+        m1, m2, m3 = cluster.start().members
+        cluster.move_leader(m1)
+        with delayed_syncs(m1, 0.06):
+            found = finds([m2], {"slow-disk": "m1"}, seconds=1)["findings"]["slow-disk"]
+        moved = subprocess.run(found["commands"][0], shell=True, env={"PATH": str(paths.ETCDCTL.parent)}, capture_output=True, text=True)
+        assert moved.returncode == 0, moved
+
+        cluster.move_leader(m1)
+        links.before[m3].delay = 0.15
+        finds([m2], {"slow-link": "m3"}, seconds=1)
+    finally:
+        links.close()
+
+
+# Data
+
+
+@both_kinds
+def test_history_fills_the_quota_and_the_commands_cure_it(clusters, kind):
+    only = clusters(kind, flags=["--quota-backend-bytes=8000000", "--backend-batch-interval=1ms"]).any()
+
+    def fill(size: int) -> None:
+        until(lambda: only.put(b"key", SECRET * 2000) and only.call("Status").dbSizeInUse > size, "a larger database", pause=0)
+
+    fill(2_500_000)
+    assert "never compacted" in finds([only], {"no-compaction": ""})["findings"]["no-compaction"]["evidence"]
+    fill(6_500_000)
+    finds([only], {"low-space": "m1"})
+    until(lambda: only.answer("Put", key=b"key", value=SECRET * 2000) and only.call("Alarm").alarms, "the alarm", pause=0)
+    found = finds([only], {"no-space": "m1"})["findings"]["no-space"]
+    assert "Old revisions" in found["cure"]
+    cure([only], found)
+    only.put(b"key", SECRET)
+    finds([only], {})
+
+
+@both_kinds
+def test_a_member_with_a_changed_value_is_named(clusters, kind):
+    """Our database would notice the change by its checksums, so it is made in the official one, which our member then takes over."""
+    cluster = clusters("3.5.16", "3.5.16", "3.5.16", **QUICK)
+    m1, m2, _ = cluster.members
+    m1.put(b"key", SECRET)
+    cluster.same_hash()
+    cluster.stop()
+    assert change(m2.data / "member/snap/db", SECRET, SECRET.upper())
+    for member in cluster.members:
+        member.binary = PROGRAMS[kind]
+        member.spawn()
+    cluster.wait_health()
+    assert "Replace that member" in finds([m1], {"hashes-differ": "m2"}, seconds=5)["findings"]["hashes-differ"]["cure"]
+
+
+def test_mixed_versions_and_an_alarm_without_a_difference(clusters):
+    cluster = clusters("ours", "3.5.16", "3.5.16", **QUICK)
+    m1, m2, _ = cluster.members
+    m1.put(b"key", SECRET)
+    assert "3.5.16 on m2, m3" in finds([m2], {"mixed-versions": "m1"}, seconds=5, unchecked=set())["findings"]["mixed-versions"]["evidence"]
+    m1.call("Alarm", action="ACTIVATE", memberID=m2.id, alarm="CORRUPT")
+    finds([m1], {"corrupt-alarm": ""}, "--ignore=slow-disk,mixed-versions")
+
+
+@both_kinds
+def test_watchers_that_are_never_cancelled(clusters, kind):
+    only = clusters(kind, **QUICK).any()
+    request = watch.WatchRequest(create_request=watch.WatchCreateRequest(key=b"key"))
+    stream = only.client.stream_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest, watch.WatchResponse)(iter([request] * 300))
+    assert all(next(stream).created for _ in range(300))
+    finds([only], {})
+    assert "300 watchers" in finds([only], {"leaking-watchers": "m1"}, "--max-watchers=300")["findings"]["leaking-watchers"]["evidence"]
+    stream.cancel()
+
+
+# Clocks, certificates and access
+
+
+def an_hour_later(answer: bytes) -> bytes:
+    """What a machine with a wrong clock would answer. A preloaded library cannot deceive static programs."""
+    for pattern, form in ((rb'(?<="Now":")[-\dT:]{19}', "%Y-%m-%dT%H:%M:%S"), (rb"(?<=\r\nDate: ).{25}", "%a, %d %b %Y %H:%M:%S")):
+        for time in re.findall(pattern, answer):
+            later = datetime.datetime.strptime(time.decode(), form) + datetime.timedelta(hours=1)
+            answer = answer.replace(time, later.strftime(form).encode())
+    return answer
+
+
+@both_kinds
+def test_a_clock_that_is_ahead_shows_at_either_port(clusters, kind):
+    cluster = clusters(kind, kind, kind, start=False, **QUICK)
+    m1, m2, m3 = cluster.members
+    links, for_clients = Links([m2]), Relay(m3.client_port)
+    m3.flags += ["--advertise-client-urls", f"http://{for_clients.address}"]
+    try:
+        cluster.start()
+        for name, relay in (("m2", links.before[m2]), ("m3", for_clients)):
+            relay.rewrite = an_hour_later
+            assert re.search(r"(3599|360\d) s ahead", finds([m1], {"clock-skew": name})["findings"]["clock-skew"]["evidence"])
+            relay.rewrite = None
+    finally:
+        links.close()
+        for_clients.close()
+
+
+def expired(authority: Authority, identity: Identity) -> Identity:
+    path = identity.certificate.with_suffix(".expired")
+    chains.run("openssl", "x509", "-in", identity.certificate, "-CA", authority.certificate, "-CAkey", authority.key, "-days", -1, "-out", path)
+    return Identity(identity.name, path, identity.key, identity.serial)
+
+
+@both_kinds
+def test_certificates_that_expire_or_have_expired(clusters, tmp_path, kind):
+    authority = Authority(tmp_path)
+    caller, own = authority.issue("caller"), {name: authority.issue(name) for name in ("m1", "m2", "m3")}
+    cluster = clusters(kind, kind, kind, secure=lambda name: Security(authority, own[name], caller), **QUICK)
+    m1, m2, _ = cluster.members
+    finds([m1], {}, seconds=5, unchecked=set())
+
+    def install(identity: Identity) -> None:
+        own["m2"].replace(identity)
+        # The official etcd shows a new certificate only to clients that send a server name.
+        m2.stop()
+        m2.spawn()
+
+    install(authority.issue("m2", days=3))
+    m2.wait_ready()
+    evidence = finds([m1], {"certificate-expiring": "m2"})["findings"]["certificate-expiring"]["evidence"]
+    assert "3 days" in evidence and m2.endpoint in evidence and m2.peer_url in evidence
+
+    caller.replace(expired(authority, caller))
+    done = etcdctl([m1], "doctor", "--command-timeout=60s")
+    assert done.returncode == 1 and done.stdout.startswith("CRITICAL certificate-expired") and "--cert" in done.stdout, done
+
+
+@both_kinds
+def test_a_cluster_is_open_if_other_machines_reach_it_without_credentials(clusters, kind):
+    cluster = clusters(kind, start=False, **QUICK)
+    only = cluster.members[0]
+    only.flags += ["--listen-client-urls", f"http://0.0.0.0:{only.client_port}", "--listen-peer-urls", f"http://0.0.0.0:{only.peer_port}"]
+    cluster.start()
+    assert only.endpoint in finds([only], {"open-cluster": ""})["findings"]["open-cluster"]["evidence"]
+    for words in ("user add root:secret", "user grant-role root root", "auth enable"):
+        until(lambda words=words: etcdctl([only], *words.split(), "--command-timeout=60s").returncode == 0, words)
+    finds([only], {"open-peer-port": ""}, "--user=root:secret", seconds=5, unchecked=set())
+
+
+def test_users_see_what_they_may_also_without_a_quorum(clusters):
+    cluster = clusters("ours", "ours", "ours", **QUICK | {"flags": ["--bcrypt-cost=4"]})
+    m1, m2, m3 = cluster.members
+    for words in ("user add root:secret", "user grant-role root root", "user add reader:secret", "auth enable"):
+        until(lambda words=words: (done := etcdctl([m1], *words.split())).returncode == 0 or "exists" in done.stderr, words)
+    assert "role root" in finds([m1], {}, "--user=reader:secret", seconds=5, unchecked={"hashes"})["not_checked"][0]["reason"]
+    assert "give --user" in finds([m1], {}, unchecked={"hashes", "disk"})["not_checked"][0]["reason"]
+    done = etcdctl([m1], "doctor", "--user=reader:wrong", "--observe=1h", "--command-timeout=60s")
+    assert done.returncode == 2 and "authentication failed" in done.stderr, done
+    m2.kill()
+    m3.kill()
+    finds([m1], {"no-quorum": "m2 m3"}, "--user=root:secret")
+
+
+def test_formats_and_bad_input(clusters):
+    only = clusters("ours", **QUICK).any()
+
+    def printed(*arguments, code, at=(only,)) -> str:
+        done = etcdctl(at, "doctor", "--observe=500ms", "--command-timeout=60s", "--slow-disk=1h", "--ignore=slow-disk", *arguments)
+        assert done.returncode == code, done
+        return done.stdout + done.stderr
+
+    assert printed(code=0) == "No findings; 1 member examined.\n"
+    only.call("Alarm", action="ACTIVATE", memberID=only.id, alarm="NOSPACE")
+    assert re.match(r"CRITICAL no-space\n  evidence: the alarm.*\n +etcdctl alarm disarm\n\n1 finding; ", printed(code=1), re.S)
+    assert "| critical |" in printed("-w", "table", code=1)
+    assert json.loads(printed("-w", "json", "--hex", code=1))["members"] == [{"id": f"{only.id:x}", "name": "m1"}]
+    assert "not supported" in printed("-w", "protobuf", code=4)
+    assert "the names are no-quorum" in printed("--ignore=nothing", code=128)
+    for wrong in ("--observe=0s", "--max-watchers=0", "--slow-link=-1s", "--certificate-days=-3", "extra"):
+        assert wrong.partition("=")[0] in printed(wrong, code=128)
+    other = clusters("ours", token="another", **QUICK).any()
+    assert "different clusters" in printed("--observe=1h", at=[only, other], code=128)
+    other.kill()
+    assert "connection refused" in printed(at=[other], code=2)

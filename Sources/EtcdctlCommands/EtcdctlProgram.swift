@@ -33,15 +33,18 @@ package enum EtcdctlProgram {
                     """, persistentFlags: globalFlags,
                 children: [
                     AlarmCommand.command, AuthCommand.command, CheckCommand.command, ClusterCommand.command, CompactionCommand.command,
-                    DefragCommand.command, DelCommand.command, DoctorCommand.command, DowngradeCommand.command, ElectCommand.command, EndpointCommand.command,
-                    GetCommand.command, LeaseCommand.command, LockCommand.command,
-                    MakeMirrorCommand.command, MemberCommand.command,
+                    DefragCommand.command, DelCommand.command, DowngradeCommand.command, ElectCommand.command, EndpointCommand.command,
+                    GetCommand.command, LeaseCommand.command, LockCommand.command, MakeMirrorCommand.command, MemberCommand.command,
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,
-                    TxnCommand.command,
-                    DuCommand.command, FindCommand.command, TopCommand.command, QuotaCommand.command,
-                    UserCommand.command, VersionCommand.command, WatchCommand.command,
-                    ExportCommand.command, ImportCommand.command, UndoCommand.command,
-                ]), style: .sections(version: Release.etcd, apiVersion: Release.api))
+                    TxnCommand.command, UserCommand.command, VersionCommand.command, WatchCommand.command,
+                ] + additions.map(\.yieldingAbbreviations)), style: .sections(version: Release.etcd, apiVersion: Release.api))
+    }
+
+    private static var additions: [Command] {
+        [
+            DoctorCommand.command, DuCommand.command, ExportCommand.command, FindCommand.command, ImportCommand.command, QuotaCommand.command,
+            TopCommand.command, UndoCommand.command,
+        ]
     }
 
     static let globalFlags: [CommandFlag] = [

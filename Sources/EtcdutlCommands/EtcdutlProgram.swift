@@ -22,7 +22,8 @@ package enum EtcdutlProgram {
             ], flagsAreGlobal: true,
             subcommands: [
                 snapshot, BackupCommand.command, CertificatesCommand.command, CheckV2Command.command, DefragmentCommand.command,
-                DiffCommand.command, HashKVCommand.command, InspectCommand.command, LogCommand.command, MigrateCommand.command, version,
+                DiffCommand.command.yieldingAbbreviations, HashKVCommand.command, InspectCommand.command, LogCommand.command, MigrateCommand.command,
+                version,
             ])
         return CommandTool(root, style: .plain)
     }

@@ -35,7 +35,7 @@ private final class Printed: Sendable {
                 CommandFlag("write-out", "w", .string, "simple", "format of the output"),
                 CommandFlag("endpoints", nil, .strings, "127.0.0.1:2379", "members to ask"),
                 CommandFlag("debug", nil, .bool, "false", "say more"),
-            ], flagsAreGlobal: true, subcommands: [get, snapshot])
+            ], flagsAreGlobal: true, subcommands: [get, snapshot, Command("generate", "", isHidden: true).yieldingAbbreviations])
         return CommandTool(
             root, style: style, print: { text in printed.output.withLock { $0 += text } },
             printError: { text in printed.errors.withLock { $0 += text } })

@@ -13,7 +13,7 @@ package struct Unpacking: Sendable {
 
     package static func isEncrypted(head: [UInt8]) -> Bool { AgeHeader.begins(head) || AgeArmor.begins(head) }
 
-    /// A plain file is copied. `target` is synced on return, and is not there after a failure. `progress` receives the bytes read so far and in total.
+    /// A plain file is copied. `target` is synced on return, and is not there after a failure. `progress` is as in `Packing`.
     package func unpack(file: String, to target: String, progress: @escaping (Int, Int) -> Void = { _, _ in }) throws(ArchiveError) {
         try unpacked(ArchiveStream(file: file, progress: progress)).write(to: target)
     }

@@ -59,8 +59,8 @@ package struct KubernetesValue {
 
     private static func encoding(of value: [UInt8]) -> Encoding? {
         switch value.first {
-        case UInt8(ascii: "k"): value.starts(with: ProtobufTree.prefix) ? .protobuf : value.starts(with: encryptedPrefix) ? .encrypted : nil
-        case CBORTree.prefix[0]: value.starts(with: CBORTree.prefix) ? .cbor : nil
+        case UInt8(ascii: "k"): value.starts(with: KubernetesProtobuf.prefix) ? .protobuf : value.starts(with: encryptedPrefix) ? .encrypted : nil
+        case KubernetesCBOR.prefix[0]: value.starts(with: KubernetesCBOR.prefix) ? .cbor : nil
         case UInt8(ascii: "{"), 0x20, 0x0A, 0x0D, 0x09: value.has(versionName) ? .json : nil
         default: nil
         }
@@ -83,9 +83,9 @@ package struct KubernetesValue {
     /// `isBrief`: only the version, the kind, the name and the namespace are needed.
     private func members(isBrief: Bool) -> KubernetesField.Members {
         switch format {
-        case .protobuf: ProtobufTree.members(of: value, isBrief: isBrief)
-        case .json: JSONTree.members(of: value, isBrief: isBrief)
-        case .cbor: CBORTree.members(of: value, isBrief: isBrief)
+        case .protobuf: KubernetesProtobuf.members(of: value, isBrief: isBrief)
+        case .json: KubernetesJSON.members(of: value, isBrief: isBrief)
+        case .cbor: KubernetesCBOR.members(of: value, isBrief: isBrief)
         case .encrypted: isBrief ? [] : [("encrypted", encryption)]
         case .unknown: isBrief ? [] : [KubernetesField.undecoded(value[...])]
         }

@@ -9,7 +9,7 @@ import Offline
 extension FuzzTarget {
     /// What `etcdutl inspect` reads. The first byte chooses one of `databases`, and each three after it change a byte of that file.
     static let storedKeys = FuzzTarget(
-        name: "stored-keys", seeds: { (0..<2).map { [$0, 0xFF, 0x0F, 0] } }, prefixBytes: 1,
+        name: "storedKeys", seeds: { (0..<2).map { [$0, 0xFF, 0x0F, 0] } }, prefixBytes: 1,
         check: { (input) throws(Finding) in
             var bytes = databases[Int(input.first ?? 0) % databases.count]
             for start in stride(from: 1, to: input.count - 2, by: 3) {
@@ -20,7 +20,7 @@ extension FuzzTarget {
 
     /// What `etcdutl log` reads. The input has records, as that of the target `wal`.
     static let logSurvey = FuzzTarget(
-        name: "log-survey", seeds: { [records, records + [2, 9, 8, 0, 16, 1, 24, 3, 34, 1, 67, 2, 9, 8, 0, 16, 2, 24, 3, 34, 1, 68]] },
+        name: "logSurvey", seeds: { [records, records + [2, 9, 8, 0, 16, 1, 24, 3, 34, 1, 67, 2, 9, 8, 0, 16, 2, 24, 3, 34, 1, 68]] },
         check: { (input) throws(Finding) in
             try withFile(segment(of: input)) { (path) throws(Finding) in
                 let folder = Files.directory(of: path)

@@ -1,7 +1,7 @@
 /// Decodes an object in CBOR (RFC 8949), as custom resources are stored with the feature CBORServingAndStorage.
 ///
 /// Kubernetes writes text as byte strings, and marks those that are really bytes with the tag for base64.
-struct CBORTree {
+struct KubernetesCBOR {
     /// The tag of self-described CBOR (§3.4.6).
     static let prefix: [UInt8] = [0xD9, 0xD9, 0xF7]
 
@@ -23,7 +23,7 @@ struct CBORTree {
 
     /// The members up to the first that is damaged, and then the whole value as it is.
     static func members(of value: [UInt8], isBrief: Bool) -> KubernetesField.Members {
-        var tree = CBORTree(bytes: value, isBrief: isBrief)
+        var tree = KubernetesCBOR(bytes: value, isBrief: isBrief)
         var members: KubernetesField.Members = []
         do throws(Malformed) {
             let head = try tree.head()

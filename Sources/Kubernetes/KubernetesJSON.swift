@@ -2,7 +2,7 @@ import EtcdBase
 import EtcdWire
 
 /// Decodes an object in JSON, as custom resources are stored by default. Numbers keep their digits.
-struct JSONTree: ~Copyable {
+struct KubernetesJSON: ~Copyable {
     private var reader: JSONReader
     private let isBrief: Bool
     private var count = 0
@@ -11,7 +11,7 @@ struct JSONTree: ~Copyable {
     static func members(of value: [UInt8], isBrief: Bool) -> KubernetesField.Members {
         var members: KubernetesField.Members = []
         do throws(JSONError) {
-            var tree = JSONTree(reader: try JSONReader(value.rawSpan, depthMax: KubernetesField.depthMax), isBrief: isBrief)
+            var tree = KubernetesJSON(reader: try JSONReader(value.rawSpan, depthMax: KubernetesField.depthMax), isBrief: isBrief)
             try tree.read(into: &members, depth: 0)
             if isBrief || tree.reader.upcoming() == nil { return members }
         } catch {}

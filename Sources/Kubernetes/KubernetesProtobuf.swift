@@ -3,7 +3,7 @@ import EtcdWire
 
 /// Decodes an object in protobuf: a `runtime.Unknown` with the version, the kind and the object's own message. Fields that `ProtobufSchema` does not
 /// name get their numbers, and their types are guessed.
-struct ProtobufTree {
+struct KubernetesProtobuf {
     static let prefix: [UInt8] = [0x6B, 0x38, 0x73, 0]
 
     private struct Field {
@@ -21,7 +21,7 @@ struct ProtobufTree {
     private var count = 0
 
     static func members(of value: [UInt8], isBrief: Bool) -> KubernetesField.Members {
-        var tree = ProtobufTree(bytes: value)
+        var tree = KubernetesProtobuf(bytes: value)
         let (outer, rest) = tree.fields(in: prefix.count..<value.count)
         func part(_ number: UInt32, of fields: [Field]) -> Range<Int> { fields.first { $0.number == number && $0.isBytes }?.range ?? 0..<0 }
         let type = tree.fields(in: part(1, of: outer)).fields

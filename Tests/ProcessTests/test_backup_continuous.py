@@ -13,7 +13,7 @@ import pytest
 
 from etcdtest import bolt, paths
 from etcdtest.backup import Recorder
-from etcdtest.pair import http
+from etcdtest.pair import SEED, http
 from etcdtest.rpc import Client
 from etcdtest.s3 import storage
 from etcdtest.server import Server
@@ -23,7 +23,6 @@ from etcdtest.waiting import PATIENCE, until
 from test_backup import listed, run
 
 HISTORIES = int(os.environ.get("HISTORIES", "8"))
-SEED = int(os.environ.get("SEED", "33"))
 FIXTURE = paths.ROOT / "Tests/Fixtures/changes-1"
 
 
@@ -109,8 +108,8 @@ def act(cluster, chance, leases: list[int], compactable) -> None:
             leases.append(member.call("LeaseGrant", TTL=chance.choice([2, 600])).ID)
         elif kind < 0.92 and leases:
             member.call("LeaseRevoke", ID=leases.pop(chance.randrange(len(leases))))
-        elif kind > 0.97:
-            member.call("Compact", revision=compactable() - chance.randrange(3))
+        elif kind > 0.97 and (revision := compactable() - chance.randrange(3)) > 1:
+            member.call("Compact", revision=revision)
     except grpc.RpcError as error:
         assert error.code() != grpc.StatusCode.INVALID_ARGUMENT, error
 
@@ -126,7 +125,7 @@ def test_the_state_of_a_random_revision_has_the_hash_of_the_source(kind, cluster
             first = until(lambda: put(source, b"history"), "a put")
             for _ in range(30):
                 # A compaction beyond what is stored could rightly cause a gap.
-                act(cluster, chance, leases, lambda: max(4, min(first - 1, recorder.revision)))
+                act(cluster, chance, leases, lambda: min(first - 1, recorder.revision))
             if chance.random() < 0.3:
                 cluster.move_leader(chance.choice(cluster.members))
             # Not the last one: a snapshot of that might have a later compaction.
@@ -172,12 +171,17 @@ def test_a_second_gives_its_state_and_leases_stay_attached(member, client, recor
 def test_a_killed_recorder_goes_on_and_small_files_are_merged(client, recorder, folder, copy):
     put_stored(client, recorder, b"a")
     recorder.kill()
-    # One revision of this size comes in fragments.
+    # So much comes in fragments.
     for number in range(3):
         put(client, b"large%d" % number, os.urandom(1 << 20))
     client.call("DeleteRange", key=b"large", range_end=b"largf")
     recorder.start()
     revisions = [put_stored(client, recorder, b"b") for _ in range(3)]
+    # With these the changes exceed the size of a merged file.
+    for number in range(2):
+        put(client, b"large%d" % number, os.urandom(1 << 20))
+    for _ in range(2):
+        put_stored(client, recorder, b"b")
     recorder.stop()
     recorder.start()
     until(lambda: len({path for revision in revisions for path in files_with(folder, revision)}) == 1, "one file for the three")
@@ -276,6 +280,20 @@ def test_a_frozen_member_is_left_for_another(three, folder, copy):
         last = until(lambda: put(three.members[1], b"a"), "a put")
         recorder.wait_stored(last)
     assert fetched(folder, copy, last) == hash_of(three.members[1], last)
+
+
+def test_a_change_of_users_calls_for_a_snapshot(member, client, folder, copy):
+    client.call("UserAdd", name="root", password="secret")
+    client.call("UserGrantRole", user="root", role="root")
+    client.call("AuthEnable")
+    login = [("token", client.call("Authenticate", name="root", password="secret").token)]
+    with Recorder(member.address, folder, "--user", "root", "--password", "secret") as recorder:
+        recorder.start().wait_backups()
+        recorder.wait_stored(put(client, b"a", metadata=login))
+        client.call("UserAdd", name="alice", password="hers", metadata=login)
+        recorder.wait_backups(2)
+    run("fetch", "--to", folder, copy)
+    assert set(bolt.buckets(copy)["authUsers"]) == {b"root", b"alice"}
 
 
 def test_gardener_1043_overlapping_changes_of_two_recorders_count_once(member, client, recorder, folder, copy, tmp_path):

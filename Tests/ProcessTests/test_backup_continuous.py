@@ -1,4 +1,4 @@
-"""etcd-backup --continuous: every recorded second and revision comes back exactly, and a gap is reported. HISTORIES=300 runs more random histories."""
+"""etcd-backup --continuous: every recorded second and revision comes back exactly, and a gap is reported. HISTORIES=300 runs more histories."""
 
 import json
 import os
@@ -19,7 +19,6 @@ from etcdtest.s3 import storage
 from etcdtest.server import Server
 from etcdtest.utl import fill, hash_of, restore, save, utl
 from etcdtest.waiting import PATIENCE, until
-
 from test_backup import listed, run
 
 HISTORIES = int(os.environ.get("HISTORIES", "8"))
@@ -125,7 +124,7 @@ def test_the_state_of_a_random_revision_has_the_hash_of_the_source(kind, cluster
             first = until(lambda: put(source, b"history"), "a put")
             for _ in range(30):
                 # A compaction beyond what is stored could rightly cause a gap.
-                act(cluster, chance, leases, lambda: min(first - 1, recorder.revision))
+                act(cluster, chance, leases, lambda first=first: min(first - 1, recorder.revision))
             if chance.random() < 0.3:
                 cluster.move_leader(chance.choice(cluster.members))
             # Not the last one: a snapshot of that might have a later compaction.

@@ -40,6 +40,7 @@ final class RecorderSession: WatchReceiver {
     private var leaseCalls = 0
 
     private static let readPause = Interval.milliseconds(250)
+    private static let answerPatience = Interval.milliseconds(500)
     private static let authPause = Interval.seconds(10)
     private static let silenceMax = Interval.seconds(20)
     private static let (leaseCallsMax, openLeasesMax) = (128, 200_000)
@@ -55,7 +56,7 @@ final class RecorderSession: WatchReceiver {
         do throws(ClientError) { client = try EtcdClient(configuration) } catch { return failure(error) }
         defer { client.take()?.close() }
         do throws(End) {
-            let recording = choose(try result(of: read(at: 0)))
+            let recording = choose(try result(of: ask(.range, Self.read(at: 0))))
             self.recording = recording
             try check(recording, at: 0)
             watch(recording)
@@ -83,13 +84,24 @@ final class RecorderSession: WatchReceiver {
         recording?.handOverIfDue()
     }
 
+    /// Gives up a member that is silent while another one answers. During an election all are silent, and the watch is worth keeping: a new one may
+    /// come too late for the next compaction.
     private func ask(_ method: GRPCMethod, _ request: Bytes) throws(End) -> Result<Bytes, ClientError> {
         var outcome: Result<Bytes, ClientError>?
-        // Another member may do better. The first call connects and signs in.
-        let deadline = Clock.now + Interval.milliseconds(isEstablished && source.endpoints.count > 1 ? 1500 : 5000)
+        let (deadline, doubt) = (Clock.now + .seconds(5), Clock.now + Self.answerPatience)
+        var (hasAskedOthers, limit) = (false, Instant.distantFuture)
         _ = client?.channel.unary(method, request, deadline: deadline) { outcome = $0.mapError { ClientError(status: $0) } }
         while true {
             if let outcome { return outcome }
+            guard Clock.now < limit else { throw .failed(BackupFailure(.cluster, "\(endpoint) does not answer, while other members do")) }
+            if !hasAskedOthers, Clock.now >= doubt {
+                hasAskedOthers = true
+                for other in source.endpoints where other != endpoint {
+                    _ = client?.channel(to: other).unary(.range, Self.read(at: 0), deadline: deadline) { answer in
+                        if case .success = answer { limit = min(limit, Clock.now + Self.answerPatience) }
+                    }
+                }
+            }
             try turn()
         }
     }
@@ -102,8 +114,8 @@ final class RecorderSession: WatchReceiver {
         (try result(read) as Etcdserverpb.RangeResponse).header ?? .init()
     }
 
-    private func read(at revision: Int64) throws(End) -> Result<Bytes, ClientError> {
-        try ask(.range, Etcdserverpb.RangeRequest.with { ($0.key, $0.countOnly, $0.revision) = ([0], true, revision) }.encoded())
+    private static func read(at revision: Int64) -> Bytes {
+        Etcdserverpb.RangeRequest.with { ($0.key, $0.countOnly, $0.revision) = ([0], true, revision) }.encoded()
     }
 
     /// The read fails if the cluster is compacted beyond `revision`.
@@ -112,7 +124,7 @@ final class RecorderSession: WatchReceiver {
         guard time - Clock.wallNanoseconds / 1_000_000 <= ChangeRecorder.clockSlackMilliseconds else { throw .gap("the clock was set back") }
         let snapshot = queue.with { $0.offer?.recording == recorded.recording ? $0.offer?.backup : nil }
         recentLeases = []
-        let answer = try read(at: revision)
+        let answer = try ask(.range, Self.read(at: revision))
         if case .failure(let error) = answer, error.isCompacted, revision > 0 {
             try learnCompaction(recording, beyond: revision)
             return try check(recording, at: 0)

@@ -140,7 +140,9 @@ import Testing
     }
 
     @Test func onlyTheNewestAuthorityThatHasSignedSomethingCounts() {
-        func certificate(_ subject: String, days: Int64) -> CertificateSummary { .init(subject: subject, issuer: "ca", notAfter: Self.now + days * 86_400) }
+        func certificate(_ subject: String, days: Int64) -> CertificateSummary {
+            .init(subject: subject, issuer: "ca", notAfter: Self.now + days * 86_400)
+        }
         var facts = cluster()
         facts.listeners = [.init(url: "https://m1:2379", member: 1, certificates: [certificate("m1", days: 90)])]
         facts.authorities = .init(flag: "--cacert", path: "ca.pem", certificates: [certificate("other", days: -9), certificate("ca", days: 2)])

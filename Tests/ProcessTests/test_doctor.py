@@ -190,7 +190,8 @@ def test_history_fills_the_quota_and_the_commands_cure_it(clusters, kind):
     only = clusters(kind, flags=["--quota-backend-bytes=8000000", "--backend-batch-interval=1ms"]).any()
 
     def fill(size: int) -> None:
-        until(lambda: only.put(b"key", SECRET * 2000) and only.call("Status").dbSizeInUse > size, "a larger database", pause=0)
+        """A hash makes the member commit, so that its status has the size."""
+        until(lambda: only.put(b"key", SECRET * 8000) and only.call("Hash") and only.call("Status").dbSizeInUse > size, "a larger database", pause=0)
 
     fill(2_500_000)
     assert "never compacted" in finds([only], {"no-compaction": ""})["findings"]["no-compaction"]["evidence"]
@@ -207,9 +208,11 @@ def test_history_fills_the_quota_and_the_commands_cure_it(clusters, kind):
 @both_kinds
 def test_a_member_with_a_changed_value_is_named(clusters, kind):
     """Our database would notice the change by its checksums, so it is made in the official one, which our member then takes over."""
-    cluster = clusters("3.5.16", "3.5.16", "3.5.16", **QUICK)
+    cluster = clusters("3.5.16", "3.5.16", "3.5.16", **QUICK | {"flags": ["--snapshot-count=5"]})
     m1, m2, _ = cluster.members
     m1.put(b"key", SECRET)
+    # Our member also compares the database with the log since the last snapshot.
+    until(lambda: m1.put(b"later") and m2.log().count("saved snapshot") > 2, "snapshots after the put", pause=0)
     cluster.same_hash()
     cluster.stop()
     assert change(m2.data / "member/snap/db", SECRET, SECRET.upper())
@@ -271,7 +274,8 @@ def test_a_clock_that_is_ahead_shows_at_either_port(clusters, kind):
 
 def expired(authority: Authority, identity: Identity) -> Identity:
     path = identity.certificate.with_suffix(".expired")
-    chains.run("openssl", "x509", "-in", identity.certificate, "-CA", authority.certificate, "-CAkey", authority.key, "-days", -1, "-out", path)
+    request = chains.run("openssl", "req", "-new", "-key", identity.key, "-subj", f"/CN={identity.name}")
+    chains.run("openssl", "x509", "-req", "-CA", authority.certificate, "-CAkey", authority.key, "-days", -1, "-out", path, stdin=request)
     return Identity(identity.name, path, identity.key, identity.serial)
 
 
@@ -314,15 +318,17 @@ def test_a_cluster_is_open_if_other_machines_reach_it_without_credentials(cluste
 def test_users_see_what_they_may_also_without_a_quorum(clusters):
     cluster = clusters("ours", "ours", "ours", **QUICK | {"flags": ["--bcrypt-cost=4"]})
     m1, m2, m3 = cluster.members
+    lost = sorted([m2.id, m3.id])
     for words in ("user add root:secret", "user grant-role root root", "user add reader:secret", "auth enable"):
         until(lambda words=words: (done := etcdctl([m1], *words.split())).returncode == 0 or "exists" in done.stderr, words)
     assert "role root" in finds([m1], {}, "--user=reader:secret", seconds=5, unchecked={"hashes"})["not_checked"][0]["reason"]
-    assert "give --user" in finds([m1], {}, unchecked={"hashes", "disk"})["not_checked"][0]["reason"]
+    assert any("give --user" in one["reason"] for one in finds([m1], {})["not_checked"])
     done = etcdctl([m1], "doctor", "--user=reader:wrong", "--observe=1h", "--command-timeout=60s")
     assert done.returncode == 2 and "authentication failed" in done.stderr, done
     m2.kill()
     m3.kill()
-    finds([m1], {"no-quorum": "m2 m3"}, "--user=root:secret")
+    # The names are in the member list, which needs a login.
+    finds([m1], {"no-quorum": " ".join(f"{one:x}" for one in lost)}, "--user=root:secret")
 
 
 def test_formats_and_bad_input(clusters):

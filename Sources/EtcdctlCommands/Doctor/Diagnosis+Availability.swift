@@ -9,6 +9,9 @@ extension Diagnosis {
 
     mutating func checkAvailability() {
         let silent = facts.members.filter { member in !answering.contains { $0.id == member.id } }
+        if let failure = facts.listFailure {
+            omit(.availability, for: nil, "without the member list, members are known by their ids, and all count as voters: " + failure)
+        }
         guard hasQuorum else { return reportNoQuorum(silent) }
         var down: [Member] = []
         for member in silent where judgeSilent(member) { down.append(member) }
@@ -17,7 +20,7 @@ extension Diagnosis {
         let working = voters.count { !failed.contains($0.id) }
         let quorum = voters.count / 2 + 1
         let count = "\(working) of \(voters.count) voters work, and a quorum needs \(quorum): the next failure stops all writes"
-        let isLast = working <= quorum && voters.count > 1
+        let isLast = working <= quorum && voters.count > 1 && facts.listFailure == nil
         for member in down where !(isLast && member.votes) { suspect(absence(.memberDown, .warning, [member], "")) }
         if isLast { reportNoTolerance(down.filter(\.votes), count) }
     }
@@ -107,7 +110,7 @@ extension Diagnosis {
     private static func hasNotStarted(_ member: Member) -> Bool { member.listed.name.isEmpty && member.listed.clientURLs.isEmpty }
 
     private func silence(of member: Member) -> String {
-        Self.hasNotStarted(member) ? "it was added and has not started" : member.failures[.status] ?? "no answer"
+        Self.hasNotStarted(member) ? "it was added and has not started" : member.failures[.status] ?? "its address is not known"
     }
 
     private func absence(_ name: Finding.Name, _ severity: Finding.Severity, _ members: [Member], _ lead: String) -> Finding {

@@ -38,7 +38,7 @@ enum DoctorCommand {
         let facts = try examination.run(for: time) { Diagnosis($0, limits: limits).wantsMoreTime }
         var diagnosis = Diagnosis(facts, limits: limits)
         diagnosis.findings.removeAll { ignored.contains($0.name) }
-        let failure = "no endpoint lists the members: " + examination.listFailure
+        let failure = "no endpoint lists the members: " + (facts.listFailure ?? "")
         if facts.members.isEmpty {
             // An expired certificate is the one cause that can be seen without an answer.
             guard diagnosis.findings.contains(where: { $0.name == .certificateExpired }) else {

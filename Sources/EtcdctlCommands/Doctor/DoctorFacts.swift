@@ -71,8 +71,10 @@ struct DoctorFacts {
     }
 
     var clusterID: UInt64 = 0
-    /// Empty if no endpoint has listed them.
+    /// Empty if no endpoint has told of any.
     var members: [Member] = []
+    /// Why no endpoint has listed the members. Then `members` has the ids from a voter's metrics, without names, URLs and roles.
+    var listFailure: String?
     var listeners: [Listener] = []
     /// Those of `--cert` and `--cacert`.
     var identity: File?

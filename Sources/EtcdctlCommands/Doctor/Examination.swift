@@ -85,6 +85,7 @@ final class Examination {
         for endpoint in given { add(endpoint) }
         listMembers()
         if let mistake { throw mistake }
+        if facts.members.isEmpty { inferMembers() }
         for url in facts.members.flatMap(\.listed.clientURLs) { add(Endpoint(url)) }
         for address in addresses { listeners.check(client: address.endpoint, at: address.url, of: advertiser(address), clusterID: facts.clusterID) }
         if facts.members.isEmpty {
@@ -97,9 +98,6 @@ final class Examination {
         collect()
         return facts
     }
-
-    /// Why there is no member list.
-    var listFailure: String { addresses.map { failure(.read, at: $0) }.joined(separator: "; ") }
 
     private func add(_ endpoint: Endpoint) {
         guard !addresses.contains(where: { $0.endpoint.place == endpoint.place }) else { return }
@@ -149,6 +147,23 @@ final class Examination {
         guard facts.members.isEmpty else { return }
         facts.clusterID = header.clusterID
         facts.members = list.members.sorted { ($0.name, $0.id) < ($1.name, $1.id) }.map { DoctorFacts.Member(listed: $0) }
+    }
+
+    /// The list may need a user, and a login needs a quorum. The metrics need neither.
+    private func inferMembers() {
+        facts.listFailure = addresses.map { failure(.read, at: $0) }.joined(separator: "; ")
+        var open = 0
+        for address in addresses where connectionError(address) == nil {
+            open += 1
+            fetchMetrics(address) { [self] metrics in
+                open -= 1
+                guard facts.members.isEmpty, let metrics, let own = metrics.memberID, metrics[.isLearner] != 1 else { return }
+                let peers = metrics.labels(.knownPeers, "Remote").compactMap { UInt64($0, radix: 16) }
+                guard metrics.isOurs || !peers.isEmpty else { return }
+                facts.members = Set(peers + [own]).sorted().map { id in .init(listed: .with { ($0.id, $0.name) = (id, GoText.hex(id)) }) }
+            }
+        }
+        wait(until: Clock.now + patience) { open == 0 || !facts.members.isEmpty }
     }
 
     // MARK: The observation
@@ -223,26 +238,37 @@ final class Examination {
     }
 
     private func scrape(_ address: Address, _ done: @escaping () -> Void) {
-        guard case .tcp = address.endpoint.place, let url = address.url else { return address.failures[.metrics] = "it is not a TCP address" }
+        let sent = (Clock.now - began).seconds
+        fetchMetrics(address) { [self] metrics in
+            defer { done() }
+            guard isObserving, let metrics, let position = facts.members.firstIndex(where: { $0.id == metrics.memberID }) else { return }
+            address.members.insert(facts.members[position].id)
+            // Answers that come by two addresses may overtake each other.
+            guard facts.members[position].scrapes.last?.at ?? -1 < sent else { return }
+            facts.members[position].scrapes.append(.init(at: (Clock.now - began).seconds, value: metrics))
+        }
+    }
+
+    private func fetchMetrics(_ address: Address, _ done: @escaping (ScrapedMetrics?) -> Void) {
+        guard case .tcp = address.endpoint.place, let url = address.url else {
+            address.failures[.metrics] = "\(address.endpoint) is not a TCP address"
+            return done(nil)
+        }
         var request = HTTP1ClientRequest("GET", "/metrics")
         (request.deadline, request.lookupTimeout) = (patience, patience)
-        let (sent, sentByWall) = ((Clock.now - began).seconds, Clock.wallNanoseconds)
-        http.send(request, to: [url], bodyBytesMax: 32 << 20) { [self] result in
-            defer { done() }
+        let sent = Clock.wallNanoseconds
+        http.send(request, to: [url], bodyBytesMax: 32 << 20) { result in
             switch result {
-            case .failure(let failure): address.failures[.metrics] = failure.reason
+            case .failure(let failure):
+                address.failures[.metrics] = failure.reason
+                done(nil)
             case .success(let response):
-                if let clock = DoctorFacts.ClockOffset(date: response.header("date"), sent: sentByWall) {
+                if let clock = DoctorFacts.ClockOffset(date: response.header("date"), sent: sent) {
                     address.clock = address.clock?.narrowed(by: clock) ?? clock
                 }
                 let metrics = ScrapedMetrics(page: response.body.span.array)
-                guard let position = facts.members.firstIndex(where: { $0.id == metrics.memberID }) else {
-                    return address.failures[.metrics] = "\(url.text)/metrics is no member's page (status \(response.status))"
-                }
-                address.members.insert(facts.members[position].id)
-                // Answers that come by two addresses may overtake each other.
-                guard isObserving, facts.members[position].scrapes.last?.at ?? -1 < sent else { return }
-                facts.members[position].scrapes.append(.init(at: (Clock.now - began).seconds, value: metrics))
+                if metrics.memberID == nil { address.failures[.metrics] = "\(url.text)/metrics is no member's page (status \(response.status))" }
+                done(metrics)
             }
         }
     }
@@ -269,6 +295,7 @@ final class Examination {
     /// That of the member that has answered, in `facts.members`.
     func position(_ header: Etcdserverpb.ResponseHeader?, from address: Address) -> Int? {
         guard let header else { return nil }
+        if facts.clusterID == 0 { facts.clusterID = header.clusterID }
         guard header.clusterID == facts.clusterID else {
             address.isOfOtherCluster = true
             guard given.contains(address.endpoint) else { return nil }
@@ -288,7 +315,7 @@ final class Examination {
             switch outcome {
             case .success(let bytes): done(try? Response(decoding: bytes))
             case .failure(let status):
-                if let refusal = refusal(status) { address.failures[question] = refusal }
+                if let refusal = refusal(status), status.message != GRPCError.notSupportedForLearner.text { address.failures[question] = refusal }
                 done(nil)
             }
         }

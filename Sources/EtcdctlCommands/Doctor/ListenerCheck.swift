@@ -100,7 +100,8 @@ final class ListenerCheck {
             running -= 1
             switch outcome {
             case .success(let bytes):
-                if (try? Etcdserverpb.RangeResponse(decoding: bytes))?.header?.clusterID == clusterID { found[position].access = .open }
+                let header = (try? Etcdserverpb.RangeResponse(decoding: bytes))?.header
+                if clusterID == 0 || header?.clusterID == clusterID { found[position].access = .open }
             case .failure(let status):
                 found[position].failure = status.message
                 if status.message == GRPCError.userEmpty.text || status.code == GRPCCode.permissionDenied { found[position].access = .protected }

@@ -6,6 +6,8 @@ struct ScrapedMetrics {
         case version = "etcd_server_version"
         case hasLeader = "etcd_server_has_leader"
         case isLeader = "etcd_server_is_leader"
+        case isLearner = "etcd_server_is_learner"
+        case knownPeers = "etcd_network_known_peers"
         case committed = "etcd_server_proposals_committed_total"
         case applied = "etcd_server_proposals_applied_total"
         case quota = "etcd_server_quota_backend_bytes"
@@ -81,6 +83,9 @@ struct ScrapedMetrics {
 
     /// The values of `label` in the series that are not 0.
     func labels(_ name: Name, _ label: String) -> [String] { series[name, default: []].filter { $0.value != 0 }.compactMap { $0.label(label) } }
+
+    /// It is the page of one of our members, and not of the official etcd.
+    var isOurs: Bool { self[.diskStalled] != nil }
 
     /// Whose page this is; nil for that of a proxy.
     var memberID: UInt64? { labels(.id, "server_id").first.flatMap { UInt64($0, radix: 16) } }

@@ -33,7 +33,8 @@ package enum EtcdctlProgram {
                     """, persistentFlags: globalFlags,
                 children: [
                     AlarmCommand.command, AuthCommand.command, CheckCommand.command, ClusterCommand.command, CompactionCommand.command,
-                    DefragCommand.command, DelCommand.command, DoctorCommand.command, DowngradeCommand.command, ElectCommand.command, EndpointCommand.command,
+                    DefragCommand.command, DelCommand.command, DoctorCommand.command, DowngradeCommand.command, ElectCommand.command,
+                    EndpointCommand.command,
                     GetCommand.command, LeaseCommand.command, LockCommand.command,
                     MakeMirrorCommand.command, MemberCommand.command,
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,

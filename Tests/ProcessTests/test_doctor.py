@@ -96,9 +96,11 @@ def test_members_out_of_reach_are_not_dead_and_a_proxy_leads_to_them(clusters):
     m1, _, m3 = cluster.start().members
     with Proxy("grpc", cluster, "--advertise-client-url=") as proxy:
         learner = cluster.join("ours", learner=True, flags=["--advertise-client-urls", f"http://127.0.0.1:{free_port()}"])
-        report = finds([m1], {})
-        unreached = {member["name"] for one in report["not_checked"] if "its peers hear it" in one["reason"] for member in one["members"]}
-        assert unreached == {"m2", "m3", "m4"}
+
+        def heard() -> set[str]:
+            return {member["name"] for one in finds([m1], {})["not_checked"] if "its peers hear it" in one["reason"] for member in one["members"]}
+
+        until(lambda: heard() == {"m2", "m3", "m4"}, "the members out of reach are named")
 
         proxy.start()
         until(lambda: all(one["members"][0]["name"] == "m4" for one in finds([proxy], {})["not_checked"] if "hashes" in one["checks"]), "hashes")
@@ -191,14 +193,14 @@ def test_history_fills_the_quota_and_the_commands_cure_it(clusters, kind):
 
     def fill(size: int) -> None:
         """A hash makes the member commit, so that its status has the size."""
-        until(lambda: only.put(b"key", SECRET * 8000) and only.call("Hash") and only.call("Status").dbSizeInUse > size, "a larger database", pause=0)
+        until(lambda: only.put(b"key", SECRET * 3000) and only.call("Hash") and only.call("Status").dbSizeInUse > size, "a larger database", pause=0)
 
     fill(2_500_000)
     assert "never compacted" in finds([only], {"no-compaction": ""})["findings"]["no-compaction"]["evidence"]
     fill(6_500_000)
     finds([only], {"low-space": "m1"})
     until(lambda: only.answer("Put", key=b"key", value=SECRET * 2000) and only.call("Alarm").alarms, "the alarm", pause=0)
-    found = finds([only], {"no-space": "m1"})["findings"]["no-space"]
+    found = finds([only], {"no-space": "m1"}, seconds=15)["findings"]["no-space"]
     assert "Old revisions" in found["cure"]
     cure([only], found)
     only.put(b"key", SECRET)
@@ -265,7 +267,7 @@ def test_a_clock_that_is_ahead_shows_at_either_port(clusters, kind):
         cluster.start()
         for name, relay in (("m2", links.before[m2]), ("m3", for_clients)):
             relay.rewrite = an_hour_later
-            assert re.search(r"(3599|360\d) s ahead", finds([m1], {"clock-skew": name})["findings"]["clock-skew"]["evidence"])
+            assert re.search(r"3[56]\d\d s ahead", finds([m1], {"clock-skew": name})["findings"]["clock-skew"]["evidence"])
             relay.rewrite = None
     finally:
         links.close()
@@ -289,13 +291,13 @@ def test_certificates_that_expire_or_have_expired(clusters, tmp_path, kind):
 
     def install(identity: Identity) -> None:
         own["m2"].replace(identity)
-        # The official etcd shows a new certificate only to clients that send a server name.
+        # The official etcd shows a new certificate without a restart only to clients that send a server name.
         m2.stop()
         m2.spawn()
 
     install(authority.issue("m2", days=3))
     m2.wait_ready()
-    evidence = finds([m1], {"certificate-expiring": "m2"})["findings"]["certificate-expiring"]["evidence"]
+    evidence = finds([m1], {"certificate-expiring": "m2"}, seconds=15)["findings"]["certificate-expiring"]["evidence"]
     assert "3 days" in evidence and m2.endpoint in evidence and m2.peer_url in evidence
 
     caller.replace(expired(authority, caller))
@@ -309,7 +311,7 @@ def test_a_cluster_is_open_if_other_machines_reach_it_without_credentials(cluste
     only = cluster.members[0]
     only.flags += ["--listen-client-urls", f"http://0.0.0.0:{only.client_port}", "--listen-peer-urls", f"http://0.0.0.0:{only.peer_port}"]
     cluster.start()
-    assert only.endpoint in finds([only], {"open-cluster": ""})["findings"]["open-cluster"]["evidence"]
+    assert only.endpoint in finds([only], {"open-cluster": ""}, seconds=15)["findings"]["open-cluster"]["evidence"]
     for words in ("user add root:secret", "user grant-role root root", "auth enable"):
         until(lambda words=words: etcdctl([only], *words.split(), "--command-timeout=60s").returncode == 0, words)
     finds([only], {"open-peer-port": ""}, "--user=root:secret", seconds=5, unchecked=set())

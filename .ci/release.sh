@@ -29,12 +29,7 @@ name_commit() {
     done
 }
 
-mkdir -p "$dist" "$scratch"
-# More than half of libzstd is for levels above 4 and for formats from before its version 0.8, and Sources/Archives reaches neither. This script for
-# the linker defines their functions in another way, so that it drops their code.
-unused=$scratch/unused-zstd.ld
-nm -A -g --defined-only "$(clang -print-file-name=libzstd.a)" 2>/dev/null |
-    awk '$1 ~ /:zstd_(lazy|opt|v0[1-7])(\.c)?\.o:/ && $2 == "T" { print $3 " = abort;" } END { print "EXTERN(abort)" }' >"$unused"
+mkdir -p "$dist"
 for name in $shipped; do
     built=$scratch/release/$name
     # SwiftPM does not know of the list.
@@ -43,8 +38,7 @@ for name in $shipped; do
     map=
     if [ "$name" = etcd-suite ]; then map="-Xlinker -Map=$scratch/etcd-suite.map"; fi
     # shellcheck disable=SC2086
-    .ci/build.sh "$name" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order \
-        $map -Xlinker "$unused" ${BUILD_FLAGS:-} --product "$name"
+    .ci/build.sh "$name" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $map ${BUILD_FLAGS:-} --product "$name"
     # The file is replaced in one step, so that a running member keeps the old one. The two hashes depend on the checkout's path.
     strip -R .swift_modhash -R .note.gnu.build-id -o "$dist/.$name.new" "$built"
     [ -z "$commit" ] || name_commit "$dist/.$name.new"

@@ -27,10 +27,12 @@ extension Replica {
         let readable: KeyIntervals?
         do throws(AuthError) { readable = try state.auth.readableKeys(state.access(user)) } catch { throw CallError(error) }
         let scan = try makeScan(waiting.request.method, waiting.block.span.subscripted(waiting.request.range), readable)
+        // Top keeps the tables of the present period, which the next request that is counted has to copy.
+        let heldBytes = (waiting.request.method == .top ? 1 << 16 : 4096) + 2 * waiting.request.range.count
         longAnswers.add(
             LongAnswer(
                 call: waiting.call, client: waiting.connection, method: waiting.request.method,
-                content: .scan(scan, heldBytes: 4096 + 2 * waiting.request.range.count), visible: state.store.currentRevision, began: now))
+                content: .scan(scan, heldBytes: heldBytes), visible: state.store.currentRevision, began: now))
     }
 
     private func makeScan(_ method: RequestMethod, _ message: RawSpan, _ readable: KeyIntervals?) throws(CallError) -> any UsageScan {

@@ -126,6 +126,29 @@ def test_concurrent_writes_fill_a_prefix_exactly(one):
     assert [usage(stored(one), prefix)[0] for prefix in (b"/k/", b"/b/", b"/s/")] == [50, 10, 1]
 
 
+def test_a_write_goes_on_after_a_transaction_that_made_room_and_began_a_count(one):
+    one.put(b"/a/1")
+    limit(one, b"/a/", keys=1)
+    one.call("Txn", success=[ops.delete(b"/a/1"), ops.put(b"/a/2"), ops.put(RULES + b"/b/", b'{"keys":1}')])
+    one.put(b"/a/2", b"again")
+
+
+def test_comparisons_that_a_deletion_turns_exceed_a_limit_only_once(clusters):
+    member = clusters("ours").members[0]
+    member.call("Txn", success=[ops.put(b"/a/%d" % n) for n in range(30)])
+    limit(member, b"/a/", keys=30)
+    for n in range(30):
+        gone = ops.compare("VERSION", "EQUAL", b"/a/%d" % n, 0)
+        refill = kv.TxnRequest(compare=[gone], success=[ops.put(b"/a/%d/%d" % (n, copy)) for copy in range(40)])
+        deletion = member.client.unary("DeleteRange").future(kv.DeleteRangeRequest(key=b"/a/%d" % n), timeout=PATIENCE)
+        at_once(member, "Txn", [refill])
+        deletion.result()
+    assert usage(stored(member), b"/a/")[0] <= 30 + 40
+    # Below the limit, a branch that is left out counts for nothing again.
+    member.call("DeleteRange", key=b"/a/", range_end=b"/a0")
+    assert not member.call("Txn", compare=[ops.compare("VERSION", "EQUAL", b"/a/0", 1)], success=refill.success).succeeded
+
+
 class History:
     """Random writes, with a model that knows which of them must be refused."""
 
@@ -276,6 +299,26 @@ def test_permissions_come_before_quotas_and_guard_them(one):
     assert [(row["prefix_text"], row.get("keys"), row["state"]) for row in listed] == [("/mine/", 0, "full"), ("/theirs/", None, "unknown")]
     assert quota(one, "set", "/mine/", "--keys=1", "--user=root:root").stderr == ""
     one.put(b"/mine/1", metadata=ann)
+
+
+def test_a_quota_neither_tells_of_keys_nor_reads_them_for_a_user_who_may_not(one):
+    one.put(b"/teams/red/secret", b"12345")
+    limit(one, b"/teams/", keys=1)
+    limit(one, b"/other/", keys=1000)
+    one.call("RoleAdd", name="team")
+    one.call("RoleGrantPermission", name="team", perm=permission(READWRITE, b"/teams/blue/", b"/teams/blue0"))
+    for name, role in (("root", "root"), ("ann", "team")):
+        one.call("UserAdd", name=name, password=name)
+        one.call("UserGrantRole", user=name, role=role)
+    one.call("AuthEnable")
+    ann, root = ([("token", one.call("Authenticate", name=name, password=name).token)] for name in ("ann", "root"))
+    assert refusal(one, key=b"/teams/blue/a", metadata=ann) == '"/teams/" has no room for more keys'
+    assert "holds 1 key," in refusal(one, key=b"/teams/blue/a", metadata=root)
+    # Nothing has bounded the cost of these comparisons, so the transaction is neither judged nor proposed.
+    fields = {"compare": [ops.compare("VERSION", "GREATER", b"/teams/red/secret", 0)], "success": [ops.put(b"/other/a")]}
+    assert one.answer("Txn", metadata=ann, **fields).code == "PERMISSION_DENIED"
+    assert one.answer("Txn", **fields).details == "etcdserver: user name is empty"
+    assert not one.call("Top", prefix=b"/other/", seconds=300, metadata=root).prefixes
 
 
 def test_invalid_rules_and_too_many_are_refused(one):

@@ -37,6 +37,10 @@ final class QuotaAccount {
     var reserved = QuotaAmount()
     /// Writes wait until nothing is reserved. Later ones line up behind them, or that moment might never come.
     var hasWaiters = false
+    /// The most that the prefix should hold after the transaction in flight that `needsFreedRoom`.
+    var foreseen: QuotaAmount?
+    /// A transaction took other branches than were foreseen, and has left the prefix above its limit. A client could repeat that without end.
+    var wasMisjudged = false
     /// Of the request that is being judged.
     var demand = Demand()
     var nextWarning: Instant?
@@ -85,6 +89,17 @@ final class QuotaAccount {
     /// The demand fits only because a transaction frees room, or leaves a branch out. A later overwrite could take the same room again.
     var needsFreedRoom: Bool { overflows(demand.growthMax) }
 
+    /// Nothing is reserved any more.
+    func compareWithForeseen() {
+        guard let foreseen = foreseen.take() else { return }
+        var surplus = report.used
+        surplus -= foreseen
+        let rule = report.rule
+        if surplus.keys > 0 && report.used.keys > rule.keys ?? .max || surplus.bytes > 0 && report.used.bytes > rule.bytes ?? .max {
+            wasMisjudged = true
+        }
+    }
+
     func awaitsCount(now: Instant) -> Bool { uncounted != nil && report.rule.bytes != nil && now < countAwaitedUntil }
 
     /// Requires `refusesDemand`.
@@ -92,6 +107,9 @@ final class QuotaAccount {
         let isKeys = overflows(QuotaAmount(keys: demand.growth.keys))
         return "\(usage(inKeys: isKeys)), and the write would add \(isKeys ? demand.growth.keys : demand.growth.bytes)"
     }
+
+    /// The same without numbers, for a user who may not read the whole prefix.
+    var briefRefusal: String { "\"\(report.prefix)\" has no room for more \(overflows(QuotaAmount(keys: demand.growth.keys)) ? "keys" : "bytes")" }
 
     /// Requires `report.isExceeded`.
     var excess: String { usage(inKeys: report.used.keys > report.rule.keys ?? .max) }

@@ -30,7 +30,14 @@ extension QuotaLedger {
             if case .put(let put) = plan.operations[index] { demand(put, in: message, runs: runs[index], store) }
         }
         var keysLeft = Self.deletedKeysMax
-        for account in demanded where account.refusesDemand { subtractDeletions(of: plan, runs, in: message, from: account, store, &keysLeft) }
+        for account in demanded {
+            if !account.report.isExceeded { account.wasMisjudged = false }
+            if account.wasMisjudged, !plan.compares.isEmpty {
+                account.demand.growth = account.demand.growthMax
+            } else if account.refusesDemand {
+                subtractDeletions(of: plan, runs, in: message, from: account, store, &keysLeft)
+            }
+        }
     }
 
     /// Reads only until the demand fits.
@@ -60,7 +67,10 @@ extension QuotaLedger {
     /// The present request was proposed.
     mutating func reserve(for proposal: UInt64) {
         for account in demanded {
-            if account.needsFreedRoom { account.hasWaiters = true }
+            if account.needsFreedRoom {
+                account.hasWaiters = true
+                account.foreseen = account.report.used + account.reserved + account.demand.growth
+            }
             account.reserved += account.demand.whole
             reservations.append((proposal, account, account.demand.whole))
         }
@@ -76,7 +86,9 @@ extension QuotaLedger {
         while let (proposal, account, amount) = reservations.first, !proposals.isWaiting(proposal) {
             _ = reservations.popFirst()
             account.reserved -= amount
-            if account.hasWaiters, account.reserved.keys == 0 { held.mayContinue = true }
+            guard account.hasWaiters, account.reserved.keys == 0 else { continue }
+            account.compareWithForeseen()
+            held.mayContinue = true
         }
     }
 }

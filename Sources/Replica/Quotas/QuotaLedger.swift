@@ -74,7 +74,7 @@ struct QuotaLedger {
             warn("the prefix \"\(account.report.prefix)\" has no quota any more", now: now)
         }
         table = QuotaTable(accounts)
-        held.mayContinue = !held.isEmpty
+        if !held.isEmpty { held.mayContinue = true }
     }
 
     /// A prefix whose rule changes keeps its account. Only a Go member accepts an invalid rule.
@@ -88,7 +88,7 @@ struct QuotaLedger {
             return nil
         }
         let account = earlier ?? QuotaAccount(prefix: prefix, rule: rule)
-        (account.report.rule, account.nextWarning) = (rule, nil)
+        (account.report.rule, account.nextWarning, account.wasMisjudged) = (rule, nil, false)
         if earlier == nil { beginCount(account, in: store, now: now) }
         warnIfExceeded(account, now: now)
         return account
@@ -157,7 +157,7 @@ struct QuotaLedger {
             // They take turns, so that a small prefix does not wait for a large one.
             guard account.uncounted == nil else { return counting.insert(account, at: 0) }
             if known[account.prefix]?.account === account { warnIfExceeded(account, now: now) }
-            held.mayContinue = !held.isEmpty
+            if !held.isEmpty { held.mayContinue = true }
         }
     }
 

@@ -1,3 +1,4 @@
+import Auth
 import EtcdBase
 import EtcdWire
 import MVCC
@@ -47,6 +48,14 @@ extension Replica {
     mutating func proposeWithinQuotas(txn request: Request, _ batch: RequestBatch) throws(CallError) {
         let message = batch.block.span.subscripted(request.range)
         defer { quotas.forgetDemands() }
+        // Nothing has bounded the cost of comparisons that the user may not make. Behind the barrier the permissions are up to date.
+        if state.auth.isEnabled {
+            let access = state.access(try user(of: request, batch))
+            do throws(CallError) { try state.checkTxn(access, in: message) } catch {
+                if try waitsForBarrier(request, batch) { return }
+                throw error
+            }
+        }
         var (fault, newRules) = (CallError?.none, 0)
         for case .put(let put) in state.plan.operations where fault == nil { fault = ruleFault(put, in: message, &newRules) }
         quotas.demand(&state.plan, in: message, state.store)
@@ -81,23 +90,34 @@ extension Replica {
                 awaited = account
             }
         }
-        // A large transaction that has waited for its turn may have passed the barrier before.
-        if isNear, !batch.hasWaited, !batch.isItsTurn {
-            try checkMayRead(request.method)
-            return postpone(request, batch)
-        }
+        if isNear, try waitsForBarrier(request, batch) { return }
         let message = batch.block.span.subscripted(request.range)
-        if let error = ruleFault ?? refusing.map({ .quotaExceeded($0.refusal) }) {
+        if ruleFault != nil || refusing != nil {
             // Who may not make the write learns nothing about the quota.
             let access = state.access(try user(of: request, batch))
-            if let put { try state.checkPut(access, put, in: message) } else { try state.checkTxn(access, in: message) }
-            if ruleFault == nil, let refusing { quotas.noteRefusal(by: refusing, now: now) }
-            throw error
+            if let put { try state.checkPut(access, put, in: message) }
+            if let ruleFault { throw ruleFault }
+            if let refusing { throw refusal(by: refusing, access) }
         }
         if let awaited { return try hold(request, batch, for: awaited) }
         let id = proposals.nextID
         try propose(message, field: put == nil ? RequestField.txn : RequestField.put, request, batch)
         quotas.reserve(for: id)
+    }
+
+    /// False if the request has passed the barrier. A large transaction that has waited for its turn may have done so before.
+    private mutating func waitsForBarrier(_ request: Request, _ batch: RequestBatch) throws(CallError) -> Bool {
+        guard !batch.hasWaited, !batch.isItsTurn else { return false }
+        try checkMayRead(request.method)
+        postpone(request, batch)
+        return true
+    }
+
+    private mutating func refusal(by account: QuotaAccount, _ access: AuthStore.KeyAccess) -> CallError {
+        quotas.noteRefusal(by: account, now: now)
+        let mayRead: Bool
+        do throws(AuthError) { mayRead = try state.auth.readableKeys(access)?.contains(prefix: account.prefix) ?? true } catch { mayRead = false }
+        return .quotaExceeded(mayRead ? account.refusal : account.briefRefusal)
     }
 
     // MARK: Held writes

@@ -31,9 +31,10 @@ final class BackupFetch {
     }
 
     func choose() throws(BackupFailure) -> RestorePoint {
-        var files = try storage.listChanges()
+        let (backups, listed) = try storage.listAll()
+        var files = listed
         for index in files.indices where !damaged.isEmpty && damaged.contains(files[index].name) { files[index].isWhole = false }
-        do throws(BackupFailure) { return try RestorePoint(choice, recording: flags.text("recording"), try storage.list(), files) } catch {
+        do throws(BackupFailure) { return try RestorePoint(choice, recording: flags.text("recording"), backups, files) } catch {
             throw BackupFailure(error.reason, damaged.map { "\($0) is damaged; " }.joined() + error.description)
         }
     }

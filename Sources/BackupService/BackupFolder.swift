@@ -69,6 +69,8 @@ final class BackupFolder: BackupStorage {
 
     private var changes: String { "\(path)/\(ChangeFile.folder)" }
 
+    func listAll() throws(BackupFailure) -> (backups: [Backup], changes: [ChangeFile]) { (try list(), try listChanges()) }
+
     func listChanges() throws(BackupFailure) -> [ChangeFile] {
         var names: [String] = []
         do throws(FileError) { names = try Files.list(changes) } catch { if !error.isNotFound, error.code != ENOTDIR { throw BackupFailure(error) } }

@@ -79,8 +79,9 @@ struct BackupSchedule {
     }
 
     private func removeSuperfluous(_ storage: any BackupStorage, besides made: Backup) throws(BackupFailure) {
-        var kept = try storage.list().of(made.cluster)
-        let files = try storage.listChanges().filter { $0.cluster == made.cluster }
+        let (backups, listed) = try storage.listAll()
+        var kept = backups.of(made.cluster)
+        let files = listed.filter { $0.cluster == made.cluster }
         let rule = ChangeRetention(keeping: settings.changesRetention.milliseconds / 1000, of: kept, files, now: made.seconds)
         for backup in settings.retention.superfluous(kept, besides: made) where !rule.neededSnapshots.contains(backup) {
             do throws(BackupFailure) { try storage.remove(backup) } catch {

@@ -14,6 +14,8 @@ protocol BackupStorage: AnyObject {
     /// All of it is in the file and durable on return.
     func fetch(_ backup: Backup, into copy: BackupCopy) throws(BackupFailure)
 
+    /// What `list` and `listChanges` give, with one listing of a bucket.
+    func listAll() throws(BackupFailure) -> (backups: [Backup], changes: [ChangeFile])
     /// All files of changes, in any order.
     func listChanges() throws(BackupFailure) -> [ChangeFile]
     /// The file appears complete and durable, or not at all. Other threads may use the same place meanwhile.

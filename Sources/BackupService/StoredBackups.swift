@@ -14,10 +14,11 @@ enum StoredBackups {
         ]
     ) { input in
         reporting(input) { flags, _, storage throws(BackupFailure) in
-            let (format, backups) = (flags.text("write-out"), try storage.list())
+            let format = flags.text("write-out")
+            let (backups, files) = try storage.listAll()
             let listed = try text(backups, format)
             guard flags.bool("periods") || format == "table" else { return StandardStreams.output(listed) }
-            let periods = RestorablePeriod.all(backups, try changes(in: storage, verifies: flags.bool("verify")))
+            let periods = RestorablePeriod.all(backups, try checked(files, in: storage, verifies: flags.bool("verify")))
             if !flags.bool("periods") { StandardStreams.output(listed + (periods.isEmpty ? "" : "\nEvery second and revision of these periods:\n")) }
             if flags.bool("periods") || !periods.isEmpty { StandardStreams.output(text(periods, format)) }
         }
@@ -101,8 +102,8 @@ enum StoredBackups {
         }
     }
 
-    private static func changes(in storage: any BackupStorage, verifies: Bool) throws(BackupFailure) -> [ChangeFile] {
-        var files = try storage.listChanges()
+    private static func checked(_ listed: [ChangeFile], in storage: any BackupStorage, verifies: Bool) throws(BackupFailure) -> [ChangeFile] {
+        var files = listed
         var bar = ProgressBar("checking changes")
         defer { bar.interrupt() }
         for index in files.indices {

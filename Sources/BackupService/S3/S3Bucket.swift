@@ -22,8 +22,13 @@ final class S3Bucket: BackupStorage {
     /// A bucket has settings that its owner chooses, so it has to be there.
     func prepare() {}
 
-    func list() throws(BackupFailure) -> [Backup] {
-        try objects(in: settings.prefix).compactMap { Backup(name: $0.name, bytes: $0.bytes) }.sorted { $0.name < $1.name }
+    func list() throws(BackupFailure) -> [Backup] { try listAll().backups }
+
+    func listAll() throws(BackupFailure) -> (backups: [Backup], changes: [ChangeFile]) {
+        let (all, folder) = (try objects(in: settings.prefix), ChangeFile.folder + "/")
+        let backups = all.compactMap { Backup(name: $0.name, bytes: $0.bytes) }.sorted { $0.name < $1.name }
+        let inFolder = all.filter { $0.name.hasPrefix(folder) }
+        return (backups, inFolder.compactMap { ChangeFile(name: String($0.name.dropFirst(folder.count)), bytes: $0.bytes) })
     }
 
     private func objects(in prefix: String) throws(BackupFailure) -> [(name: String, bytes: Int)] {

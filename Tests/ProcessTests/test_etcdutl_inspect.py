@@ -264,6 +264,8 @@ def test_diff_lists_the_keys_that_differ_in_their_order(source):
     assert (first["count"], first["differences"]) == (len(expected), found[:2])
     assert utl("diff", source.earlier, source.data, "--common-rev", "--history").stdout == ""
     assert "future revision" in utl("diff", source.earlier, source.data, "--rev", source.revision, code=2).stderr
+    for flag in ("--no-such-flag", "--rev=latest", "--limit"):
+        assert "Error: " in utl("diff", source.data, source.data, flag, code=2).stderr
 
 
 def test_diff_finds_one_changed_byte_in_a_value_and_in_the_history(source, tmp_path):
@@ -378,7 +380,8 @@ def test_a_running_member_is_refused_and_a_database_behind_its_log_is_named(kind
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_newest_member_is_found_by_its_log(clusters, kind):
     cluster = clusters(kind, kind, kind)
-    behind, *others = *cluster.followers(), cluster.leader()
+    leader = cluster.leader()
+    behind, *others = *cluster.others(leader), leader
     behind.stop()
     # A Go member writes its commit index only with a later entry.
     for value in (b"1", b"2"):
@@ -389,6 +392,34 @@ def test_the_newest_member_is_found_by_its_log(clusters, kind):
     found = report("inspect", "newest", *(member.data for member in (behind, *others)))
     assert found["newest"] in [str(member.data) for member in others]
     assert "most voters were not compared" in utl("inspect", "newest", behind.data).stderr
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_learner_may_be_the_newest_and_a_removed_member_is_named(clusters, kind, tmp_path):
+    cluster = clusters(kind, flags=["--strict-reconfig-check=false"])
+    (voter,) = cluster.members
+    removed = cluster.join(kind, learner=True)
+    removed.stop()
+    cluster.remove(removed)
+    learner = cluster.join(kind, learner=True)
+    voter.stop()
+    older = copy(voter.data, tmp_path / "older")
+    voter.start()
+    # A Go member writes its commit index only with a later entry.
+    for value in (b"1", b"2"):
+        revision = until(lambda value=value: voter.put(b"late", value), "a write").header.revision
+        until(lambda revision=revision: learner.revision >= revision, "the write at the learner")
+    learner.stop()
+    voter.stop()
+    found = report("inspect", "newest", removed.data, learner.data, voter.data)
+    assert [member["role"] for member in found["members"]] == ["removed", "learner", "voter"] and found["newest"] == str(voter.data)
+    done = utl("inspect", "newest", older, removed.data, learner.data)
+    if kind == "ours":
+        assert done.stdout.endswith(f"Use --force-new-cluster on {learner.data}\n") and not done.stderr
+        learner.flags.append("--force-new-cluster")
+        assert learner.start().get(b"late") == b"2"
+    else:
+        assert f"on {learner.data}, but not with Go's etcd" in done.stdout and f"The newest of the others is {older}\n" in done.stderr
 
 
 def test_members_of_different_clusters_are_not_compared(source, stopped):

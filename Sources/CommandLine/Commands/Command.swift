@@ -27,6 +27,8 @@ package struct Command: Sendable {
     package var argumentsMax: Int?
     /// Its arguments need not be UTF-8, because the action reads them with `ByteText.bytes`.
     package var takesBytes = false
+    /// The exit status after a flag that cannot be parsed.
+    private(set) var badFlagStatus: Int32 = 1
     /// A prefix that it shares with one other command selects that one.
     private var yieldsAbbreviations = false
 
@@ -68,6 +70,13 @@ package struct Command: Sendable {
     package var yieldingAbbreviations: Command {
         var command = self
         command.yieldsAbbreviations = true
+        return command
+    }
+
+    /// The same command, for one whose exit status 1 is an answer.
+    package func exitingAfterBadFlag(with status: Int32) -> Command {
+        var command = self
+        command.badFlagStatus = status
         return command
     }
 

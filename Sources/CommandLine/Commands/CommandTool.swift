@@ -103,6 +103,7 @@ package struct CommandTool: Sendable {
             printError("Error: \(reason)\n")
             showUsage(chain)
             printError("\nError: \(reason)\n")
+            return chain[chain.count - 1].badFlagStatus
         }
         return 1
     }

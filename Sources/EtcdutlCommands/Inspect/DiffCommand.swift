@@ -28,7 +28,7 @@ enum DiffCommand {
         var differs = false
         let status = EtcdutlProgram.reporting { () throws(ToolError) in differs = try run(InspectionCall(input, arguments: 2...3)) }
         return status != 0 || StandardStreams.outputFailure != nil ? 2 : differs ? 1 : 0
-    }.takingBytes
+    }.takingBytes.exitingAfterBadFlag(with: 2)
 
     private static func run(_ call: InspectionCall) throws(ToolError) -> Bool {
         let (flags, limit) = (call.input.flags, try call.limit())

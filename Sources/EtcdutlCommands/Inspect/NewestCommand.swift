@@ -19,6 +19,7 @@ enum NewestCommand {
         var members: [Survivor] = []
         for index in call.input.arguments.indices { members.append(try Survivor(call.files(index, of: call.input.arguments.count))) }
         if let conflict = Survivor.conflict(among: members) { throw ToolError("\(conflict); name the members of one cluster") }
+        Survivor.noteRemovals(among: &members)
         let best = Survivor.best(of: members).map { members[$0] }
         let warnings = members.compactMap { obstacle(of: $0, beside: best) } + (best.map { cautions(about: $0, among: members) } ?? [])
         let head: ReportCell.Fields = [("newest", best.map { .name($0.path) } ?? .none), ("warnings", .list(warnings.map { .text($0) }))]
@@ -28,7 +29,7 @@ enum NewestCommand {
         warnings.forEach(InspectionCall.warn)
         guard let best else { throw ToolError("no cluster should be made of any of these; restore a backup, or see etcdutl snapshot salvage") }
         guard call.format != .json else { return }
-        let path = ReportCell.name(best.path).text
+        let path = ReportCell.name(best.path).text + (best.needsTakeover ? ", but not with Go's etcd: see the warning" : "")
         StandardStreams.outputLine(call.format == .fields ? "\"newest\" : \(GoText.quote(best.path))" : "Use --force-new-cluster on \(path)")
     }
 
@@ -46,8 +47,10 @@ enum NewestCommand {
     private static func cautions(about best: Survivor, among members: [Survivor]) -> [String] {
         var cautions: [String] = []
         let ours = "the etcd of this implementation, which takes over a Go member's directory,"
-        if best.isGo, best.role == .learner || best.role == .removed {
-            cautions.append("\(best.path) is no voter, and Go's etcd cannot make a cluster of it; \(ours) can")
+        if best.needsTakeover {
+            let others = members.filter { !$0.needsTakeover }
+            let next = Survivor.best(of: others).map { ". The newest of the others is \(others[$0].path)" } ?? ""
+            cautions.append("\(best.path) is no voter, and Go's etcd cannot make a cluster of it; \(ours) can\(next)")
         }
         for member in members where member.isGo && member.obstacle == nil && member.log.lastIndex > max(member.keptIndex, best.keptIndex) {
             cautions.append(

@@ -25,6 +25,7 @@ package struct Survivor {
     /// Why no cluster should be made of it.
     package private(set) var obstacle: String?
     private let origin: Origin?
+    private var removed: [MemberID] = []
 
     package init(_ files: StoredFiles) throws(ToolError) {
         guard !files.isInUse else { throw ToolError("a member runs on \(files.path). Stop all members first: what they hold may still change") }
@@ -48,13 +49,23 @@ package struct Survivor {
         let members = try keys.members()
         voters = members.filter { !$0.isLearner }.map(\.id)
         if let me = members.first(where: { $0.id == log.member }) { (name, role) = (me.name, me.isLearner ? .learner : .voter) }
-        if try keys.removedMembers().contains(log.member) { role = .removed }
+        removed = try keys.removedMembers()
+        if removed.contains(log.member) { role = .removed }
         if try keys.alarms().contains(where: { $0.memberID == log.member.rawValue && $0.alarm.rawValue == Alarms.corrupt }) {
             obstacle = "it has the alarm CORRUPT"
         }
         // Reading every row finds the damage that a start would find.
         try keys.scan(KeySelection(key: [], end: []), through: 0) { _, _, _ in }
     }
+
+    /// A member often stops before it has applied its own removal, so that only the others know of it.
+    package static func noteRemovals(among members: inout [Survivor]) {
+        let removed = members.flatMap(\.removed)
+        for index in members.indices where removed.contains(members[index].log.member) { members[index].role = .removed }
+    }
+
+    /// Go's etcd cannot make a cluster of it.
+    package var needsTakeover: Bool { isGo && (role == .learner || role == .removed) }
 
     /// The last entry that the new cluster has.
     package var keptIndex: LogIndex { isGo ? min(log.lastIndex, max(log.state.commit, appliedIndex)) : log.lastIndex }

@@ -127,6 +127,17 @@ def test_pruning_is_refused_where_the_file_does_not_say_enough(store):
     assert keys(store.report("import", "-", "--prune", "--all-keys", stdin=everything)["delete"]) == ["later"]
 
 
+def test_the_export_of_a_mistyped_prefix_does_not_empty_another(store):
+    revision = store.put({b"/app/a": b"1"})
+    mistyped, renamed = store.run("export", "/aap/").encode(), TEXT.replace('"key": "/app/', '"key": "/b/').splitlines()
+    assert "no key under /aap/" in store.run("import", "-", "--prefix=/app/", "--prune", stdin=mistyped, status=128)
+    assert "no key under /app/" in store.run("import", "-", "--prune", stdin="\n".join(renamed[:11] + renamed[12:]).encode(), status=128)
+    assert store.revision == revision
+    store.put({b"/aap/later": b""})
+    store.run("import", "-", "--prune", stdin=mistyped)
+    assert store.pairs == {b"/app/a": b"1"}
+
+
 def test_the_output_of_get_is_read_unless_it_lacks_the_values(store):
     store.run("import", FIXTURE)
     whole, bare = (store.run("get", "/app/", "--prefix", "-w", "json", *more).encode() for more in ([], ["--keys-only"]))

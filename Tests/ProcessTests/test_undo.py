@@ -9,6 +9,7 @@ import grpc
 import pytest
 
 from etcdtest import ctl
+from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import Watching
 from etcdtest.pair import SEED
 from etcdtest.relay import Relay, Trap
@@ -271,6 +272,71 @@ def test_keys_come_from_a_stopped_member_and_from_an_encrypted_backup(store, tmp
     assert "--identity" in store.run("undo", "/app/", "--from", packed, "--yes", status=3)
     store.run("undo", "/app/", "--from", packed, "--identity", identity, "--yes")
     assert store.pairs == {b"/app/a": b"1", b"/dir/b": b"2"}
+
+
+def test_a_file_that_is_not_what_it_seems_does_not_overwrite_unasked(store, tmp_path):
+    foreign, pairs = tmp_path / "foreign.db", {b"/app/a": b"new"}
+    with Store(store.label) as other:
+        revision = other.put({b"/app/a": b"old"})
+        other.run("snapshot", "save", foreign)
+        other.stop()
+        database = next(path for name in ("lmdb", "db") if (path := other.data / "member/snap" / name).exists())
+        old = database.read_bytes()
+        with contextlib.closing(other.start().connect()) as client:
+            client.call("Put", key=b"/app/a", value=b"new")
+        other.kill()
+        # As after a power loss, which takes back what the database has not synced.
+        database.write_bytes(old)
+        store.put(pairs)
+        printed = store.run("undo", "/app/", "--from", other.data, "--yes", status=3)
+        assert "behind its log" in printed and f"--to {revision}" in printed and store.pairs == pairs
+        store.run("undo", "/app/", "--from", other.data, "--to", revision, "--yes")
+    store.put({b"/db/a": b"1"})
+    assert "none of the selected keys" in store.run("undo", "/db/", "--from", foreign, "--yes", status=3)
+    assert store.pairs == {b"/app/a": b"old", b"/db/a": b"1"}
+    with store.asked("undo", "/db/", "--from", foreign) as printed:
+        pass
+    assert "another cluster" in printed[0] and store.pairs == {b"/app/a": b"old"}
+
+
+def test_a_snapshot_of_this_cluster_from_before_the_prefix_empties_it(store, tmp_path):
+    store.put({b"/other": b"1"})
+    store.run("snapshot", "save", tmp_path / "before.db")
+    store.put({b"/app/a": b"1"})
+    store.run("undo", "/app/", "--from", tmp_path / "before.db", "--yes")
+    assert store.pairs == {b"/other": b"1"}
+
+
+def test_a_quota_stops_it_only_if_the_result_does_not_fit():
+    with Store() as store:
+        wanted = numbered(b"/app/a", 130, b"x" * 100) | numbered(b"/app/b", 130)
+        revision, export = store.put(wanted), store.run("export", "/app/").encode()
+        store.put(numbered(b"/app/a", 130) | numbered(b"/app/b", 130, b"x" * 100))
+        store.run("quota", "set", "/app/", "--bytes", sum(len(key + value) for key, value in wanted.items()))
+        store.run("undo", "/app/", "--to", revision, "--yes")
+        assert wanted.items() <= store.pairs.items()
+        for words in (["undo", "/app/", "--to", revision, "--yes"], ["import", "-"]):
+            store.delete(b"/app/")
+            store.run("quota", "set", "/app/", "--keys=200")
+            assert "Stopped after 128 of 260 changes. Raise the quota" in store.run(*words, stdin=export, status=1)
+            store.run("quota", "set", "/app/", "--keys=260")
+            assert "Wrote 132 of 132" in store.run(*words, stdin=export)
+            assert wanted.items() <= store.pairs.items()
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_export_import_and_undo_over_tls(kind, tmp_path):
+    with contextlib.closing(Authority()) as authority:
+        with Store(kind, security=Security(authority, authority.issue("member"), authority.issue("ann"))) as store:
+            revision, wanted = damage(store)
+            store.run("snapshot", "save", tmp_path / "saved.db")
+            damaged, export = store.pairs, store.run("export", "/app/").encode()
+            assert store.report("undo", "/app/")["changes"][0]["puts"] == 2
+            for source in ([], ["--from", tmp_path / "saved.db"]):
+                store.run("undo", "/app/", "--to", revision, "--yes", *source)
+                assert store.pairs == wanted
+                store.run("import", "-", "--prune", stdin=export)
+                assert store.pairs == damaged
 
 
 @pytest.mark.parametrize("kind", KINDS)

@@ -95,7 +95,14 @@ enum ImportCommand {
         if prunes, (target ?? old).isEmpty, !invocation.bool("all-keys") {
             throw .arguments("the prefix is empty, so --prune would delete every key that the file lacks; add --all-keys, or name --source-prefix")
         }
-        return target ?? old
+        // An empty export empties its own prefix. Elsewhere, a file without a key for the prefix is mostly that of a mistyped one.
+        let prefix = target ?? old
+        if prunes, prefix != old || !file.entries.isEmpty, !file.entries.contains(where: { $0.key.starts(with: prefix) }) {
+            throw .arguments(
+                "\(name) has no key under \(PlanReport.text(old)), so --prune would delete all under \(PlanReport.text(prefix)); "
+                    + "if that is meant, use `etcdctl del --prefix`")
+        }
+        return prefix
     }
 
     private static func bytes(_ flag: String, _ invocation: Invocation) -> [UInt8]? {

@@ -15,6 +15,8 @@ final class KeyPlan {
         var lease: Int64 = 0
         /// The key's mod revision when it was compared; 0: it did not exist.
         let modRevision: Int64
+        /// The value is longer than the one that it replaces.
+        var grows = false
     }
 
     /// What happens to keys that are there but not wanted.
@@ -99,7 +101,8 @@ final class KeyPlan {
             return
         }
         let change = Change(key: wanted.key, value: wanted.value, lease: wanted.lease, modRevision: present?.modRevision ?? 0)
-        guard let change = try checkingLease(change) else { return }
+        guard var change = try checkingLease(change) else { return }
+        change.grows = wanted.value.count > present?.value.count ?? 0
         if present == nil { creations.append(change) } else { changes.append(change) }
     }
 

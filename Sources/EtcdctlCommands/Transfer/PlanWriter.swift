@@ -32,8 +32,10 @@ final class PlanWriter {
     init(_ plan: KeyPlan) {
         self.plan = plan
         cluster = plan.cluster
-        // Deletions come first, since they make room under a quota.
-        rest = (plan.deletions + plan.changes + plan.creations)[...]
+        // What makes room comes first, so that a quota that the result fits is not exceeded on the way.
+        var all = plan.deletions
+        for grows in [false, true] { all += plan.changes.filter { $0.grows == grows } }
+        rest = (all + plan.creations)[...]
     }
 
     /// After a signal it returns when the present transaction has ended, so that the user learns how to go on. A second one ends the tool.

@@ -139,6 +139,7 @@ enum UndoCommand {
             }
         } catch { throw PatientClient.explain(error, then: "Nothing was changed.") }
         if let damage { throw .input(damage.description) }
+        try UndoFileCheck(stored: stored, plan: made, context: context).run()
         return (made, "\(path) at revision \(revision)")
     }
 

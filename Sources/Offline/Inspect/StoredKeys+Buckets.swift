@@ -16,6 +16,8 @@ extension StoredKeys {
     package func alarms() throws(ToolError) -> [Etcdserverpb.AlarmMember] { try rows(.alarm) { key, _ in try .init(decoding: key) } }
     package func members() throws(ToolError) -> [ClusterMember] { try rows(.members) { ClusterMember(try MemberDescription(json: $1)) } }
 
+    package func memberIDs() throws(ToolError) -> [MemberID] { try members().map(\.id) }
+
     package func removedMembers() throws(ToolError) -> [MemberID] {
         try rows(.membersRemoved) { key, _ in UInt64(String(decoding: key.array, as: UTF8.self), radix: 16).map { MemberID($0) } }
     }

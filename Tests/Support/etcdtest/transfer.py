@@ -8,6 +8,7 @@ import subprocess
 from collections.abc import Iterator
 
 from . import ctl, paths
+from .certificates import Security
 from .rpc import Client, kv
 from .server import Server
 from .waiting import PATIENCE, until
@@ -16,13 +17,13 @@ KINDS = {"ours": paths.OURS, "official": paths.REFERENCE}
 
 
 class Store(Server):
-    def __init__(self, kind: str = "ours", *flags: str) -> None:
-        super().__init__(KINDS[kind], label=kind, flags=["--heartbeat-interval=10", "--election-timeout=100", *flags])
+    def __init__(self, kind: str = "ours", *flags: str, security: Security | None = None) -> None:
+        super().__init__(KINDS[kind], label=kind, flags=["--heartbeat-interval=10", "--election-timeout=100", *flags], security=security)
         self.start()
         self.client = self.connect()
 
     def connect(self) -> Client:
-        return Client(self.address)
+        return Client(self.address, credentials=self.security and self.security.credentials)
 
     def close(self) -> None:
         self.client.close()
@@ -59,6 +60,8 @@ class Store(Server):
 
     def command(self, words: tuple[object, ...], address: str | None = None) -> list[str | bytes]:
         options = [f"--endpoints={address or self.address}", "--command-timeout=60s", "--dial-timeout=60s", "--keepalive-timeout=60s"]
+        if self.security:
+            options += [f"--{name.removeprefix('ETCDCTL_').lower()}={path}" for name, path in self.security.variables.items()]
         return [str(paths.ETCDCTL), *options, *(word if isinstance(word, bytes) else str(word) for word in words)]
 
     def run(self, *words: object, status: int = 0, stdin: bytes = b"", address: str | None = None) -> str:

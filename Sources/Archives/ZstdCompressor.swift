@@ -2,7 +2,7 @@ import CZstd
 
 /// Makes one frame of Zstandard (RFC 8878) with a checksum of its content.
 @safe final class ZstdCompressor {
-    /// zstd's default. The static executables have the code for no higher level (.ci/release.sh).
+    /// zstd's default.
     private static let level: Int32 = 3
 
     private let context = unsafe ZSTD_createCCtx()

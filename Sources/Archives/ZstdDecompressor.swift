@@ -35,7 +35,7 @@ import CZstd
         let isAtEnd = position == piece.count
         if !isInFrame {
             if isAtEnd { return nil }
-            // libzstd would also take the formats from before its version 0.8, whose decoders the static executables lack.
+            // libzstd would also take the obsolete formats from before its version 0.8.
             guard Self.isFrame(Array(piece[position...].prefix(4))) else { throw input.damaged("other bytes follow its compressed data") }
         }
         let step = unsafe ZstdStep(piece, from: &position) { unsafe ZSTD_decompressStream(context, $0, $1) }

@@ -39,6 +39,8 @@ struct ReplicaDriver: ~Copyable {
     private var receivers: [Waker] = []
     /// Whether this turn was for many clients.
     private var isBusy = false
+    /// The replica's thread has asked for long time slices.
+    private var isScanning = false
     private var nextCount = Instant(nanoseconds: 0)
     private var nextLook = Instant(nanoseconds: 0)
     /// The log's syncs as of the last look.
@@ -90,6 +92,10 @@ struct ReplicaDriver: ~Copyable {
         for receiver in receivers { receiver.wake() }
         receivers.removeAll(keepingCapacity: true)
         guard !hasEnded else { return false }
+        if isScanning != replica.isScanning {
+            isScanning.toggle()
+            Thread.setComputesLong(isScanning)
+        }
         if nextCount <= now {
             metrics.update(replica.counters, status.value)
             nextCount = now + .milliseconds(100)

@@ -92,6 +92,8 @@ struct LongAnswers {
     var isEmpty: Bool { answers.isEmpty }
     var hasWork: Bool { !turns.isEmpty || sorts.contains { $0.hasRoom && !$0.waiting.isEmpty } }
 
+    var hasScans: Bool { !sorts[sorts.count - 1].running.isEmpty }
+
     /// The scan that was taken out takes turns with other answers, whose pieces are much longer than its slices.
     var alternatesWithPieces: Bool { !wereScans.before && hasWork }
 

@@ -5,6 +5,9 @@ import MVCC
 
 /// The calls of usagepb.Usage. As for a range, the permissions are those of the state in which the call begins.
 extension Replica {
+    /// Such a call is under way, and keeps the replica busy.
+    package var isScanning: Bool { longAnswers.hasScans }
+
     mutating func admitUsage(_ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder) throws(CallError) {
         guard try isSerializable(usage: request, batch) else { return try gather(request, batch) }
         try beginUsage(WaitingRequest(request, of: batch), by: try user(of: request, batch), responses)
@@ -65,13 +68,13 @@ extension Replica {
         } catch { throw CallError(error) }
     }
 
-    /// One slice. Another client's request may wait for it, so it takes about 15 µs. In a turn that is long anyway it grows in proportion, so that
+    /// One slice. Another client's request may wait for it, so it is very short. In a turn that is long anyway it grows in proportion, so that
     /// the call ends also under load.
     mutating func continueScan(_ answer: LongAnswer, _ scan: any UsageScan, _ responses: ResponseBuilder) throws(CallError) {
         // What a short turn has made leaves only at its end. So the slice waits for the next turn, which follows at once; but not twice in a row.
         scan.hasYielded = !scan.hasYielded && (1...Input.lightWeight).contains(commitNews.turnWeight)
         guard !scan.hasYielded else { return longAnswers.add(answer, goesOn: true) }
-        let effort = longAnswers.alternatesWithPieces ? 1 << 16 : min(1 << 16, 768 + 32 * commitNews.turnWeight)
+        let effort = longAnswers.alternatesWithPieces ? 1 << 16 : min(1 << 16, configuration.scanSliceEffort + 32 * commitNews.turnWeight)
         let start = responses.bytes.count
         responses.bytes.appendResponseHeader(stamp, revision: answer.visible)
         let isDone: Bool

@@ -11,6 +11,7 @@ import pathlib
 import random
 import shutil
 import subprocess
+import unicodedata
 
 import pytest
 
@@ -191,7 +192,9 @@ def test_a_range_a_limit_and_exact_bytes(source):
 def test_no_key_or_value_reaches_the_terminal_as_a_control_character(source):
     for command in (["inspect", "get", source.data, "", "--prefix"], ["inspect", "history", source.data, "", "--prefix"], ["log", source.data]):
         done = subprocess.run([paths.OUR_UTL, *command], capture_output=True, timeout=PATIENCE, check=True)
-        assert done.stdout and done.stdout.decode().replace("\n", "").replace("\t", "").isprintable()
+        # Python takes the letters of a later version of Unicode for unassigned.
+        unprintable = {one for one in done.stdout.decode() if not one.isprintable() and unicodedata.category(one) != "Cn"}
+        assert done.stdout and unprintable <= {"\n", "\t"}
 
 
 def test_the_history_of_a_key_has_its_deletion(source):

@@ -196,6 +196,24 @@ groups:
           summary: "nobody makes backups: the service etcd-backup of job {{ $labels.job }} has ended, or cannot be reached"
           action: Start it again. Its last log lines say why it has ended.
 
+      - alert: etcdBackupChangesBehind
+        expr: etcd_backup_changes_lag_seconds > 30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the changes that {{ $labels.instance }} has stored are {{ $value | humanizeDuration }} behind the cluster"
+          action: The /health of etcd-backup says whether the cluster or the storage fails. A compaction meanwhile causes a gap.
+
+      # A service that has just started may find a gap before its first scrape.
+      - alert: etcdBackupChangesGap
+        expr: |
+          increase(etcd_backup_changes_gaps_total[1h]) > 0
+            or (etcd_backup_changes_gaps_total > 0 unless etcd_backup_changes_gaps_total offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: "the changes that {{ $labels.instance }} records have a gap, whose revisions cannot be restored"
+          action: Its log gives the reason. `etcd-backup list --periods` shows what can be restored, and whether a new period has begun.
+
       # A resource that fails is tried again within seconds, so its failures keep coming.
       - alert: etcdConfdResourceFailing
         expr: |

@@ -193,6 +193,23 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="etcdBackupServiceMissing", alertstate="firing", job="ended", severity="critical"}', value: 1}
 
+  - name: one recorder is behind, two have a new gap, and one has caught up and had a gap long ago
+    interval: 1m
+    input_series:
+      - {series: 'etcd_backup_changes_lag_seconds{instance="behind"}', values: 0x80 0+60x20}
+      - {series: 'etcd_backup_changes_lag_seconds{instance="well"}', values: 0+60x20 3x80}
+      - {series: 'etcd_backup_changes_gaps_total{instance="behind"}', values: 0x100}
+      - {series: 'etcd_backup_changes_gaps_total{instance="well"}', values: 0x10 1x90}
+      - {series: 'etcd_backup_changes_gaps_total{instance="running"}', values: 0x80 1x20}
+      - {series: 'etcd_backup_changes_gaps_total{instance="started"}', values: _x80 1x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 95m
+        exp_samples:
+          - {labels: '{alertname="etcdBackupChangesBehind", instance="behind"}', value: 1}
+          - {labels: '{alertname="etcdBackupChangesGap", instance="running"}', value: 1}
+          - {labels: '{alertname="etcdBackupChangesGap", instance="started"}', value: 1}
+
   - name: one resource of confd keeps failing, one fails now and then, and one has recovered
     interval: 1m
     input_series:

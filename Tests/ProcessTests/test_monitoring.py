@@ -9,7 +9,7 @@ import grpc
 import pytest
 
 from etcdtest import paths
-from etcdtest.backup import Backup
+from etcdtest.backup import Recorder
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import Cluster, Watching
 from etcdtest.metad import Metad
@@ -86,7 +86,7 @@ def observed(tmp_path_factory):
         cluster = stack.enter_context(Cluster(["ours"] * 3).start())
         proxy = stack.enter_context(Proxy("grpc", cluster).start())
         places = {f"etcd{number}:2381": member.address for number, member in enumerate(cluster.members)}
-        backup = stack.enter_context(Backup(cluster.members[0].address, tmp_path_factory.mktemp("backups")).start())
+        backup = stack.enter_context(Recorder(cluster.members[0].address, tmp_path_factory.mktemp("backups")).start())
         # It has no name here, by which Prometheus finds it in a compose project.
         found_by_name = "dns_sd_configs: [{names: [backup], type: A, port: 2381, refresh_interval: 10s}]"
         places |= {"proxy:2381": proxy.address, found_by_name: f"static_configs: [{{targets: ['{backup.address}']}}]"}

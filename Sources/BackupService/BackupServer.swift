@@ -32,8 +32,8 @@ struct BackupServer {
         let routes = HTTPRoute.standard(state.registry) { [state, changes] in state.complaint ?? changes?.complaint(snapshotFailure: state.failure) }
         try service.serve(PageService(routes, notFoundText: "this service has /metrics and /health\n"), on: listeners, registry: state.registry)
         do throws(SystemError) { try startBackups() } catch { throw StartError("\(error)") }
-        try service.run { [settings, changes] signal in
-            changes?.stop()
+        try service.run { [settings, changes, logger] signal in
+            changes?.stop(logger: logger)
             WorkDirectory.clearOwn(in: settings.workDirectory)
             leave(settings.isOnce ? 128 + signal : 0)
         }

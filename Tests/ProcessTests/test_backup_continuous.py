@@ -4,6 +4,7 @@ import json
 import os
 import random
 import shutil
+import signal
 import subprocess
 import threading
 import time
@@ -13,6 +14,7 @@ import pytest
 
 from etcdtest import bolt, paths
 from etcdtest.backup import Recorder
+from etcdtest.certificates import Authority, Security
 from etcdtest.pair import SEED, http
 from etcdtest.rpc import Client
 from etcdtest.s3 import storage
@@ -170,7 +172,6 @@ def test_a_second_gives_its_state_and_leases_stay_attached(member, client, recor
 def test_a_killed_recorder_goes_on_and_small_files_are_merged(client, recorder, folder, copy):
     put_stored(client, recorder, b"a")
     recorder.kill()
-    # So much comes in fragments.
     for number in range(3):
         put(client, b"large%d" % number, os.urandom(1 << 20))
     client.call("DeleteRange", key=b"large", range_end=b"largf")
@@ -187,6 +188,44 @@ def test_a_killed_recorder_goes_on_and_small_files_are_merged(client, recorder, 
     last = put_stored(client, recorder, b"c")
     assert periods(folder) == [(1, last)] and len(listed("--to", folder)) == 1
     assert fetched(folder, copy, last) == hash_of(client)
+
+
+def test_a_recorder_that_is_stopped_stores_what_was_acknowledged(client, recorder, folder):
+    def stores_all():
+        if not recorder.running():
+            recorder.start()
+        put_stored(client, recorder, b"a")
+        recorder.freeze()
+        last = max(put(client, b"large", bytes(1 << 20)) for _ in range(3))
+        recorder.signal(signal.SIGTERM)
+        recorder.resume()
+        return recorder.wait_exit() == 0 and periods(folder) == [(1, last)]
+    # It waits for seconds only, and a slow machine may need more.
+    until(stores_all, recorder.log_tail)
+
+
+def test_a_large_deletion_in_a_go_member_is_recorded(folder, copy):
+    with Server(paths.REFERENCE, flags=["--max-txn-ops", "2000"]) as member, Recorder(member.address, folder) as recorder:
+        client = Client(member.start().address)
+        for first in range(0, 150_000, 2000):
+            puts = [{"request_put": {"key": b"/a/%d" % number}} for number in range(first, first + 2000)]
+            until(lambda puts=puts: client.call("Txn", success=puts), "more keys")
+        recorder.start().wait_backups()
+        last = until(lambda: client.call("DeleteRange", key=b"/a/", range_end=b"/a0"), "the deletion").header.revision
+        recorder.wait_stored(last)
+        assert fetched(folder, copy, last) == hash_of(client)
+
+
+def test_changes_are_recorded_over_tls(folder, copy, tmp_path):
+    authority = Authority(tmp_path)
+    own = authority.issue("backup")
+    security = Security(authority, authority.issue("member"), own)
+    flags = ("--cacert", str(authority.certificate), "--cert", str(own.certificate), "--key", str(own.key))
+    with Server(paths.OURS, security=security) as member, Recorder(member.endpoint, folder, *flags) as recorder:
+        client = Client(member.start().address, credentials=security.credentials)
+        recorder.start().wait_backups()
+        last = put_stored(client, recorder, b"a")
+        assert fetched(folder, copy, last) == hash_of(client)
 
 
 def test_a_compaction_while_the_recorder_is_down_is_a_gap(client, recorder, folder, copy):
@@ -376,15 +415,16 @@ def test_age_and_zstd_open_a_packed_backup(member, client, folder, copy, identit
 
 
 def test_a_bucket_keeps_packed_changes(member, client, copy, identity, tmp_path):
+    # Its compaction would cause a gap if the recorder lagged.
+    fill(client)
     with storage() as bucket:
         place = ("s3://backups/prod", "--s3-endpoint", bucket.endpoint, "--work-dir", str(tmp_path))
         with Recorder(member.address, *place, "--compress", "--encrypt-to", str(identity.with_suffix(".pub"))) as recorder:
             recorder.environment = bucket.variables
             recorder.start().wait_backups()
-            fill(client)
             recorder.wait_stored(last := put(client, b"last"))
         assert all(name.endswith(".zst.age") for name in bucket.names())
-        assert fetched(place[0], copy, last, *place[1:], "--identity", identity, "--compact-to", 100, **bucket.variables) == hash_of(client)
+        assert fetched(place[0], copy, last, *place[1:], "--identity", identity, **bucket.variables) == hash_of(client)
 
 
 def test_the_stored_format_stays_readable(copy):

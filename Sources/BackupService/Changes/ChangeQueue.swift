@@ -77,10 +77,14 @@ final class ChangeQueue: Sendable {
         wait(atMost: .seconds(10)) { $0.recording != recording || $0.stored?.names(backup) == true }
     }
 
-    /// Gives the other threads a moment to store what they have.
-    func stop() {
+    /// Gives the other threads a moment to store the last changes, and less than supervisors commonly wait.
+    func stop(logger: Logger) {
         with { $0.isStopping = true }
-        wait(atMost: .seconds(3)) { $0.hasWriterStopped }
+        wait(atMost: .seconds(6)) { $0.hasWriterStopped }
+        guard with({ $0.bytes > 0 }) else { return }
+        logger.error(
+            "stopping with changes that are not stored; the next start reads them from the cluster's history",
+            ["stored-revision": .int(with { $0.stored?.last ?? 0 })])
     }
 
     func wait(atMost patience: Interval, until isOver: (inout Fields) -> Bool) {

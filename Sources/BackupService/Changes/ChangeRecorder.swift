@@ -72,8 +72,10 @@ final class ChangeRecorder {
         queue.with { fields in
             (fields.recording, fields.offer) = (start.recording, nil)
             if let last { (fields.stored, fields.safeUntil) = (last, last.until) }
+            // In the same step: a snapshot that began in between would be followed by a second one.
+            if start.snapshotSeconds == 0 { fields.wantsSnapshot = true }
         }
-        if start.snapshotSeconds == 0 { queue.requestSnapshot() }
+        queue.schedule.wake()
         logger.info(
             last == nil ? "recording changes" : "resuming the recording of changes",
             ["recording": .string(String(start.recording, radix: 16)), "after-revision": .int(start.last)])

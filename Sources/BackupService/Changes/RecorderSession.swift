@@ -38,10 +38,13 @@ final class RecorderSession: WatchReceiver {
     private var recentLeases: Set<Int64> = []
     private var unaskedLeases: [Int64] = []
     private var leaseCalls = 0
+    /// When the request to stop was noticed, and how long the changes up to then are waited for.
+    private var stop: (time: Int64, limit: Instant)?
 
     private static let readPause = Interval.milliseconds(250)
     private static let answerPatience = Interval.milliseconds(500)
     private static let authPause = Interval.seconds(10)
+    private static let stopPatience = Interval.seconds(2)
     private static let silenceMax = Interval.seconds(20)
     private static let (leaseCallsMax, openLeasesMax) = (128, 200_000)
 
@@ -79,9 +82,17 @@ final class RecorderSession: WatchReceiver {
     private func turn() throws(End) {
         if end == nil { client?.loop.turn(until: Clock.now + .milliseconds(50)) }
         if let end { throw end }
-        if queue.with({ $0.isStopping }) { throw .stopped }
+        if queue.with({ $0.isStopping }), mayStop() { throw .stopped }
         askForLeases()
         recording?.handOverIfDue()
+    }
+
+    /// What was acknowledged before the signal may still be on its way.
+    private func mayStop() -> Bool {
+        guard isEstablished, let recording else { return true }
+        let stop = stop ?? (time: recording.now, limit: Clock.now + Self.stopPatience)
+        self.stop = stop
+        return recording.confirmed > stop.time && recording.openLeases.isEmpty || Clock.now >= stop.limit
     }
 
     /// Gives up a member that is silent while another one answers. During an election all are silent, and the watch is worth keeping: a new one may
@@ -206,7 +217,8 @@ final class RecorderSession: WatchReceiver {
 
     private func watch(_ recording: Recording) {
         var options = WatchOptions()
-        (options.revision, options.fragment) = (recording.file.last, true)
+        // No fragments: a Go member takes time for them that grows with the square of the events, and so minutes for a large deletion.
+        options.revision = recording.file.last
         (isComparing, unaskedLeases) = (recording.file.fingerprint != 0, Array(recording.openLeases.keys))
         _ = client?.watchStream.watch(options.request(.all), self)
     }

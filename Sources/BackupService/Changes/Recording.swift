@@ -12,7 +12,7 @@ final class Recording {
     /// Leases whose TTL is not known yet, with the revision that has attached a key. They outlast a session.
     var openLeases: [Int64: Int64] = [:]
     /// All that was acknowledged by then has been seen, in milliseconds since 1970.
-    private var confirmed: Int64
+    private(set) var confirmed: Int64
     private var records = ByteBuffer()
     /// Of the oldest record.
     private var firstSeen: Instant?
@@ -119,6 +119,8 @@ final class Recording {
     func finish() { if !records.isEmpty || file.until > file.from { handOver() } }
 
     private func handOver() {
+        // Without a revision or a span of its own, a file would count as covered by the one before it, and a late TTL would be lost.
+        if !records.isEmpty, file.last == file.after { file.until = max(file.until, file.from + 1) }
         let piece = ChangeQueue.Piece(file: file, records: records.span.array, confirmed: confirmed)
         queue.with {
             $0.pieces.append(piece)

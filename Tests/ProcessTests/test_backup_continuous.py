@@ -292,6 +292,24 @@ def test_a_restore_with_the_same_id_begins_another_recording(bump, member, clien
     assert fetched(folder, copy, last, "--recording", earlier) == first_history
 
 
+def test_a_cluster_that_is_founded_anew_after_a_deletion_begins_another_recording(member, client, recorder, folder, copy):
+    put(client, b"old")
+    recorder.wait_stored(last := client.call("DeleteRange", key=b"old").header.revision)
+    recorder.kill()
+    member.stop()
+    shutil.rmtree(member.data)
+    # It has the same id, and neither its revision nor its log tells the difference.
+    other = Client(member.start().address)
+    for _ in range(5):
+        other.call("LeaseGrant", TTL=600)
+    put(other, b"new")
+    put(other, b"newer")
+    present = put(other, b"newest")
+    newest = put_stored(other, recorder.start().wait_backups(), b"last")
+    assert periods(folder) == [(1, last), (present, newest)]
+    assert fetched(folder, copy, newest) == hash_of(other)
+
+
 def test_changes_wait_for_a_storage_that_fails(client, recorder, folder, copy):
     put_stored(client, recorder, b"a")
     recorder.freeze()

@@ -18,8 +18,8 @@ enum HistoryCheck {
         return idleEntriesMax < recorded.idleEntries ? "the cluster's log has begun anew: it was restored" : nil
     }
 
-    /// Of the puts of one revision; 0 if it has none. Deletions do not count, since a compaction to their revision may have removed them. The number is
-    /// stored in the clear, and so must not help to guess a value that is encrypted.
+    /// Of one revision, and never 0. It is even and of the puts alone, since a compaction to that revision may have removed its deletions; without
+    /// puts it is odd and of the deleted keys. The number is stored in the clear, and so must not help to guess a value that is encrypted.
     static func fingerprint(of events: ArraySlice<Mvccpb.Event>, withValues: Bool) -> UInt32 {
         var rows = ByteBuffer()
         for event in events where event.type != .delete {
@@ -28,6 +28,11 @@ enum HistoryCheck {
             if !withValues { row.value = [] }
             row.encode(into: &rows)
         }
-        return rows.isEmpty ? 0 : max(1, CRC32C.checksum(rows.span))
+        guard rows.isEmpty else { return max(2, CRC32C.checksum(rows.span) & ~1) }
+        for event in events { Mvccpb.KeyValue.with { $0.key = event.kv?.key ?? [] }.encode(into: &rows) }
+        return CRC32C.checksum(rows.span) | 1
     }
+
+    /// Whether a watch has to report the revision with that fingerprint again.
+    static func hasPuts(_ fingerprint: UInt32) -> Bool { fingerprint != 0 && fingerprint % 2 == 0 }
 }

@@ -219,7 +219,7 @@ final class RecorderSession: WatchReceiver {
         var options = WatchOptions()
         // No fragments: a Go member takes time for them that grows with the square of the events, and so minutes for a large deletion.
         options.revision = recording.file.last
-        (isComparing, unaskedLeases) = (recording.file.fingerprint != 0, Array(recording.openLeases.keys))
+        (isComparing, unaskedLeases) = (HistoryCheck.hasPuts(recording.file.fingerprint), Array(recording.openLeases.keys))
         _ = client?.watchStream.watch(options.request(.all), self)
     }
 

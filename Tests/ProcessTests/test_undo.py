@@ -125,6 +125,13 @@ def test_the_latest_changes_of_a_prefix_are_listed(store):
     assert f"etcdctl undo --to {deleted - 1} /listed/\n" in store.run("undo", "/listed/", "--limit=1")
 
 
+def test_a_large_deletion_in_a_go_member_is_listed():
+    with Store("official") as store:
+        store.put(numbered(b"/large/", 100_000))
+        deleted = store.delete(b"/large/")
+        assert [(one["revision"], one["deletions"]) for one in store.report("undo", "/large/", "--limit=1")["changes"]] == [(deleted, 100_000)]
+
+
 def test_a_namespace_of_kubernetes_is_told_from_keys_that_look_like_it(store):
     inside = ["namespaces/shop", "pods/shop/a", "services/specs/shop/a", "services/endpoints/shop/a", "example.com/widgets/shop/a"]
     outside = ["namespaces/shop2", "pods/shop2/a", "pods/other/shop", "clusterroles/shop", "example.com/shop/a", "example.com/widgets/shop",

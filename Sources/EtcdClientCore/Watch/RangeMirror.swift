@@ -112,7 +112,6 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         (behindAt, awaited) = (nil, nil)
         var options = WatchOptions()
         options.revision = revision + 1
-        options.fragment = true
         wait(confirmEvery)
         watcher = stream.watch(options.request(range), self)
         report?(.loaded(keys, revision: revision))

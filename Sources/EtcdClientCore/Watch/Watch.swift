@@ -12,6 +12,7 @@ public struct WatchOptions: Sendable {
     /// Send responses without events at intervals, which show the progress of a quiet watch.
     public var progressNotify = false
     /// Allow the server to send large responses in pieces. The client joins them.
+    /// The time that a Go member needs for this grows with the square of the events: minutes for a large deletion.
     public var fragment = false
     /// All defaults.
     public init() {}

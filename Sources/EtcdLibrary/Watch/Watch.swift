@@ -122,7 +122,6 @@ extension EtcdClient {
             $0.startRevision = max(revision?.rawValue ?? 0, 0)
             $0.filters = kind.map { [$0 == .put ? .nodelete : .noput] } ?? []
             $0.prevKv = previous
-            $0.fragment = true
             // The notices move a quiet watch past compactions, which would otherwise end it at the next failover.
             $0.progressNotify = true
         }

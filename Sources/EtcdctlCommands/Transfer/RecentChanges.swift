@@ -50,7 +50,7 @@ final class RecentChanges {
 
     private func read(_ range: KeyRange, _ revisions: ClosedRange<Int64>) throws(ClientError) {
         var options = WatchOptions()
-        (options.revision, options.fragment) = (revisions.lowerBound, true)
+        options.revision = revisions.lowerBound
         let watch = cluster.client.watch(range, options)
         defer { watch.cancel() }
         var heard = Clock.now

@@ -34,7 +34,7 @@ struct ModuleTable {
         executables = section.matches(of: #/\(\s*"([\w-]+)",\s*\[([^\]]*)\]\s*\)/#).map {
             (name: String($0.1), dependencies: Self.names(in: $0.2))
         }
-        let libraries = manifest.firstMatch(of: #/targets: \[([^\]]*)\]\.map/#)
+        let libraries = manifest.firstMatch(of: #/targets: \[([^\]]*)\]\s*\.map/#)
         systemLibraries = libraries.map { Self.names(in: $0.1) } ?? []
         files = try Self.sources(under: root)
     }
@@ -52,7 +52,7 @@ struct ModuleTable {
     private static func sources(under root: URL) throws -> [SourceFile] {
         let sources = root.appending(path: "Sources")
         // Outside of the loop, because a regex literal is compiled each time it is evaluated.
-        let importLine = #/^\s*(?:@\w+(?:\([^)]*\))? +)*(?:\w+ )?import +(?:(?:struct|class|enum|func|protocol|typealias|var|let) +)?(\w+)/#
+        let importLine = #/^\s*(?:@\w+(?:\([^)]*\))? +)*(?:(?:public|package|internal|\w*private) )?import +(?:\w+ +(?=\w+\.))?(\w+)/#
         var files: [SourceFile] = []
         for module in try FileManager.default.contentsOfDirectory(atPath: sources.path()) {
             let folder = sources.appending(path: module)

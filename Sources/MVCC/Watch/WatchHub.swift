@@ -89,7 +89,7 @@ package struct WatchHub: ~Copyable {
         }
         send(stream, .init(watchID: watchID, revision: store.currentRevision, created: true), into: &outputs)
         let next = request.startRevision == 0 ? store.currentRevision + 1 : request.startRevision
-        let watcher = add(watchID, stream, bounds, WatchOptions(request), next: next)
+        let watcher = add(watchID, stream, bounds, WatcherOptions(request), next: next)
         if next < store.compactRevision { return cancelCompacted(watcher, store.compactRevision, into: &outputs) }
         if request.progressNotify { expectProgress(stream, now: now) }
         place(watcher)
@@ -203,7 +203,7 @@ package struct WatchHub: ~Copyable {
         return id
     }
 
-    private mutating func add(_ id: Int64, _ stream: UInt32, _ bounds: borrowing WatchBounds, _ options: WatchOptions, next: Int64) -> UInt32 {
+    private mutating func add(_ id: Int64, _ stream: UInt32, _ bounds: borrowing WatchBounds, _ options: WatcherOptions, next: Int64) -> UInt32 {
         let selector = unsafe selectors.acquire(bounds.key.span.bytes, end: bounds.end.span.bytes, kind: bounds.kind)
         var record = Watcher(id: id, next: next, stream: stream, selector: selector, state: .unused, options: options)
         record.nextInStream = streams[Int(stream)].firstWatcher

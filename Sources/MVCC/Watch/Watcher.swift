@@ -8,7 +8,7 @@ struct Watcher {
     var stream: UInt32
     var selector: UInt32
     var state: State
-    var options: WatchOptions
+    var options: WatcherOptions
     /// The stream's watchers.
     var nextInStream = WatchHub.none
     var previousInStream = WatchHub.none

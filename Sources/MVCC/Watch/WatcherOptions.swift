@@ -1,24 +1,24 @@
 import EtcdWire
 
 /// The options of a watcher, and two marks that the hub uses.
-struct WatchOptions: OptionSet {
+struct WatcherOptions: OptionSet {
     let rawValue: UInt8
 
-    static let noPut = WatchOptions(rawValue: 1)
-    static let noDelete = WatchOptions(rawValue: 2)
-    static let previousValue = WatchOptions(rawValue: 4)
-    static let progress = WatchOptions(rawValue: 8)
-    static let fragment = WatchOptions(rawValue: 16)
+    static let noPut = WatcherOptions(rawValue: 1)
+    static let noDelete = WatcherOptions(rawValue: 2)
+    static let previousValue = WatcherOptions(rawValue: 4)
+    static let progress = WatcherOptions(rawValue: 8)
+    static let fragment = WatcherOptions(rawValue: 16)
     /// No event was sent since the last round of progress notifications.
-    static let progressIsDue = WatchOptions(rawValue: 32)
+    static let progressIsDue = WatcherOptions(rawValue: 32)
     /// A catch-up slice left events out because the stream was full.
-    static let wasSkipped = WatchOptions(rawValue: 64)
+    static let wasSkipped = WatcherOptions(rawValue: 64)
 
     /// The options that change the events of a watcher, as a number from 0 to 7.
     var variant: Int { Int(rawValue & 7) }
 }
 
-extension WatchOptions {
+extension WatcherOptions {
     init(_ request: borrowing Etcdserverpb.WatchCreateRequest) {
         self = []
         for filter in request.filters {

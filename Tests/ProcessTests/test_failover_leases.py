@@ -10,6 +10,7 @@ import pytest
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import lease
 from etcdtest.waiting import PATIENCE, until
+from syncs import delayed_syncs
 
 LONG_TTL, SHORT_TTL = 600, 3
 
@@ -68,6 +69,18 @@ def test_a_rolling_restart_does_not_lengthen_a_lease(clusters):
         at_most = LONG_TTL - (time.monotonic() - granted) + 1
         left = seconds_left(cluster, held)
         assert LONG_TTL - (time.monotonic() - began) - 1 <= left <= at_most, f"after the restart of {member}"
+
+
+def test_a_leader_that_stops_before_it_has_the_deadlines_waits_for_them(clusters):
+    """Its predecessor tells them only when it has applied an entry of the new term, and has a slow disk."""
+    cluster = clusters("ours", "ours", "ours", election=6000)
+    leader, successor = cluster.leader(), cluster.followers()[0]
+    held = leader.call("LeaseGrant", TTL=LONG_TTL).ID
+    until(lambda: seconds_left(cluster, held) < LONG_TTL - 3, "three seconds of the lease to pass")
+    with delayed_syncs(leader, 0.3):
+        leader.call("MoveLeader", targetID=successor.id)
+        successor.stop()
+    assert seconds_left(cluster, held) < LONG_TTL - 2
 
 
 def test_a_crash_lengthens_a_lease_by_its_time_to_live_at_most_and_ends_none_early(clusters):

@@ -48,6 +48,7 @@ struct ReplicaDriver: ~Copyable {
     private var departure: Departure
     private var slowLog: SlowLog
     private var isReady = false
+    private var defersHandOver = false
     private var isStopping = false
     /// Meaningful once it is stopping.
     private var endsAt = Instant(nanoseconds: 0)
@@ -158,10 +159,11 @@ struct ReplicaDriver: ~Copyable {
             case .failed(let reason): return fail(reason)
             case .quota(let bytes): replica.setQuota(bytes)
             case .echo(let answer): answer()
-            case .handOver: if replica.handOver() { departure.handsOver(now: now) }
+            case .handOver: handOver(now: now)
             case .stop: isStopping = true
             }
         }
+        if defersHandOver, !replica.isInheritingLeases { handOver(now: now) }
         replica.flush(now: now, into: &effects)
         if let fatal = effects.fatal { return fail(fatal) }
         if let status = effects.status.take() { publish(status) }
@@ -170,6 +172,12 @@ struct ReplicaDriver: ~Copyable {
         replica.isBacklogged = backlog.isFull
         endsAt = departure.end(isLeader: status.isLeader, hasLeader: status.hasLeader, owesLeases: replica.owesLeaseDeadlines, now: now) ?? now
         if isStopping, endsAt <= now { close(backlog) }
+    }
+
+    /// A leader that has only just taken over first waits for the deadlines of the leases, or its successor would begin them anew.
+    private mutating func handOver(now: Instant) {
+        defersHandOver = replica.isInheritingLeases
+        if defersHandOver || replica.handOver() { departure.handsOver(now: now) }
     }
 
     private mutating func fail(_ reason: String) {

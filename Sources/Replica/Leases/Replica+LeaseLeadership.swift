@@ -99,7 +99,9 @@ extension Replica {
     }
 
     /// The deadlines of leases may still be brought forward. Until then this leader neither tells them nor hands them on.
-    var isInheritingLeases: Bool { raft.isLeader && (state.lessor.isPrimary ? leaseLeadership.inheritance != nil : raft.campaignedByTransfer) }
+    package var isInheritingLeases: Bool {
+        raft.isLeader && (state.lessor.isPrimary ? leaseLeadership.inheritance != nil : raft.campaignedByTransfer)
+    }
 
     /// Part of every turn.
     mutating func inheritLeases(into effects: inout Effects) {

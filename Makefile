@@ -112,7 +112,7 @@ test-long: release ## test for about two hours: random operations in a mixed clu
 	KILLS=$${KILLS:-500} $(PYTEST) Tests/ProcessTests/test_failover*.py
 	KILLS=$${KILLS:-200} $(PYTEST) Tests/ProcessTests/test_confd_faults.py Tests/ProcessTests/test_metad_cluster.py
 	KILLS=$${KILLS:-200} $(PYTEST) Tests/LibraryTests -k kills
-	HISTORIES=$${HISTORIES:-300} $(PYTEST) Tests/ProcessTests/test_backup_continuous.py -k histories
+	HISTORIES=$${HISTORIES:-300} $(PYTEST) Tests/ProcessTests/test_backup_continuous.py -k random_revision
 	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/test_tls_chains.py
 	SECURE=1 $(PYTEST) Tests/ConformanceTests/test_ctl_differential.py
 	SIM_SEEDS=1999 .ci/sim.sh test

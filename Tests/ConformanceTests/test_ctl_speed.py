@@ -39,8 +39,8 @@ def test_etcdctl_starts_and_answers_in_under_10_ms(both):
     measurements = {client: measured(client, both.ours) for client in ("official", "ours")}
     # On a saturated machine, no run of a round may get a processor at once.
     end = time.monotonic() + PATIENCE
-    while max(measurements["ours"]) >= MOST_SECONDS and time.monotonic() < end:
-        measurements["ours"] = tuple(map(min, measurements["ours"], measured("ours", both.ours)))
+    while measurements["ours"][0] >= MOST_SECONDS and time.monotonic() < end:
+        measurements["ours"] = measured("ours", both.ours)[0], measurements["ours"][1]
     figures = {client: "best {:.1f} ms, processor {:.1f} ms".format(best * 1e3, used * 1e3) for client, (best, used) in measurements.items()}
     print(figures)
     assert max(measurements["ours"]) < MOST_SECONDS, figures

@@ -20,6 +20,8 @@
         case voteForShorterLog
         /// A linearizable read is answered without a quorum.
         case readWithoutQuorum
+        /// A leader answers a follower's read at once, although the two are no majority.
+        case followerReadWithoutQuorum
         /// A leader serves reads before it has committed an entry of its term (14258).
         case readBeforeTermCommitted
         /// A proposal that was forwarded is proposed twice.

@@ -13,7 +13,8 @@ import Testing
 
     private func append(_ to: MemberID, commit: UInt64, entries: Int = 0) -> Message {
         let new = (0..<entries).map { Entry(term: Term(3), index: LogIndex(commit + 1 + UInt64($0)), kind: .normal, data: Bytes()) }
-        return Message(.append, to: to, term: Term(3), logTerm: Term(3), index: LogIndex(commit), entries: new, commit: LogIndex(commit))
+        return Message(
+            .append, to: to, term: Term(3), logTerm: Term(3), index: LogIndex(commit), entries: new, commit: LogIndex(commit), reject: new.isEmpty)
     }
 
     /// A client writes one key after the other.

@@ -24,6 +24,7 @@ BUGS = {
     "learnerInQuorum": "membership",
     "voteForShorterLog": "network",
     "readWithoutQuorum": "network",
+    "followerReadWithoutQuorum": "network",
     "readBeforeTermCommitted": "crashes",
     "forwardTwice": "network",
     "applyTwice": "crashes",

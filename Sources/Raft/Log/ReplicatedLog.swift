@@ -136,6 +136,17 @@ struct ReplicatedLog: ~Copyable {
         return LogIndex(low)
     }
 
+    /// The last index at or before `index` after which the entries take at least `kept` bytes; at most `applied`.
+    func lastIndex(atOrBefore index: LogIndex, followedBy kept: Int) -> LogIndex {
+        var (last, left) = (base.index, bytes)
+        while last < Swift.min(index, lastIndex) {
+            left -= ring.dataBytes(at: offset(of: last.next)) + MemoryLayout<Entry>.stride
+            guard left >= kept else { break }
+            last = last.next
+        }
+        return Swift.min(last, applied)
+    }
+
     func isUpToDate(candidate: LogPosition) -> Bool {
         #if PLANTED_BUGS
             if PlantedBug.isActive(.voteForShorterLog) { return true }

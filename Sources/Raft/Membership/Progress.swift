@@ -49,6 +49,8 @@ struct Progress: Sendable {
     var report = MemberReport()
     /// The last read round that this member confirmed.
     var readAcknowledged: UInt64 = 0
+    /// It was in the first majority that confirmed the last read round.
+    var confirmsReads = false
     /// The commit index last sent in an append.
     var commitSent = LogIndex.zero
     /// An append must be sent even without new entries, to find out how far the follower's log matches.
@@ -168,6 +170,7 @@ struct Progress: Sendable {
         self.next = next
         isRecentlyActive = false
         readAcknowledged = 0
+        confirmsReads = false
         commitSent = .zero
         needsAppend = false
     }

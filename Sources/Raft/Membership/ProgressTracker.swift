@@ -189,6 +189,18 @@ struct ProgressTracker: Sendable {
         return members.indices.allSatisfy { $0 == position || !members[$0].isElectable }
     }
 
+    /// Whether these two members alone are a majority.
+    func areMajority(_ one: MemberID, _ other: MemberID) -> Bool {
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.followerReadWithoutQuorum) { return true }
+        #endif
+        func isMajority(_ half: Half) -> Bool {
+            let size = size(half)
+            return size == 0 || members.count { isIn(half, $0) && ($0.id == one || $0.id == other) } >= size / 2 + 1
+        }
+        return isMajority(.incoming) && isMajority(.outgoing)
+    }
+
     mutating func clearBallots() {
         for position in members.indices { members[position].ballot = .missing }
     }

@@ -24,15 +24,15 @@ package enum MessageKind: UInt8, Sendable, CaseIterable {
 /// | kind | fields |
 /// | --- | --- |
 /// | proposal | entries (term and index unset); term is zero, unless it is fenced (`RaftNode+Fences.swift`) |
-/// | append | logTerm and index: the entry before `entries`; commit |
+/// | append | logTerm and index: the entry before `entries`; commit; reject: it is a commit notice (etcd ignores that, and answers) |
 /// | appendResponse | index: last entry known to match, or with `reject` the refused index, rejectHint and logTerm: where to look next |
 /// | vote, preVote | index and logTerm of the candidate's last entry; context: `CampaignTransfer` if the leader requested the election |
 /// | voteResponse, preVoteResponse | reject; index (= commit) and logTerm: the voter's last committed entry (zero from etcd) |
 /// | snapshot | snapshot |
-/// | heartbeat | commit; context: of a read round, to be echoed; index: the last fence (zero from etcd) |
+/// | heartbeat | commit; context: of a read round, to be echoed; index: the last fence; rejectHint: what all members have (both zero from etcd) |
 /// | heartbeatResponse | context; index, commit and rejectHint: a `MemberReport` (zero from etcd) |
 /// | transferLeader | from: the future leader |
-/// | readIndex | entries[0].data: the request's context; term is zero |
+/// | readIndex | entries[0].data: the request's context; term is zero; index: the sender's term (zero from etcd) |
 /// | readIndexResponse | index: read at this applied index or later; entries[0].data |
 package struct Message: Sendable, Equatable {
     package var kind: MessageKind
@@ -67,4 +67,7 @@ package struct Message: Sendable, Equatable {
         self.context = context
         self.snapshot = snapshot
     }
+
+    /// An append that only says how far the log is committed. A follower answers it only to reject it.
+    package var isCommitNotice: Bool { kind == .append && reject && entries.isEmpty }
 }

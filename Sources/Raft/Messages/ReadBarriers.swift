@@ -32,6 +32,8 @@ struct ReadBarriers: Sendable {
     private var forwarded: [Forward] = []
     /// Never decreases within a process.
     private(set) var lastRound: UInt64 = 0
+    /// On a leader: the next round goes to all members, and not only to the majority that confirmed the last one first.
+    var asksAll = true
     private var lastForward: UInt64 = 0
     private var pending = 0
     private let nonce: UInt64
@@ -124,6 +126,7 @@ struct ReadBarriers: Sendable {
         for forward in forwarded { keep(forward.requests) }
         keep(waiting)
         rounds.removeAll()
+        asksAll = true
         forwarded.removeAll()
         waiting = kept
         pending = kept.count

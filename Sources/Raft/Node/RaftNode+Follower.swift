@@ -7,6 +7,7 @@ extension RaftNode {
         guard areConsecutive(message) else { return refuse(message, .entriesNotConsecutive) }
         if message.index < log.committed {
             // The message is outdated: the logs agree up to the commit index in any case.
+            if message.isCommitNotice { return }
             return send(Message(.appendResponse, to: message.from, term: term, index: log.committed), afterLog: true)
         }
         // The log alone does not give a member its store back: it refuses even the first entries, and so asks for a snapshot.
@@ -23,7 +24,7 @@ extension RaftNode {
         let lastNew = LogIndex(message.index.rawValue + UInt64(message.entries.count))
         // Raft §5.3: an entry is committed only as far as this message shows that the logs agree.
         _ = log.commit(to: Swift.min(message.commit, lastNew))
-        send(Message(.appendResponse, to: message.from, term: term, index: lastNew), afterLog: true)
+        if !message.isCommitNotice { send(Message(.appendResponse, to: message.from, term: term, index: lastNew), afterLog: true) }
         assert(log.lastIndex >= lastNew)
     }
 
@@ -79,7 +80,7 @@ extension RaftNode {
 
     mutating func handleHeartbeat(_ message: borrowing Message) {
         precondition(role == .follower)
-        if isStepConfirmed, message.index != .zero { lastFencedTerm = term }
+        if isStepConfirmed, message.index != .zero { (lastFencedTerm, heldByAll) = (term, message.rejectHint) }
         #if PLANTED_BUGS
             if PlantedBug.isActive(.commitBeyondLogBelieved), message.commit > log.lastIndex { _ = log.commit(to: log.lastIndex) }
         #endif

@@ -66,12 +66,16 @@ extension RaftNode {
 
     mutating func broadcastHeartbeat() {
         precondition(role == .leader)
+        reads.asksAll = true
+        heldByAll = membership.members.reduce(log.committed) { $1.id == id ? $0 : Swift.min($0, $1.confirmedMatch) }
         let context = reads.roundContext(term: term) ?? Bytes()
-        for position in membership.members.indices where membership[position].id != id {
-            // Limited to what the follower itself has acknowledged (Raft §5.3), because a heartbeat doesn't check that the logs agree.
-            let commit = Swift.min(membership[position].confirmedMatch, log.committed)
-            send(Message(.heartbeat, to: membership[position].id, term: term, index: lastFence, commit: commit, context: context))
-        }
+        for position in membership.members.indices where membership[position].id != id { sendHeartbeat(position, context: context) }
+    }
+
+    mutating func sendHeartbeat(_ position: Int, context: Bytes) {
+        // Limited to what the follower itself has acknowledged (Raft §5.3), because a heartbeat doesn't check that the logs agree.
+        let commit = Swift.min(membership[position].confirmedMatch, log.committed)
+        send(Message(.heartbeat, to: membership[position].id, term: term, index: lastFence, commit: commit, rejectHint: heldByAll, context: context))
     }
 
     // MARK: Sending entries
@@ -112,10 +116,11 @@ extension RaftNode {
         }
         let entries = shared.entries
         let last = LogIndex(previous.rawValue + UInt64(entries.count))
+        let isNotice = !hasEntries && !membership[position].needsAppend && membership[position].state == .replicate
         send(
             Message(
                 .append, to: membership[position].id, term: term, logTerm: previousTerm, index: previous, entries: entries,
-                commit: log.committed))
+                commit: log.committed, reject: isNotice))
         membership[position].needsAppend = false
         membership[position].commitSent = log.committed
         switch membership[position].state {
@@ -150,6 +155,7 @@ extension RaftNode {
     /// A message to `member` could not be delivered.
     package mutating func reportUnreachable(_ member: MemberID) {
         guard role == .leader, let position = membership.position(of: member) else { return }
+        if membership[position].confirmsReads { askAllForReads() }
         switch membership[position].state {
         // Messages that were sent without waiting for answers may be lost.
         case .replicate: membership[position].becomeProbe()

@@ -6,6 +6,7 @@ extension RaftNode {
     /// configuration. An error (the change contradicts the configuration) is the same on every member, and changes nothing.
     package mutating func applyConfigurationChange(_ change: ConfigurationChange) throws(RaftError) -> ConfState {
         try membership.apply(change, lastIndex: log.lastIndex)
+        heldByAll = .zero
         switch role {
         case .leader: leaderConfigurationChanged()
         case .follower, .preCandidate, .candidate: break
@@ -18,6 +19,7 @@ extension RaftNode {
         // The new majorities may be smaller.
         advanceCommit()
         confirmReads()
+        askAllForReads()
         guard let position = membership.position(of: id), membership[position].isElectable else {
             // Thesis §4.2.2: a leader that is not in the configuration steps down after it has sent the commit index to the
             // others.
@@ -40,4 +42,9 @@ extension RaftNode {
     /// Removes the entries up to `index` from memory; a follower that still needs them receives a snapshot. Requires them to be
     /// applied.
     package mutating func compact(through index: LogIndex) { log.compact(through: index) }
+
+    /// Removes applied entries from memory that every member has, as far as at least `bytes` of the log remain.
+    package mutating func compactShared(keeping bytes: Int) {
+        log.compact(through: log.lastIndex(atOrBefore: Swift.min(heldByAll, log.applied), followedBy: bytes))
+    }
 }

@@ -20,21 +20,25 @@ extension RaftNode {
         case .follower:
             guard leader != .zero else { return }
             let context = reads.forward(from: id)
-            send(Message(.readIndex, to: leader, entries: [Entry(term: .zero, index: .zero, data: context)]))
+            send(Message(.readIndex, to: leader, index: LogIndex(term.rawValue), entries: [Entry(term: .zero, index: .zero, data: context)]))
         // They wait until there is a leader.
         case .preCandidate, .candidate: break
         }
     }
 
+    /// Thesis §6.4, step 1: a leader doesn't know the latest commit index before an entry of its own term is committed (etcd #14258).
+    private var knowsCommitIndex: Bool {
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.readBeforeTermCommitted) { return true }
+        #endif
+        return log.term(at: log.committed) == term
+    }
+
+    /// A round goes only to the majority that answered the last one first. It goes to all members while an earlier round is open, and after each
+    /// tick. So one that stops answering delays a read until the next read or tick, and only where reads are frequent.
     private mutating func beginReadRound() {
         precondition(role == .leader)
-        // Thesis §6.4, step 1: a leader doesn't know the latest commit index before an entry of its own term is committed (etcd
-        // #14258).
-        #if PLANTED_BUGS
-            guard PlantedBug.isActive(.readBeforeTermCommitted) || log.term(at: log.committed) == term else { return }
-        #else
-            guard log.term(at: log.committed) == term else { return }
-        #endif
+        guard knowsCommitIndex else { return }
         if membership.isAlone(id) {
             let index = log.committed
             var answers: [ReadBarriers.Request] = []
@@ -47,9 +51,25 @@ extension RaftNode {
             for request in answers { answer(request, index) }
             return
         }
+        let asksAll = reads.asksAll || !reads.rounds.isEmpty
         let round = reads.beginRound(index: log.committed)
         if let position = membership.position(of: id) { membership[position].readAcknowledged = round }
-        broadcastHeartbeat()
+        reads.asksAll = false
+        sendRound { asksAll ? $0.isElectable : $0.confirmsReads }
+    }
+
+    /// The majority that confirms reads may be gone, or be none any more.
+    mutating func askAllForReads() {
+        reads.asksAll = true
+        sendRound { $0.isElectable && !$0.confirmsReads }
+        for position in membership.members.indices { membership[position].confirmsReads = false }
+    }
+
+    private mutating func sendRound(to isAsked: (borrowing Progress) -> Bool) {
+        guard let context = reads.roundContext(term: term) else { return }
+        for position in membership.members.indices where membership[position].id != id && isAsked(membership[position]) {
+            sendHeartbeat(position, context: context)
+        }
     }
 
     /// Answers the rounds that a majority has confirmed.
@@ -57,8 +77,13 @@ extension RaftNode {
         precondition(role == .leader)
         guard !reads.rounds.isEmpty else { return }
         if let position = membership.position(of: id) { membership[position].readAcknowledged = reads.lastRound }
-        for round in reads.takeRounds(through: membership.reached(.readAcknowledged)) {
+        let reached = membership.reached(.readAcknowledged)
+        for round in reads.takeRounds(through: reached) {
             for request in round.requests { answer(request, round.index) }
+        }
+        guard reads.rounds.isEmpty else { return }
+        for position in membership.members.indices {
+            membership[position].confirmsReads = membership[position].isElectable && membership[position].readAcknowledged >= reached
         }
     }
 
@@ -75,11 +100,19 @@ extension RaftNode {
         guard message.entries.count == 1 else { return refuse(message, .contextMissing) }
         switch role {
         case .leader:
+            let request = ReadBarriers.Request.remote(message.from, message.entries[0].data)
+            if confirmsLeader(message), knowsCommitIndex { return answer(request, log.committed) }
             guard reads.pendingCount < configuration.readsPendingMax else { return }
-            reads.add(.remote(message.from, message.entries[0].data))
+            reads.add(request)
         case .follower: relay(message)
         case .preCandidate, .candidate: break
         }
+    }
+
+    /// The request was sent after its reads began, and shows that its sender was still in this term then. So is this leader now. If the two are a
+    /// majority, no later leader was elected before the reads began, which is all that a round of heartbeats would show. No clock is involved.
+    private func confirmsLeader(_ request: borrowing Message) -> Bool {
+        isStepConfirmed && request.index.rawValue == term.rawValue && membership.areMajority(id, request.from)
     }
 
     mutating func handleReadResponse(_ message: borrowing Message) {

@@ -20,7 +20,9 @@ package struct RaftNode: ~Copyable {
     package internal(set) var term: Term
     /// The candidate that this member voted for in `term`; zero if none.
     var vote: MemberID
-    package internal(set) var role = Role.follower
+    package internal(set) var role = Role.follower { didSet { isLeader = role == .leader } }
+    /// Stored, because each turn asks many times, and another module copies the node for a getter.
+    package private(set) var isLeader = false
     /// The leader of `term`; zero if not known.
     package internal(set) var leader = MemberID.zero
     var log: ReplicatedLog
@@ -45,6 +47,8 @@ package struct RaftNode: ~Copyable {
     var lastFence = LogIndex.zero
     /// The last term whose leader, another member, has said that it keeps fences.
     package internal(set) var lastFencedTerm = Term.zero
+    /// Every member has the entries up to here, as of the last heartbeat in this term. Zero under a leader that does not tell.
+    var heldByAll = LogIndex.zero
     /// Counts the messages of leaders, so that the caller can tell how long there has been none.
     package internal(set) var leaderMessages: UInt64 = 0
     var succession: Succession?
@@ -102,7 +106,6 @@ package struct RaftNode: ~Copyable {
     /// The next `takeOutput` will have entries to apply, also if nothing else happens.
     package var hasEntriesToApply: Bool { log.hasEntriesToApply }
     package var firstIndex: LogIndex { log.firstIndex }
-    package var isLeader: Bool { role == .leader }
     /// Its store is lost, and no snapshot has come yet.
     package var needsSnapshot: Bool { retained != nil }
     /// No other member has a vote.
@@ -182,6 +185,7 @@ package struct RaftNode: ~Copyable {
         drawElectionTimeout()
         transferee = .zero
         pendingChange = .zero
+        heldByAll = .zero
         membership.clearBallots()
         reads.startOver()
         readTicks = 0

@@ -2,7 +2,7 @@ import EtcdBase
 import Raft
 
 /// Messages of a leader that only tell followers how far the log is committed. The next entries tell them too. So when little is going on, such a
-/// message waits for them a moment: that spares each member a message and an answer for every write of a client that writes one key after the other.
+/// message waits for them a moment: that spares each member a message for every write of a client that writes one key after the other.
 ///
 /// Whoever writes more slowly gains nothing by that. So only the news after one that entries soon followed is held back. A follower's own clients wait for
 /// it too: while followers forward requests, it leaves at once.
@@ -59,7 +59,7 @@ struct CommitNews {
                 let isRepeated = message.kind == .append && message.term == earlier.message.term && message.commit >= earlier.message.commit
                 if !isRepeated { leaving.append(earlier) }
             }
-            if mayWait, outgoing.after == nil, message.kind == .append, message.entries.isEmpty {
+            if mayWait, outgoing.after == nil, message.isCommitNotice {
                 expectedUntil = now + Self.expectedTime
                 held.append(outgoing)
             } else {

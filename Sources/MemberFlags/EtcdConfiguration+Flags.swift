@@ -149,6 +149,7 @@ extension EtcdConfiguration {
         let quota = flags.int("quota-backend-bytes")
         backendQuota = quota < 0 ? nil : quota == 0 ? 2 << 30 : quota
         backendBatchInterval = EtcdConfiguration.nonZero(flags.duration("backend-batch-interval"), or: .milliseconds(100))
+        smallBatchInterval = EtcdConfiguration.nonZero(flags.duration("backend-batch-interval"), or: .seconds(1))
         compactionSleepInterval = EtcdConfiguration.nonZero(flags.duration("compaction-sleep-interval"), or: .milliseconds(10))
     }
 

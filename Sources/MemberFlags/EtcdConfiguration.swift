@@ -100,6 +100,8 @@ package struct EtcdConfiguration: Sendable {
     /// Bytes; nil: no quota.
     package var backendQuota: Int64? = 2 << 30
     package var backendBatchInterval = Interval.milliseconds(100)
+    /// For a batch of few bytes.
+    package var smallBatchInterval = Interval.seconds(1)
     package var backendBatchLimit = 10_000
     package var compactionBatchLimit = 1000
     package var compactionSleepInterval = Interval.milliseconds(10)

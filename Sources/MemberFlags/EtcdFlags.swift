@@ -109,7 +109,9 @@ package enum EtcdFlags {
             "History to keep: hours, a duration such as 30m, or revisions (0: all)."),
         .init("compaction-batch-limit", .int, "0", "Database and history", "Revisions removed in one step of a compaction (0: 1000)."),
         .init("compaction-sleep-interval", .duration, "0s", "Database and history", "Pause between steps of a compaction (0: 10ms)."),
-        .init("backend-batch-interval", .duration, "0s", "Database and history", "Longest time between commits to the database (0: 100ms)."),
+        .init(
+            "backend-batch-interval", .duration, "0s", "Database and history",
+            "Longest time between commits to the database (0: 100ms, or 1s for less than 512 KiB)."),
         .init("backend-batch-limit", .int, "0", "Database and history", "Operations after which the database is committed (0: 10000)."),
         .init(
             "corrupt-check-time", .duration, "0s", "Database and history",

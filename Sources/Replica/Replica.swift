@@ -107,7 +107,7 @@ package struct Replica: ~Copyable {
         turn = TurnBudget(bytesMax: configuration.answerBytesAtOnce)
         let stamp = ResponseStamp(clusterID: configuration.clusterID, memberID: configuration.memberID, raftTerm: self.raft.term)
         watches = WatchDelivery(configuration, revision: self.state.store.currentRevision, stamp: stamp, seed: requestIDSeed)
-        commits = CommitTracking(next: now + configuration.commitInterval)
+        commits = CommitTracking(sealedAt: now)
         compactions = CompactionTracking(configuration.autoCompaction, now: now)
         snapshots = SnapshotTracking(index: self.state.applied)
         leadership = Leadership(now: now)
@@ -171,17 +171,22 @@ package struct Replica: ~Copyable {
             }
         }
 
-        static func weight(of messages: [Message]) -> Int { messages.reduce(0) { $0 + ($1.kind == .appendResponse ? 0 : max(1, $1.entries.count)) } }
+        static func weight(of messages: [Message]) -> Int {
+            messages.reduce(0) { $0 + ($1.kind == .appendResponse || isSignOfLife($1) ? 0 : max(1, $1.entries.count)) }
+        }
+
+        /// The answer to a heartbeat that confirms no reads. It has to be known by the next tick.
+        private static func isSignOfLife(_ message: borrowing Message) -> Bool { message.kind == .heartbeatResponse && message.context.isEmpty }
 
         /// A turn with no more than this is one for a lone client, or a few.
         package static var lightWeight: Int { 4 }
 
-        /// Says only that entries are durable, here or on other members.
+        /// Says only that entries are durable, here or on other members, or that a member is alive.
         package var isNews: Bool {
             switch self {
             case .persisted: true
             // Index 0: the sender knows of a later term.
-            case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero }
+            case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero || Self.isSignOfLife($0) }
             case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin,
                 .snapshotSent,
                 .origins, .callAnswered, .passwordDone, .diskSpace, .tick:
@@ -258,7 +263,7 @@ package struct Replica: ~Copyable {
         if !isInstalling {
             if state.store.needsCompactionTurn, !isCompactionHeld { consider(now) }
             // While the database has as many batches as it may have, the next turn is that of the first batch's end.
-            if state.store.backend.openOperations > 0, commits.inFlight < configuration.commitsInFlight { consider(commits.next) }
+            if state.store.backend.openOperations > 0, commits.inFlight < configuration.commitsInFlight { consider(nextCommit) }
         }
         consider(nextV2Sweep)
         if raft.isLeader, let deadline = state.lessor.nextDeadline { consider(max(deadline, leadership.nextLeaseExpiry)) }
@@ -342,6 +347,7 @@ extension Replica {
         traffic.age(now: now)
         fences.age(now: now, requestTimeout: configuration.requestTimeout)
         superviseMembers(into: &effects)
+        forgetSharedEntries()
         nextTick = max(nextTick + configuration.tick, now)
     }
 

@@ -17,13 +17,18 @@ import Testing
         #expect(!inbox.add(.input(.persisted(WriteNumber(1), []))))
         #expect(!inbox.add(input(.appendResponse)))
         #expect(inbox.add(input(.append)))
-        #expect(inbox.add(input(.heartbeatResponse)), "reads wait for it")
+        #expect(inbox.add(.input(.peer([Message(.heartbeatResponse, to: MemberID(1), context: Bytes("round"))]))), "reads wait for it")
         inbox.inbox.drain(into: &inputs)
         #expect(inputs.map(\.isNews) == [true, true, false, false])
 
         inbox.isNewsAwaited.store(true, ordering: .relaxed)
         #expect(inbox.add(.input(.persisted(WriteNumber(2), []))))
         #expect(inbox.add(input(.appendResponse)))
+    }
+
+    @Test func `the answer to a heartbeat is news unless reads wait for it`() {
+        #expect(Replica.Input.peer([Message(.heartbeatResponse, to: MemberID(1))]).isNews)
+        #expect(!Replica.Input.peer([Message(.heartbeatResponse, to: MemberID(1), context: Bytes("round"))]).isNews)
     }
 
     @Test func `a refusal is no news: the leader has to send something else`() {

@@ -32,6 +32,7 @@ extension ReplicaConfiguration {
         storesLeaseCheckpoints = flags.featureGates[.leaseCheckpointPersist]
         initialElectionTickAdvance = flags.initialElectionTickAdvance
         commitInterval = flags.backendBatchInterval
+        smallCommitInterval = flags.smallBatchInterval
         commitOperations = flags.backendBatchLimit
         progressInterval = flags.watchProgressNotifyInterval
         autoCompaction = flags.autoCompaction.rule

@@ -9,8 +9,8 @@ import Storage
 /// Batches of writes that the background thread has not committed yet.
 struct CommitTracking {
     var inFlight = 0
-    /// When the open batch is handed over at the latest.
-    var next: Instant
+    /// When the last batch was handed over.
+    var sealedAt: Instant
     /// The database's `EntryMark` is the latest possible one up to here.
     var marked = LogIndex.zero
 }
@@ -22,15 +22,21 @@ extension Replica {
         startSnapshotIfDue(into: &effects)
         let open = state.store.backend.openOperations
         guard open > 0, commits.inFlight < configuration.commitsInFlight else { return }
-        guard open >= configuration.commitOperations || commits.next <= now else { return }
+        guard open >= configuration.commitOperations || nextCommit <= now else { return }
         sealOpenBatch(into: &effects)
+    }
+
+    /// When the open batch is handed over at the latest.
+    var nextCommit: Instant {
+        let isSmall = state.store.backend.openByteCount < configuration.smallCommitBytes
+        return commits.sealedAt + max(configuration.commitInterval, isSmall ? configuration.smallCommitInterval : .zero)
     }
 
     @discardableResult
     mutating func sealOpenBatch(isFinal: Bool = false, into effects: inout Effects) -> CommitBatch.ID? {
         // The database is being replaced.
         guard !isInstalling else { return nil }
-        commits.next = now + configuration.commitInterval
+        commits.sealedAt = now
         markEntry()
         guard let batch = state.store.backend.seal() else { return nil }
         assert(state.store.backend.openOperations == 0)
@@ -92,6 +98,15 @@ extension Replica {
         let kept = entriesKept(behind: index)
         if index.rawValue > kept, !isLogNeededForSnapshots() { raft.compact(through: LogIndex(index.rawValue - kept)) }
         snapshots.own.logBytes = raft.logBytes
+    }
+
+    /// With every tick. While all members keep up, nobody needs the entries since the last snapshot, which are most of a member's memory.
+    mutating func forgetSharedEntries() {
+        let before = raft.logBytes
+        guard before > configuration.sharedLogBytes, !isLogNeededForSnapshots() else { return }
+        raft.compactShared(keeping: configuration.sharedLogBytes)
+        // A start reads them again, so they still count for the next snapshot.
+        snapshots.own.logBytes -= before - raft.logBytes
     }
 
     /// For slow followers: as many as the flag says, or as fit into `logBytesMax`.

@@ -42,6 +42,8 @@ package struct ReplicaConfiguration: Sendable {
     package var catchUpEntries: UInt64 = 5_000
     /// A snapshot is also made after so many bytes of entries, and no more of them are kept behind it.
     package var logBytesMax = Int.max
+    /// Entries that every member has leave memory before that, as far as so many bytes of the log remain.
+    package var sharedLogBytes = 1 << 20
     /// While a follower gets the database, the log keeps the entries that it will need up to this size, or the database's if that is larger.
     package var catchUpBytes = 64 << 20
     /// And never more than this, however large the database is.
@@ -103,6 +105,9 @@ package struct ReplicaConfiguration: Sendable {
     package var commitInterval = Interval.milliseconds(100)
     /// … or when there are this many (`--backend-batch-limit`).
     package var commitOperations = 10_000
+    /// A batch below `smallCommitBytes` waits so long instead, if that is longer. Its writes are durable in the log, and a commit has a high fixed cost.
+    package var smallCommitInterval = Interval.zero
+    package var smallCommitBytes = 512 << 10
     /// Batches that may wait for the database. Above that, writes stay in the open batch.
     package var commitsInFlight = 2
     /// The time between progress notifications of a watch (`--watch-progress-notify-interval`).

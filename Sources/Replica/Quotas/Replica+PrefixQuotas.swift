@@ -144,7 +144,7 @@ extension Replica {
             effects.warnings += quotas.warnings
             quotas.warnings = []
         }
-        quotas.release(answeredIn: proposals)
+        if !quotas.reservations.isEmpty { quotas.release(answeredIn: proposals) }
         if quotas.hasWork { quotas.continueCounts(in: state.store, now: now) }
         if quotas.held.mayContinue || quotas.held.nextLook <= now { admitHeldWrites(into: &effects) }
     }

@@ -171,6 +171,8 @@ struct RunLimits: Sendable {
         replica.commitInterval = .milliseconds(dice.pick([10, 100, 100, 1000, 3000]))
         // Simulated links and disks are slow, so that the longer times are those at which news is held often.
         replica.commitNewsWait = .microseconds(dice.pick([0, 400, 5000, 50_000]))
+        replica.smallCommitInterval = .seconds(dice.pick([0, 1]))
+        replica.sharedLogBytes = dice.pick([0, 2000, 1 << 20, 1 << 20])
         replica.commitOperations = dice.skewed(1...4096)
         replica.commitsInFlight = dice.within(1...3)
         replica.progressInterval = .seconds(dice.pick([5, 30, 600]))

@@ -11,7 +11,7 @@ import Testing
 
     init() {
         poll.time = Self.time
-        poll.waited(.microseconds(20))
+        for _ in 0..<8 { poll.waited(.microseconds(20)) }
     }
 
     /// Another thread keeps the processor for a time slice. Returns the pause that follows.
@@ -31,9 +31,18 @@ import Testing
         #expect(poll.end(now: now) == now + Self.time)
     }
 
+    @Test mutating func `short waits between as many long ones start no polling`() {
+        for _ in 0..<8 { poll.waited(.milliseconds(5)) }
+        for _ in 0..<20 {
+            poll.waited(.microseconds(20))
+            #expect(poll.end(now: now) == nil)
+            poll.waited(.milliseconds(5))
+        }
+    }
+
     @Test func `a loop without a time for it never polls`() {
         var poll = BusyPoll()
-        poll.waited(.zero)
+        for _ in 0..<8 { poll.waited(.zero) }
         #expect(poll.end(now: now) == nil)
     }
 
@@ -56,9 +65,11 @@ import Testing
         }
         let loop = try EventLoop()
         loop.pollTime = .seconds(1)
-        // A short wait, after which it polls.
-        loop.expectEvent()
-        loop.turn(until: Clock.now + .milliseconds(1))
+        // Short waits, after which it polls.
+        for _ in 0..<BusyPoll.shortWaitsMin {
+            loop.expectEvent()
+            loop.turn(until: Clock.now + .milliseconds(1))
+        }
         loop.pollTime = .milliseconds(20)
         let (limit, cpu) = (Clock.now + .milliseconds(300), cpuNanoseconds())
         while Clock.now < limit {

@@ -135,7 +135,7 @@ package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, Time
     @discardableResult
     package func write(_ bytes: RawSpan) -> Int {
         guard !isClosed, !isRequestComplete, bytes.byteCount > 0 else { return unsentBytes }
-        if isChunked { out.append(String(bytes.byteCount, radix: 16) + "\r\n") }
+        if isChunked { out.append(chunkSize: bytes.byteCount) }
         out.append(bytes)
         if isChunked { out.append("\r\n") }
         wantsRoom = true

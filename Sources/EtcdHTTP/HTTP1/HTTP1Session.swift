@@ -365,7 +365,7 @@ final class HTTP1Session {
         if chunkLeft == 0 {
             // What was written as one piece is one chunk, whatever its size: clients of etcd's gateway take each chunk for one message.
             chunkLeft = stream.queue.firstPieceBytes
-            server.output.append(String(chunkLeft, radix: 16) + "\r\n")
+            server.output.append(chunkSize: chunkLeft)
         }
         let count = min(chunkLeft, limit)
         server.dequeue(stream, count, into: &server.output)

@@ -81,10 +81,7 @@ package final class EventLoop {
     /// When the loop's thread stops waiting by itself.
     private var wakesAt = Instant.distantFuture
     private var leftWork: (any SpareTimeWork)?
-    /// So many times more, `leave` refuses.
-    private var refusalsLeft = 0
-    /// Work that kept somebody waiting belongs to a thread of its own. Now and then it is tried whether that is still so.
-    private static let refusals = 64
+    private var backoff = SpareTimeBackoff()
     private var busyPoll = BusyPoll()
     private var isEventExpected = false
 
@@ -299,10 +296,7 @@ package final class EventLoop {
     /// Has the loop's thread do this after the present turn. False: it has to be done elsewhere, as others wait for this loop.
     package func leave(_ work: some SpareTimeWork) -> Bool {
         assertOwner()
-        guard !isHelped, refusalsLeft == 0 else {
-            refusalsLeft = max(0, refusalsLeft - 1)
-            return false
-        }
+        guard backoff.mayTry(), !isHelped else { return false }
         leftWork = work
         return true
     }
@@ -310,7 +304,7 @@ package final class EventLoop {
     /// What came during the work that was left last could wait as long: the loop takes such work again.
     package func forgiveWork() {
         assertOwner()
-        if refusalsLeft == Self.refusals { refusalsLeft = 0 }
+        backoff.forgive()
     }
 
     /// How long the loop looks for an expected event before it sleeps; zero: not at all. To be set before the loop runs.
@@ -334,7 +328,7 @@ package final class EventLoop {
         let keptOthersWaiting = unsafe epoll_wait(epoll, &event, 1, 0) > 0
         for receiver in receivers { receiver.help() }
         enter(.turn)
-        if keptOthersWaiting { refusalsLeft = Self.refusals }
+        backoff.tried(keptOthersWaiting: keptOthersWaiting)
     }
 
     private func wait(until limit: Instant?) -> Int {

@@ -29,7 +29,7 @@ struct LogDriver: ~Copyable {
             guard case .turn(let works, _) = self else { return false }
             return works.allSatisfy {
                 guard case .append(_, let entries) = $0 else { return false }
-                return entries.count <= 4 && entries.allSatisfy { $0.data.count <= 4096 }
+                return entries.count <= 4 && entries.allSatisfy { $0.data.count <= 16 << 10 }
             }
         }
     }

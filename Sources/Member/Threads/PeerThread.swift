@@ -216,9 +216,15 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     var versionJSON: Bytes { shared.value.versionJSON }
 
-    /// The leader's next entries wait for the sync of those before, whichever thread does it. Nobody waits for the answer to a plain heartbeat.
+    /// The leader's next entries wait for the sync of those before, whichever thread does it, and no entry is applied before its sync. Nobody waits for
+    /// a plain heartbeat or its answer.
     private static func mayWait(_ message: Message) -> Bool {
-        message.kind == .append && !message.entries.isEmpty || message.kind == .heartbeat && message.context.isEmpty
+        switch message.kind {
+        case .append, .appendResponse: true
+        case .heartbeat, .heartbeatResponse: message.context.isEmpty
+        case .proposal, .vote, .voteResponse, .snapshot, .transferLeader, .timeoutNow, .readIndex, .readIndexResponse, .preVote, .preVoteResponse:
+            false
+        }
     }
 
     private func handOver() {

@@ -144,9 +144,13 @@ install: ## build and install the programs, the unit, manual pages and completio
 	@if command -v swift >/dev/null; then .ci/setup.sh packages && .ci/release.sh etcd-suite; fi
 	@python3 .ci/dist/install.py
 
-bench: release ## measure ours, the official etcd and the machine itself, and print one table (QUICK=1; ONLY="put, 1 client": the rows with this text; KEYS=40000000; TRIALS=50: of each failover)
-	@.ci/setup.sh tests
-	@$(PYTHON) Tests/Benchmark/bench.py $${QUICK:+--quick} --only "$$ONLY" $${KEYS:+--keys "$$KEYS"} $${TRIALS:+--trials "$$TRIALS"}
+# Each script ends with 3 if ONLY selects none of its rows.
+bench: release ## measure ours, the official etcd and the machine itself, and print two tables: full load, and ordinary rates with slow disks and links (QUICK=1; ONLY="put, 1 client": the rows with this text; KEYS=40000000; TRIALS=50: of each failover)
+	@.ci/setup.sh tests zookeeper
+	@$(PYTHON) Tests/Benchmark/bench.py $${QUICK:+--quick} --only "$$ONLY" $${KEYS:+--keys "$$KEYS"} $${TRIALS:+--trials "$$TRIALS"}; first=$$?; \
+	case $$first in 0 | 3) ;; *) exit $$first ;; esac; \
+	$(PYTHON) Tests/Benchmark/ordinary/run.py $${QUICK:+--quick} --only "$$ONLY"; second=$$?; \
+	[ $$second = 0 ] || [ $$first$$second = 03 ]
 
 hot-functions: ## list the functions that a single client needs, which the linker puts side by side (needs Valgrind)
 	@.ci/setup.sh packages tests

@@ -8,6 +8,7 @@
 #                         .build/prometheus and .build/promtool, which read our metrics, alert rules and dashboard; and the step `debian`
 #   setup.sh debian       .build/debian: a minimal Debian with systemd, in which the tests install a release, and Debian's packages of etcd
 #   setup.sh lintian      Debian's checker of packages
+#   setup.sh zookeeper    ZooKeeper with Java, which only the benchmark runs
 #   setup.sh venv         .build/venv alone, which also has the linter and the type checker
 #   setup.sh docker       Docker Engine, and the compose plugin in the user's ~/.docker where the machine has none
 set -eu
@@ -65,6 +66,9 @@ tests() {
 }
 
 lintian() { install_missing lintian; }
+
+# The package starts no server: that is zookeeperd.
+zookeeper() { install_missing zookeeper; }
 
 venv() {
     install_missing python3-venv
@@ -220,7 +224,7 @@ plugin() {
 
 for step in "$@"; do
     case $step in
-    packages | programs | tests | docker | venv | debian | lintian) $step ;;
+    packages | programs | tests | docker | venv | debian | lintian | zookeeper) $step ;;
     *) echo "setup.sh: unknown step \"$step\"" >&2; exit 2 ;;
     esac
 done

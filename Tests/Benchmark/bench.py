@@ -187,8 +187,8 @@ def main() -> int:
     given = arguments()
     rows = [row for row in all_rows(given) if given.only in row.title]
     if not rows:
-        print(f"bench: no row has {given.only!r} in its title", file=sys.stderr)
-        return 2
+        print(f"bench: no row of the first table has {given.only!r} in its title", file=sys.stderr)
+        return 3
     wanted = {row.source for row in rows}
     cases = {name: case for name, case in CASES.items() if name in wanted}
     programs = {f"{program.parent.name}/{program.name}": program.absolute() for program in given.programs}

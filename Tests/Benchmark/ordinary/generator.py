@@ -8,6 +8,7 @@ import re
 import subprocess
 import time
 
+import system_calls
 import tools
 from systems import Running
 
@@ -16,9 +17,8 @@ THREAD_FIGURES = {
     "CPU µs": ("schedstat", r"^(\d+)", 1e-3),
     "sleeps": ("status", r"\nvoluntary_ctxt_switches:\s+(\d+)", 1),
     "preemptions": ("status", r"nonvoluntary_ctxt_switches:\s+(\d+)", 1),
-    "reads": ("io", r"syscr: (\d+)", 1),
-    "writes": ("io", r"syscw: (\d+)", 1),
 }
+COLUMNS = [*THREAD_FIGURES, *system_calls.COLUMNS]
 PEERS = "between members"
 
 
@@ -57,17 +57,20 @@ def measure(running: Running, words: str, seconds: float, by_thread: bool = Fals
     """`words` are arguments of load.c. Its figures are returned as "put p99_ms" and the like, beside those of the members."""
     tls = ["tls", *running.tls_files] if running.tls_files else []
     command = [tools.program("load"), running.protocol, *tls, *(f"port={port}" for port in running.ports), f"seconds={seconds}", *words.split()]
-    with tools.started(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+    with (system_calls.counter(running.pids) if by_thread else contextlib.nullcontext() as calls,
+          tools.started(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process):
         line = process.stdout.readline()
         if line == "measuring\n":
-            before = counters(running) if by_thread else {}
             counted = running.leader.metric(metric) if metric and running.leader else None
+            if calls:
+                calls.begin()
+            before = counters(running) if calls else {}
             cpu, own_cpu, began = sum(map(cpu_ns, running.pids)), cpu_ns(process.pid), time.monotonic()
             line = process.stdout.readline()
         if not line.startswith("{"):
             raise tools.Failed((line + process.communicate()[0]).strip())
         cpu, own_cpu, elapsed = sum(map(cpu_ns, running.pids)) - cpu, cpu_ns(process.pid) - own_cpu, time.monotonic() - began
-        after = counters(running) if by_thread else {}
+        after = counters(running) | calls.end() if calls else {}
         rate = {} if counted is None else {"metric_per_s": (running.leader.metric(metric) - counted) / elapsed}
         memory = max(map(anonymous_mib, running.pids))
     tallies = json.loads(line)

@@ -39,7 +39,7 @@ typedef struct Flow {
     double rate, concurrent;
     // The member and its connection. By default requests are spread over all.
     double member, connection;
-    // The lifetime of a new lease, which then also gets a key.
+    // The lifetime of a new lease in seconds.
     double ttl;
     int64_t due;
     long started, under_way;
@@ -144,7 +144,6 @@ static void start(Flow *flow, int64_t intended) {
 
 static bool advance(Request *request) {
     request->step++;
-    if (request->kind == GRANT) return request->flow->ttl && request->step == 1;
     if (request->kind != LIST || request->step == LIST_KEYS / PAGE_KEYS || request->key_end == given.keys) return false;
     request->key = request->key_end;
     request->key_end = fmin(request->key + PAGE_KEYS, given.keys);

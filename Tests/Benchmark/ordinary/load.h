@@ -26,7 +26,7 @@ struct Request {
     int64_t intended;
     // The keys from `key` up to `key_end`.
     int key, key_end;
-    // The page of a list. For a new lease, 1 is the put of its key.
+    // The page of a list. For other kinds it belongs to the protocol.
     int step;
     // The revision to compare with, to read at or to compact. The answer replaces it.
     int64_t revision;

@@ -50,32 +50,30 @@ static void put_message(Buffer *buffer, int field, Buffer *inner) {
     consume(inner, inner->count);
 }
 
-static void put_key(Buffer *buffer, int field, const Request *request, int key) {
+static void put_key(Buffer *buffer, int field, int key) {
     char name[64];
-    int count = request->lease ? sprintf(name, "/leases/%lld", (long long)request->lease)
-                               : sprintf(name, "/registry/%04d/default/%07d", group_of(key), key);
+    int count = sprintf(name, "/registry/%04d/default/%07d", group_of(key), key);
     put_length(buffer, field, count);
     append(buffer, name, count);
 }
 
 static void put_pair(Buffer *buffer, const Request *request) {
-    put_key(buffer, 1, request, request->key);
+    put_key(buffer, 1, request->key);
     put_length(buffer, 2, value_bytes(request->key));
     append_value(buffer, request);
-    if (request->lease) put_number(buffer, 3, request->lease);
 }
 
 // Kubernetes' update: put if the key's revision is the known one, else read the key.
 static void put_update(Buffer *body, const Request *request) {
     static Buffer operation, inner;
     put_number(&inner, 2, 2);
-    put_key(&inner, 3, request, request->key);
+    put_key(&inner, 3, request->key);
     put_number(&inner, 6, request->revision);
     put_message(body, 1, &inner);
     put_pair(&inner, request);
     put_message(&operation, 2, &inner);
     put_message(body, 2, &operation);
-    put_key(&inner, 1, request, request->key);
+    put_key(&inner, 1, request->key);
     put_message(&operation, 1, &inner);
     put_message(body, 3, &operation);
 }
@@ -83,15 +81,15 @@ static void put_update(Buffer *body, const Request *request) {
 // Returns the path of the call.
 static const char *encode(Buffer *body, const Request *request) {
     static Buffer inner;
-    switch (request->kind == GRANT && request->step ? PUT : request->kind) {
+    switch (request->kind) {
     case PUT: put_pair(body, request); return "/etcdserverpb.KV/Put";
     case TXN: put_update(body, request); return "/etcdserverpb.KV/Txn";
-    case GET: put_key(body, 1, request, request->key); return "/etcdserverpb.KV/Range";
+    case GET: put_key(body, 1, request->key); return "/etcdserverpb.KV/Range";
     case LIST:
     case RANGE:
         // A page asks for all the rest with a limit, at the revision of the first page.
-        put_key(body, 1, request, request->key);
-        put_key(body, 2, request, request->kind == LIST ? request->key + LIST_KEYS - PAGE_KEYS * request->step : request->key_end);
+        put_key(body, 1, request->key);
+        put_key(body, 2, request->kind == LIST ? request->key + LIST_KEYS - PAGE_KEYS * request->step : request->key_end);
         if (request->kind == LIST) put_number(body, 3, request->key_end - request->key);
         if (request->step) put_number(body, 4, request->revision);
         return "/etcdserverpb.KV/Range";
@@ -102,8 +100,8 @@ static const char *encode(Buffer *body, const Request *request) {
         put_number(body, 2, request->lease);
         return "/etcdserverpb.Lease/LeaseGrant";
     case WATCH:
-        put_key(&inner, 1, request, request->key);
-        put_key(&inner, 2, request, request->key_end);
+        put_key(&inner, 1, request->key);
+        put_key(&inner, 2, request->key_end);
         if (wants_previous()) put_number(&inner, 6, 1);
         put_message(body, 1, &inner);
         return "/etcdserverpb.Watch/Watch";

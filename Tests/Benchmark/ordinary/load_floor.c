@@ -9,12 +9,12 @@ static void send_request(Request *request) {
     static const Type types[KINDS] = {
         [PUT] = WRITE, [TXN] = WRITE, [GRANT] = WRITE, [COMPACT] = WRITE, [GET] = READ, [LIST] = READ, [RANGE] = READ, [RENEW] = RENEWAL,
         [WATCH] = SUBSCRIBE};
-    bool is_watched = request->kind == PUT || request->kind == TXN, has_value = is_watched || (request->kind == GRANT && request->step);
+    bool has_value = request->kind == PUT || request->kind == TXN;
     Message message = {
         .length = has_value ? value_bytes(request->key) : 0,
         .type = types[request->kind],
         .request = (uintptr_t)request,
-        .group = is_watched || request->kind == WATCH ? group_of(request->key) : NO_GROUP,
+        .group = has_value || request->kind == WATCH ? group_of(request->key) : NO_GROUP,
         .number = request->kind == WATCH ? 1u + wants_previous() : answer_bytes(request)};
     append(&request->client->connection.output, &message, sizeof message);
     if (has_value) append_value(&request->client->connection.output, request);

@@ -11,7 +11,7 @@
 
 enum { ROUTES_MAX = 8, ENDS_MAX = 512 };
 
-// Bytes that were read together. None stands for the end of the connection.
+// Bytes that were read together. A count of 0 stands for the end of the connection.
 typedef struct {
     int64_t due;
     size_t count;
@@ -79,9 +79,10 @@ static void read_end(End *end, uint32_t events) {
 static int64_t deliver(End *end, int64_t time) {
     Connection *from = &end->connection, *to = &other(end)->connection;
     const Chunk *chunk;
-    for (; (chunk = end->chunks.count ? (Chunk *)end->chunks.bytes : NULL) && chunk->due <= time && chunk->count; consume(&end->chunks, sizeof *chunk)) {
+    while ((chunk = end->chunks.count ? (Chunk *)end->chunks.bytes : NULL) && chunk->due <= time && chunk->count) {
         if (to->socket >= 0) append(&to->output, from->input.bytes, chunk->count);
         consume(&from->input, chunk->count);
+        consume(&end->chunks, sizeof *chunk);
     }
     if (to->socket >= 0 && !transmit(to)) shut(other(end));
     if (chunk && chunk->due <= time && !to->output.count) {

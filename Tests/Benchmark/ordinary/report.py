@@ -35,14 +35,14 @@ def has_trouble(rounds: list[dict]) -> bool:
     return any(one.get("failed") or one.get("lost") or one["error"] for one in rounds)
 
 
-def table(rows: list[Row], results: Results, probes: dict[str, dict]) -> list[str]:
+def table(rows: list[Row], results: Results, probes: dict[str, list[dict]]) -> list[str]:
     """The first program is held against the goals, and the last etcd after it stands for the official one."""
     first, *others = (label for label in results if label not in OTHERS)
     official = others[-1] if others else None
     compared = [label for label in (official, "floor") if label in results]
     cells = [["", *results, *(f"{first} : {label}" for label in compared), "goal", "at most", "met"]]
     for row in rows:
-        rounds = {label: loads.get(row.load, []) for label, loads in results.items()}
+        rounds = {label: loads.get(row.load, []) if row.has_floor or label != "floor" else [] for label, loads in results.items()}
         values = collections.defaultdict(lambda: math.nan, {label: medians(rounds[label])[row.figure] for label in results})
         probe = medians(probes.get(row.load, []))
         known = Known(values[official], values["floor"], medians(rounds[first]), probe["sync_ms"], probe["round_trip_ms"])
@@ -73,10 +73,10 @@ def by_thread(results: Results) -> list[str]:
             threads = {key[len("by thread/"):].rsplit("/", 1)[0] for key in figures if key.startswith("by thread/")} - {generator.PEERS}
             if not threads:
                 continue
-            values = {thread: [figures[f"by thread/{thread}/{figure}"] for figure in generator.THREAD_FIGURES] for thread in threads}
+            values = {thread: [figures.get(f"by thread/{thread}/{figure}", 0) for figure in generator.COLUMNS] for thread in threads}
             values = {thread: line for thread, line in sorted(values.items(), key=lambda item: -item[1][0]) if any(line)}
             values["all"] = [sum(column) for column in zip(*values.values(), strict=True)]
-            heading = [f"{label}, {name}, per {'request' if figures['requests'] else 'second'}", *generator.THREAD_FIGURES]
+            heading = [f"{label}, {name}, per {'request' if figures['requests'] else 'second'}", *generator.COLUMNS]
             packets, size = (number(figures[f"by thread/{generator.PEERS}/{figure}"]) for figure in ("packets", "bytes"))
             lines += ["", *markdown([heading, *([thread, *map(number, line)] for thread, line in values.items())])]
             lines += ["", f"Between members: {packets} TCP packets with data, {size} bytes."]
@@ -88,7 +88,7 @@ def explanation(rounds: int, probes: dict[Setting, list[dict]]) -> list[str]:
         f"{'sync' if setting.sync_ms else 'round trip'} + {setting.sync_ms or setting.round_trip_ms:g} ms: a sync took "
         f"{medians(figures)['sync_ms']:.2f} ms and a round trip {medians(figures)['round_trip_ms']:.2f} ms" for setting, figures in probes.items()]
     return [
-        f"Three members on {os.cpu_count()} processors and one disk, beside the load generator. Medians of {rounds} rounds; CPU is that of all "
+        f"Three members on {os.cpu_count()} processors and one disk, beside the load generator. Medians of {rounds} round(s); CPU is that of all "
         "members. Arrivals are a seeded Poisson",
         "process, and latency counts from the intended time; a failed or lost request counts as the slowest. A lone request follows the answer "
         "to the last.",
@@ -103,10 +103,10 @@ def explanation(rounds: int, probes: dict[Setting, list[dict]]) -> list[str]:
         "- 30 ms apart: a relay holds the bytes between members back for 15 ms each way. Puts go to the leader. Clients have no delay.",
         "- Watch beside ranges: its connection always has ten ranges of 5 MB under way. An event's time counts from its put, which goes to "
         "another member.",
-        f"- Leases: beside the standing ones, {scenarios.LEASE_RATE:,} a second are granted, get a key, and expire after "
-        f"{scenarios.LEASE_SECONDS} s. The floor's do not expire.",
-        f"- Slow member: a learner gets the database of a single voter through a relay at {slow_member.LINK_BYTES_PER_SECOND // 1000} kB/s. "
-        f"A job is given up after {slow_member.DEADLINE_SECONDS} s.",
+        f"- Leases: beside the standing ones, {scenarios.LEASE_RATE:,} a second are granted and expire after "
+        f"{scenarios.LEASE_SECONDS} s. They have no keys. The floor's do not expire.",
+        f"- Slow member: each job is asked of a single voter just after it has begun to send its database to a learner, through a relay at "
+        f"{slow_member.LINK_BYTES_PER_SECOND / 1e6:g} MB/s.",
         "- The floor makes only the system calls that replication needs, with TLS where the row has it, but without HTTP/2 and a store.",
         "- ZooKeeper is warmed up first. Its read is sync and getData, and its watchers fetch each value with getData.",
         *(f"- Measured for the goals with {text}." for text in measured)]

@@ -17,17 +17,18 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Support"))
 
-import grpc  # noqa: E402
-
 import generator  # noqa: E402
+import grpc  # noqa: E402
 import report  # noqa: E402
 import scenarios  # noqa: E402
 import slow_member  # noqa: E402
 import systems  # noqa: E402
 import tools  # noqa: E402
-from etcdtest import paths  # noqa: E402
 from scenarios import Load, Scenario  # noqa: E402
 from systems import Running, System  # noqa: E402
+
+from etcdtest import paths  # noqa: E402
+from etcdtest.waiting import until  # noqa: E402
 
 NO_ROW = 3
 # Java compiles what it runs often. Without this, ZooKeeper's figures would be those of its interpreter and its compiler.
@@ -52,6 +53,10 @@ def measure_scenario(system: System, scenario: Scenario, rounds: int, given: arg
             if scenario.preparation and system.protocol == "etcd":
                 generator.measure(running, scenario.preparation, 0)
             while waiting:
+                if running.leader:
+                    # The last load may have left a backlog.
+                    until(lambda: running.leader.put(b"settled"), "the leader to take a put")
+                    running.leader.drop_client()
                 results[waiting[0].name].append(measure_load(running, waiting[0], given))
                 waiting.popleft()
     except FAILURES as failure:
@@ -61,7 +66,7 @@ def measure_scenario(system: System, scenario: Scenario, rounds: int, given: arg
 
 def measure_slow_member(system: System, given: argparse.Namespace) -> list[dict]:
     try:
-        return slow_member.measure(system.program, max(30, round(60 * given.scale)), given.rounds)
+        return slow_member.measure(system.program, max(30, round(200 * given.scale)), given.rounds)
     except FAILURES as failure:
         return [{"error": f"not measured: {failure}"}]
 
@@ -102,7 +107,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--only", default="", metavar="TEXT", help="measure only the rows that have this text in their titles")
     parser.add_argument("--rounds", type=positive(int), help="how often each load runs (3)")
     parser.add_argument("--seconds", type=positive(float), help="how long a load runs in a round; some take 0.4 to 2 times as long (2)")
-    parser.add_argument("--scale", type=positive(float), help="multiplies the numbers of keys and leases (1)")
+    parser.add_argument("--scale", type=positive(float), help="multiplies the numbers of keys and leases, and the size of the database (1)")
     parser.add_argument("--seed", type=positive(int), default=1, help="of the arrivals, which are the same for every program and round (1)")
     parser.add_argument("--threads", action="store_true", help="also show CPU, context switches and system calls by thread, and peer traffic")
     parser.add_argument("--without", action="append", default=[], choices=["zookeeper", "floor"], help="leave this column out")

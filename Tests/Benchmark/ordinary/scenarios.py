@@ -51,6 +51,7 @@ class Row(typing.NamedTuple):
     figure: str
     rule: str = ""
     goal: Callable[[Known], float] | None = None
+    has_floor: bool = True
 
     @property
     def title(self) -> str:
@@ -67,7 +68,7 @@ def scenarios(scale: float) -> list[Scenario]:
     ranges = "warm=0.3 keys=1000 fill=1000 bytes=5000 watches=1 range concurrent=10 member=0 put rate=200 member=1"
     lone_put, busy = "warm=0.1 put concurrent=1 member=0", "warm=0.5 tick=0.0002 connections=4 groups=4"
     leases = (
-        f"warm={LEASE_SECONDS + 1} tick=0.0002 connections=2 fill=100 grant rate={LEASE_RATE} ttl={LEASE_SECONDS} connection=1 "
+        f"warm={LEASE_SECONDS + 1} tick=0.0002 connections=2 grant rate={LEASE_RATE} ttl={LEASE_SECONDS} connection=1 "
         "put rate=100 connection=0 get rate=200 connection=0")
     return [
         Scenario(CLEAR, [Load("idle cluster", "warm=1", 1.5), Load("ordinary day", day, 1.5), Load("watch beside ranges", ranges, 1, ETCD)]),
@@ -83,7 +84,7 @@ def scenarios(scale: float) -> list[Scenario]:
             Load("30 ms apart, 20,000 puts/s", f"{busy} put rate=20000 member=0")]),
         Scenario(
             CLEAR, [Load(f"{LEASES * scale:,.0f} leases", leases, 1.5, WITH_FLOOR, "etcd_debugging_lease_revoked_total")],
-            preparation=f"leases={LEASES * scale:.0f}"),
+            preparation=f"fill=100 leases={LEASES * scale:.0f}"),
     ]
 
 
@@ -98,7 +99,7 @@ def rows(scale: float) -> list[Row]:
         Row("ordinary day", "99 % within, ms", "put and get p99_ms"),
         Row("ordinary day, TLS", *cpu),
         Row("Kubernetes mix", *cpu),
-        Row("Kubernetes mix", "anonymous memory of the largest member, MiB", "memory_mib", "0.4 × etcd", lambda known: 0.4 * known.etcd),
+        Row("Kubernetes mix", "anonymous MiB, largest member", "memory_mib", "0.4 × etcd", lambda known: 0.4 * known.etcd, has_floor=False),
         Row("idle cluster", "CPU ms/s", "cpu_ms_per_s", "0.1 × etcd", lambda known: 0.1 * known.etcd),
         *(row for delay in (2, 10) for row in (
             Row(f"sync of {delay} ms, lone put", "median, ms", "put p50_ms", "sync + round trip + 0.5",
@@ -118,5 +119,5 @@ def rows(scale: float) -> list[Row]:
         Row(leases, "leases ended/s", "metric_per_s"),
         *(row for job in ("compaction", "hash", "snapshot") for row in (
             Row(SLOW_MEMBER, f"{job} before, ms", f"{job} alone"),
-            Row(SLOW_MEMBER, f"{job} meanwhile, ms", job, "2 × before + 10", lambda known, job=job: 2 * known.own[f"{job} alone"] + 10))),
+            Row(SLOW_MEMBER, f"{job} meanwhile, ms", job, "1.5 × before + 10", lambda known, job=job: 1.5 * known.own[f"{job} alone"] + 10))),
     ]

@@ -1,21 +1,27 @@
 """The time of a compaction, a hash and a snapshot, before and while the database is on its way to a member behind a slow link."""
 
+import contextlib
+import itertools
+import os
 import pathlib
 import random
 import time
+from collections.abc import Iterator
 
 import grpc
-
 import tools
+
 from etcdtest import cluster, ops
 from etcdtest.server import free_port
 from etcdtest.waiting import until
 
 VALUE_BYTES, KEYS_PER_TXN = 4000, 100
-# Slow enough for the transfer to outlast all rounds.
-LINK_BYTES_PER_SECOND = 250_000
+# Before each job, so that a compaction has something to remove.
+OVERWRITTEN_KEYS = 200
+# Slow enough for the transfer to outlast a job.
+LINK_BYTES_PER_SECOND = 1_000_000
 # A job that takes longer has failed, and counts with this time.
-DEADLINE_SECONDS = 5
+DEADLINE_SECONDS = 15
 JOBS = {
     "compaction": lambda leader, revision: leader.call("Compact", revision=revision, physical=True, timeout=DEADLINE_SECONDS),
     "hash": lambda leader, revision: leader.call("HashKV", timeout=DEADLINE_SECONDS),
@@ -31,44 +37,50 @@ def write(leader: cluster.Member, keys: int) -> int:
     return revision
 
 
-def time_jobs(leader: cluster.Member, suffix: str) -> dict:
-    revision = write(leader, 5 * KEYS_PER_TXN)
-    figures = {"failed": 0, "lost": 0, "requests": len(JOBS), "error": ""}
-    for name, job in JOBS.items():
-        began = time.monotonic()
-        try:
-            job(leader, revision)
-        except grpc.RpcError as error:
-            figures |= {"failed": figures["failed"] + 1, "error": f"{name}: {error.details()}"}
-        figures[name + suffix] = (time.monotonic() - began) * 1000
-    return figures
-
-
-def measure(program: pathlib.Path, megabytes: int, rounds: int) -> list[dict]:
-    cluster.PROGRAMS["measured"] = program
-    with cluster.Cluster(["measured"], flags=cluster.SHORT_LOG) as running:
-        leader = running.start().leader()
-        write(leader, megabytes * 1_000_000 // VALUE_BYTES)
-        # The log has to be cut, so that the new member needs the database.
-        for _ in range(150):
-            leader.put(b"filler")
-        usual = [time_jobs(leader, " alone") for _ in range(rounds)]
-        if errors := [one["error"] for one in usual if one["failed"]]:
-            raise tools.Failed(f"before the transfer: {errors[0]}")
-        member = running.announce("measured", learner=True)
-        member.peer_listen_port = free_port()
-        with tools.relay({member.peer_port: member.peer_listen_port}, bytes_per_second=LINK_BYTES_PER_SECOND):
-            member.spawn()
-            until(lambda: is_sending(leader), "the database to be on its way")
-            return [before | time_during_transfer(leader) for before in usual]
+def time_job(leader: cluster.Member, job: str, revision: int, figures: dict, name: str) -> None:
+    began = time.monotonic()
+    try:
+        JOBS[job](leader, revision)
+    except grpc.RpcError as error:
+        figures |= {"failed": figures["failed"] + 1, "error": f"{name}: {error.details()}"}
+    figures |= {name: (time.monotonic() - began) * 1000, "requests": figures["requests"] + 1}
 
 
 def is_sending(leader: cluster.Member) -> bool:
     return leader.metric("etcd_network_snapshot_send_inflights_total") > 0
 
 
-def time_during_transfer(leader: cluster.Member) -> dict:
-    figures = time_jobs(leader, "")
+@contextlib.contextmanager
+def transfer(leader: cluster.Member, learner: cluster.Member) -> Iterator[None]:
+    """A transfer that has just begun, which is when the leader has the most work with it."""
+    learner.spawn()
+    until(lambda: is_sending(leader), lambda: f"the database to be on its way:\n{learner.log_tail()}", pause=0.005)
+    yield
     if not is_sending(leader):
-        raise tools.Failed(f"the transfer ended before the jobs did:\n{leader.log_tail()}")
-    return figures
+        raise tools.Failed(f"the transfer ended before the job did:\n{leader.log_tail()}")
+    learner.kill()
+    until(lambda: not is_sending(leader), "the leader to give the transfer up")
+    # It returns once the leader has no job left.
+    leader.call("HashKV")
+
+
+def measure(program: pathlib.Path, megabytes: int, rounds: int) -> list[dict]:
+    cluster.PROGRAMS["measured"] = program
+    results = [{"requests": 0, "failed": 0, "lost": 0, "error": ""} for _ in range(rounds)]
+    with cluster.Cluster(["measured"], flags=cluster.SHORT_LOG) as running:
+        leader = running.start().leader()
+        write(leader, megabytes * 1_000_000 // VALUE_BYTES)
+        # The log has to be cut, so that the new member needs the database.
+        for _ in range(150):
+            leader.put(b"filler")
+        os.sync()
+        for figures, job in itertools.product(results, JOBS):
+            time_job(leader, job, write(leader, OVERWRITTEN_KEYS), figures, f"{job} alone")
+        learner = running.announce("measured", learner=True)
+        learner.peer_listen_port = free_port()
+        with tools.relay({learner.peer_port: learner.peer_listen_port}, bytes_per_second=LINK_BYTES_PER_SECOND):
+            for figures, job in itertools.product(results, JOBS):
+                revision = write(leader, OVERWRITTEN_KEYS)
+                with transfer(leader, learner):
+                    time_job(leader, job, revision, figures, job)
+    return results

@@ -9,6 +9,7 @@ import tempfile
 from collections.abc import Iterator
 
 import tools
+
 from etcdtest import cluster
 from etcdtest.certificates import Authority, Security
 from etcdtest.server import free_port
@@ -16,6 +17,11 @@ from etcdtest.waiting import until
 
 MEMBERS = 3
 ZOOKEEPER_JAR = pathlib.Path("/usr/share/java/zookeeper.jar")
+# The jar's manifest names no logger, and not all that TLS needs.
+JARS = [ZOOKEEPER_JAR, *(ZOOKEEPER_JAR.with_name(f"{name}.jar") for name in ("slf4j-simple", "netty-codec", "netty-resolver"))]
+ZOOKEEPER = [
+    "java", "-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", ":".join(map(str, JARS)),
+    "org.apache.zookeeper.server.quorum.QuorumPeerMain"]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -125,15 +131,15 @@ def start_zookeeper(site: Site) -> Running:
         if site.security:
             settings |= zookeeper_tls(site, site.client_ports[number])
         (folder / "zoo.cfg").write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
-        command = [*site.prefix, "java", "-Xmx1g", "-cp", ZOOKEEPER_JAR, "org.apache.zookeeper.server.quorum.QuorumPeerMain", folder / "zoo.cfg"]
+        command = [*site.prefix, *ZOOKEEPER, folder / "zoo.cfg"]
         log = site.stack.enter_context(open(folder / "log", "w"))
         processes.append(site.stack.enter_context(tools.started(command, stdout=log, stderr=subprocess.STDOUT)))
 
-    def leader_first():
+    def modes_with_leader():
         modes = [zookeeper_mode(port) for port in status_ports]
         return sorted(modes) == ["follower", "follower", "leader"] and modes
 
-    modes = until(leader_first, lambda: f"a leader of ZooKeeper:\n{(folder / 'log').read_text()[-2000:]}", pause=0.2)
+    modes = until(modes_with_leader, lambda: f"a leader of ZooKeeper:\n{(folder / 'log').read_text()[:3000]}", pause=0.2)
     return site.running("zookeeper", processes, modes.index("leader"))
 
 

@@ -1,0 +1,66 @@
+"""The tools of Tests/Benchmark/ordinary compile, count what they send, and inject the delays that the table names.
+
+Times are only held against lower bounds, which a slow machine can't break.
+"""
+
+import subprocess
+import sys
+
+import pytest
+
+from etcdtest import paths
+
+sys.path.append(str(paths.ROOT / "Tests/Benchmark/ordinary"))
+
+import generator  # noqa: E402
+import systems  # noqa: E402
+import tools  # noqa: E402
+from systems import Running, Setting, System  # noqa: E402
+
+MIX = (
+    "patience=60 keys=600 fill=600 groups=2 connections=2 bytes=100 bytes_max=900 watches=6 previous=1 leases=3 "
+    "txn rate=100 get rate=100 renew rate=50 list rate=20 grant rate=20 ttl=3600")
+KINDS = ("txn", "get", "renew", "list", "grant")
+
+
+def alone(member) -> Running:
+    return Running("etcd", [member.process.pid], [member.client_port], [member.peer_port], [])
+
+
+def test_a_member_and_the_floor_get_the_same_requests_and_answer_all(member, client):
+    ours = generator.measure(alone(member), MIX, 0.5)
+    with systems.start(System("floor"), Setting(tls=True)) as running:
+        floor = generator.measure(running, MIX, 0.5)
+    for figures in (ours, floor):
+        assert (figures["failed"], figures["lost"], figures["error"]) == (0, 0, "")
+        assert figures["event count"] == 3 * figures["txn count"]
+        assert 0 < figures["txn p50_ms"] <= figures["txn p99_ms"] and figures["cpu_us"] > 0
+    assert all(ours[f"{kind} count"] == floor[f"{kind} count"] > 0 for kind in KINDS)
+    assert 25 < ours["txn count"] < 75
+    assert client.call("Range", key=b"any").header.revision == 1 + 600 + ours["txn count"]
+    assert len(client.call("LeaseLeases").leases) == 3 + ours["grant count"]
+
+
+def test_answers_without_their_values_count_as_failed(member):
+    figures = generator.measure(alone(member), "patience=60 get rate=100", 0.2)
+    assert figures["failed"] == figures["requests"] > 0
+    assert figures["error"] == "get: the answer lacks values"
+
+
+def test_requests_to_a_frozen_member_are_still_sent_and_count_as_lost(member):
+    member.freeze()
+    figures = generator.measure(alone(member), "patience=0.1 put rate=200", 0.2)
+    assert figures["lost"] == figures["requests"] > 20
+    assert figures["put p50_ms"] == pytest.approx(300)
+
+
+def test_a_put_waits_for_the_injected_sync_and_round_trip():
+    with systems.start(System("floor"), Setting(sync_ms=20, round_trip_ms=30)) as running:
+        figures = generator.measure(running, "patience=60 put rate=50 member=0 get rate=50 member=1", 0.3)
+    assert (figures["failed"], figures["lost"]) == (0, 0)
+    assert figures["put p50_ms"] >= 50 and figures["get p50_ms"] >= 30
+
+
+def test_the_generator_names_a_setting_that_it_does_not_know():
+    done = subprocess.run([tools.program("load"), "etcd", "rat=1"], capture_output=True, text=True)
+    assert done.returncode == 1 and '"rat=1" is neither a setting nor a kind of request' in done.stderr

@@ -118,6 +118,89 @@ import Testing
         #expect(rows == model.rows.count)
     }
 
+    private final class Spill: SpillFile {
+        var bytes: [UInt8] = []
+        var isFull = false
+
+        func append(_ more: RawSpan) throws(BackendError) {
+            guard !isFull else { throw .system(path: "spill", operation: "writing", reason: "no room") }
+            bytes += more.array
+        }
+
+        func read(_ count: Int, at offset: Int) throws(BackendError) -> Bytes { Bytes(Array(bytes[offset..<offset + count])) }
+    }
+
+    /// Rows 2 to 601, of which every seventh is a tombstone.
+    private func numbered(_ fixture: BackendFixture) throws -> Backend {
+        var backend = try fixture.open()
+        for main in 2...601 as ClosedRange<Int64> {
+            backend.append(main: main, tombstone: main % 7 == 0, String(repeating: "\(main % 10)", count: main % 50 == 0 ? 150_000 : 300))
+        }
+        let batch = try backend.mustSeal()
+        try backend.makeWriter().commit(batch)
+        backend.committed(batch.id)
+        return backend
+    }
+
+    /// The export counts 50 rows in a slice and then writes 5, so that the compactions begin in either pass. The last leaves no row.
+    @Test(arguments: BackendFixture.Kind.allCases, [1, 6, 14, 60])
+    func `compactions and a defragmentation between its slices change no byte of an exported file`(kind: BackendFixture.Kind, slices: Int) throws {
+        let fixture = try BackendFixture(kind)
+        let backend = try numbered(fixture)
+        let writer = backend.makeWriter()
+        let (alone, beside) = (fixture.directory.path + "/alone", fixture.directory.path + "/beside")
+        var first = try BoltExport(to: alone)
+        while try first.step(writer) == .more {}
+
+        let compacted = CompactedRows(in: Spill())
+        var export = try BoltExport(to: beside)
+        export.compacted = compacted
+        var progress = JobProgress.more
+        for _ in 0..<slices { progress = try export.step(writer, budgetRows: 5) }
+        for round in 0..<3 as Range<Int64> {
+            let dropped = (2...601 as ClosedRange<Int64>).filter { $0 % 3 == round }.map { Revision(main: $0, sub: 0) }
+            var job = BackendCompaction(revision: 601 + round, previous: -1, dropped: dropped, keepsNothing: false)
+            while try job.step(writer, budgetRows: 120, keepingFor: [compacted]) == .more { progress = try export.step(writer, budgetRows: 5) }
+            #expect(job.deletedRows == 200)
+            if round == 1 { try writer.defragment() }
+        }
+        while progress == .more { progress = try export.step(writer, budgetRows: 5) }
+        let isSame = readFile(beside) == readFile(alone)
+        #expect(isSame)
+    }
+
+    @Test func `a row that a failed slice of a compaction has kept and not deleted is exported once`() throws {
+        let fixture = try BackendFixture(.memory)
+        let backend = try numbered(fixture)
+        let kept = [3, 3, 4].map { CompactedRows.Row(revision: Revision(main: $0, sub: 0), isTombstone: false, value: Bytes("x")) }
+        let before = CompactedRows.Row(revision: Revision(main: 1, sub: 0), isTombstone: false, value: Bytes("x"))
+        let window = RowWindow(range: Revision.least..<Revision(main: 6, sub: 0), compacted: [before, before] + kept)
+        var found: [Int64] = []
+        try window.readRows(backend.makeWriter()) { row, _, _ in
+            found.append(row.main)
+            return true
+        }
+        #expect(found == [1, 2, 3, 4, 5])
+    }
+
+    @Test func `an export fails, and a compaction does not, when deleted rows cannot be kept`() throws {
+        let fixture = try BackendFixture(.memory)
+        let backend = try numbered(fixture)
+        let writer = backend.makeWriter()
+        let spill = Spill()
+        spill.isFull = true
+        let compacted = CompactedRows(in: spill)
+        var export = try BoltExport(to: fixture.directory.path + "/snapshot")
+        export.compacted = compacted
+        _ = try export.step(writer)
+        var job = BackendCompaction(revision: 601, previous: -1, dropped: [Revision(main: 9, sub: 0)], keepsNothing: false)
+        while try job.step(writer, keepingFor: [compacted]) == .more {}
+        #expect(job.deletedRows == 1)
+        var reason = ""
+        do throws(BackendError) { _ = try export.step(writer) } catch { reason = "\(error)" }
+        #expect(reason.hasSuffix("no room"))
+    }
+
     /// A page of 4096 bytes for each entry would leave up to half of the file empty.
     @Test(arguments: [700, 1500, 4000, 5000, 9000])
     func `an exported file has little free space, however long the values are`(valueBytes: Int) throws {

@@ -9,13 +9,13 @@ extension RunningJob {
     func noteFailure(in metrics: DiskMetrics) { running(in: metrics)?.set(0) }
 
     func noteSlice(_ time: Interval, in metrics: DiskMetrics) {
-        if case .compaction = self { metrics.compactionSlice.observe(time.seconds * 1000) }
+        if case .compaction(_, _, _, false) = self { metrics.compactionSlice.observe(time.seconds * 1000) }
     }
 
     func noteEnd(after time: Interval, in metrics: DiskMetrics) {
         running(in: metrics)?.set(0)
         switch self {
-        case .compaction(let compaction, _, _):
+        case .compaction(let compaction, _, _, _):
             metrics.compaction.observe(time.seconds * 1000)
             metrics.compactedRows.add(UInt64(compaction.deletedRows))
             metrics.lastCompaction.set(Double(Clock.wallNanoseconds / 1_000_000_000))

@@ -11,7 +11,8 @@ import Storage
 
 /// The background thread: database commits first, then long jobs in slices, so that a job never holds a commit up for long.
 ///
-/// The only writer of the database. Jobs run one at a time, in the order they came: none sees another half done.
+/// The only writer of the database. Jobs begin in the order they came, and none begins while one other than a snapshot is half done. A snapshot takes
+/// as long as its reader wants, so later jobs take turns with it. Only an installation ends it first.
 struct BackgroundThread: ~Copyable {
     enum Work: Sendable {
         case work(BackgroundWork)
@@ -38,16 +39,22 @@ struct BackgroundThread: ~Copyable {
         case begun(RunningJob)
     }
 
+    private struct Active {
+        let id: UInt64
+        var running: RunningJob
+        let begunAt: Instant
+        var nextSlice: Instant
+    }
+
     private var queue: [(id: UInt64, waiting: Waiting)] = []
-    private var current: (id: UInt64, running: RunningJob)?
+    /// Snapshots, and at most one other job.
+    private var active: [Active] = []
     /// Clients' snapshots that get the file of another job, by that job.
     private var sharers: [UInt64: [UInt64]] = [:]
     /// The job that writes a snapshot for clients, as long as the database is still what it shows.
     private var presentSnapshot: UInt64?
-    /// While `current` is one.
+    /// While one is active.
     private var defragmentation: DefragmentationLog?
-    /// When `current` began.
-    private var begunAt = Instant(nanoseconds: 0)
     /// A map of this size could not be enlarged ahead of need.
     private var largestMapBytes = 0
     private var places: PlaceWatch
@@ -70,12 +77,11 @@ struct BackgroundThread: ~Copyable {
 
     mutating func run() {
         var work: [Work] = []
-        var nextSlice = Instant(nanoseconds: 0)
         var hasJob = false
         while true {
             // An installation gives the name to the new file within the slice after which the writer is that one's.
             places.lookIfDue(now: Clock.now) { [writer] in writer.file.map { [$0] } ?? [] }
-            inbox.wait(until: min(current == nil && queue.isEmpty ? .distantFuture : nextSlice, places.nextLook))
+            inbox.wait(until: min(nextSlice, places.nextLook))
             inbox.drain(into: &work)
             for item in work {
                 switch item {
@@ -101,9 +107,9 @@ struct BackgroundThread: ~Copyable {
                 }
             }
             work.removeAll(keepingCapacity: true)
-            runSlice(&nextSlice)
+            runSlice()
             if writer.isMapShort, writer.mapBytes != largestMapBytes, !writer.hasOtherReaders, !enlargeMap() { largestMapBytes = writer.mapBytes }
-            if hasJob != (current != nil) {
+            if hasJob == active.isEmpty {
                 hasJob.toggle()
                 Thread.setComputesLong(hasJob)
             }
@@ -115,10 +121,7 @@ struct BackgroundThread: ~Copyable {
             do throws(BackendError) { return try writer.commit(batch) } catch {
                 guard case .full = error else { throw error }
                 // A job that has a view of the database has to end first.
-                while writer.hasOtherReaders, current != nil || !queue.isEmpty {
-                    var atOnce = Instant(nanoseconds: 0)
-                    runSlice(&atOnce)
-                }
+                while writer.hasOtherReaders, !active.isEmpty || !queue.isEmpty { runSlice(atOnce: true) }
                 presentSnapshot = nil
                 guard enlargeMap() else { throw error }
             }
@@ -139,9 +142,9 @@ struct BackgroundThread: ~Copyable {
     }
 
     /// Writes a file for clients that shows all that is committed now, or will. Twenty that ask at once must not get twenty files.
-    private var jobOfSnapshot: UInt64? {
-        presentSnapshot ?? queue.first { if case .job(.snapshot) = $0.waiting { true } else { false } }?.id
-    }
+    private var jobOfSnapshot: UInt64? { presentSnapshot ?? waitingSnapshot }
+
+    private var waitingSnapshot: UInt64? { queue.first { if case .job(.snapshot) = $0.waiting { true } else { false } }?.id }
 
     /// The view is what the commits before hold: those that come later must not be in it.
     private mutating func beginExport(_ id: UInt64, _ index: LogIndex, _ hasV2Keys: Bool) {
@@ -163,47 +166,81 @@ struct BackgroundThread: ~Copyable {
         return ". No space left on device: free space on the file system of \(directory) and start the member again; nothing is lost"
     }
 
-    private mutating func runSlice(_ nextSlice: inout Instant) {
-        let now = Clock.now
-        guard nextSlice <= now else { return }
-        if current == nil, !queue.isEmpty {
-            let (id, waiting) = queue.removeFirst()
-            do throws(BackendError) {
-                switch waiting {
-                case .job(let job):
-                    if case .snapshot = job { presentSnapshot = id }
-                    current = (id, try RunningJob(job, directory: directory, version: version, mapBytes: mapBytes, logger: logger))
-                case .begun(let running): current = (id, running)
-                }
-                begunAt = now
-                current?.running.noteBegin(in: metrics.disk)
-                if case .defragment? = current?.running { defragmentation = DefragmentationLog(beginningIn: directory, logger) }
-            } catch {
-                fail(id, error)
-            }
+    // MARK: Turns
+
+    private var snapshots: [SnapshotBuild] { active.compactMap(\.running.snapshot) }
+
+    private var nextSlice: Instant {
+        nextToBegin == nil ? active.reduce(Instant.distantFuture) { min($0, $1.nextSlice) } : Instant(nanoseconds: 0)
+    }
+
+    /// The place in `queue` of the job that may begin now. Others pass a client's snapshot that has to wait.
+    private var nextToBegin: Int? {
+        guard !queue.isEmpty, active.allSatisfy({ $0.running.snapshot != nil }) else { return nil }
+        for (place, entry) in queue.enumerated() {
+            if case .job(.install) = entry.waiting, !active.isEmpty { return nil }
+            if case .job(.snapshot) = entry.waiting, !mayBeginForClients { continue }
+            return place
         }
-        guard let (id, job) = current.take() else { return }
-        var running = job
+        return nil
+    }
+
+    /// One slow client does not hold up another. More files do not grow at a time, so that the room for a further one can be judged, and the clients
+    /// that wait meanwhile share it.
+    private var mayBeginForClients: Bool {
+        let others = snapshots.filter(\.isForClients)
+        return others.isEmpty || (others.count == 1 && others[0].isRead && SnapshotTransfer.Content.readByClients.snapshots < 2)
+    }
+
+    /// One slice: the first of a job that may begin, or the next of the job that has been due for the longest time.
+    private mutating func runSlice(atOnce: Bool = false) {
+        let now = Clock.now
+        if let place = nextToBegin {
+            let (id, waiting) = queue.remove(at: place)
+            do throws(BackendError) { step(Active(id: id, running: try begin(id, waiting), begunAt: now, nextSlice: now)) } catch { fail(id, error) }
+        } else if let place = active.indices.min(by: { active[$0].nextSlice < active[$1].nextSlice }), atOnce || active[place].nextSlice <= now {
+            step(active.remove(at: place))
+        }
+    }
+
+    private mutating func begin(_ id: UInt64, _ waiting: Waiting) throws(BackendError) -> RunningJob {
+        let running: RunningJob
+        switch waiting {
+        case .job(let job):
+            if case .snapshot = job { presentSnapshot = id }
+            running = try RunningJob(job, directory: directory, version: version, mapBytes: mapBytes, logger: logger)
+        case .begun(let begun): running = begun
+        }
+        running.noteBegin(in: metrics.disk)
+        if case .defragment = running { defragmentation = DefragmentationLog(beginningIn: directory, logger) }
+        return running
+    }
+
+    /// Puts the job into `active` unless this slice is its last.
+    private mutating func step(_ job: Active) {
+        var job = job
+        let start = Clock.now
+        if let build = job.running.snapshot {
+            build.isShared = sharers[job.id] != nil
+            build.isOutdated = queue.contains { if case .job(.install) = $0.waiting { true } else { false } }
+            build.isAwaited = (build.isForClients && waitingSnapshot != nil) || active.contains { $0.running.awaitsSnapshot }
+        }
         do throws(BackendError) {
-            if case .snapshot(let build) = running {
-                build.isShared = sharers[id] != nil
-                build.isOutdated = queue.contains { if case .job(.install) = $0.waiting { true } else { false } }
-            }
-            let step = try running.step(writer, rows: rowsPerSlice)
+            let step = try job.running.step(writer, rows: rowsPerSlice, beside: snapshots)
             let end = Clock.now
-            running.noteSlice(end - now, in: metrics.disk)
+            job.running.noteSlice(end - start, in: metrics.disk)
             if case .last(let result) = step {
-                running.noteEnd(after: end - begunAt, in: metrics.disk)
-                defragmentation.take()?.finished()
-                return finish(id, result)
+                job.running.noteEnd(after: end - job.begunAt, in: metrics.disk)
+                if case .defragment = job.running { defragmentation.take()?.finished() }
+                return finish(job.id, result)
             }
-            if case .early(let result) = step { finish(id, result) }
-            nextSlice = now + running.pause(compactionPause: pause)
-            current = (id, running)
+            if case .early(let result) = step { finish(job.id, result) }
+            job.nextSlice = start + job.running.pause(compactionPause: pause)
+            active.append(job)
         } catch {
-            running.noteFailure(in: metrics.disk)
-            defragmentation.take()?.failed(error)
-            fail(id, error)
+            job.running.noteFailure(in: metrics.disk)
+            if case .defragment = job.running { defragmentation.take()?.failed(error) }
+            fail(job.id, error)
         }
     }
 

@@ -7,8 +7,8 @@ import Storage
 
 /// A job of the background thread under way: which one, and how far it has come.
 enum RunningJob {
-    /// `hasDeleted`: in its last slice.
-    case compaction(BackendCompaction, remembersHash: Bool, hasDeleted: Bool = false)
+    /// `hasDeleted`: in its last slice. `awaitsRoom`: a snapshot could not keep more of its rows.
+    case compaction(BackendCompaction, remembersHash: Bool, hasDeleted: Bool = false, awaitsRoom: Bool = false)
     case hashRows(HashRows)
     case hashBuckets(HashBuckets)
     case snapshot(SnapshotBuild)
@@ -40,24 +40,32 @@ enum RunningJob {
     /// rows for its hash, and in a large database most of its slices remove nothing.
     func pause(compactionPause: Interval) -> Interval {
         switch self {
-        case .compaction(_, _, let hasDeleted): hasDeleted ? compactionPause : .zero
+        case .compaction(_, _, let hasDeleted, let awaitsRoom): awaitsRoom ? .milliseconds(10) : hasDeleted ? compactionPause : .zero
         case .snapshot(let build): build.pause
         case .hashRows, .hashBuckets, .defragment, .install: .zero
         }
     }
 
-    /// Does one slice.
-    mutating func step(_ writer: BackendWriter, rows: Int) throws(BackendError) -> JobStep {
+    var awaitsSnapshot: Bool { if case .compaction(_, _, _, true) = self { true } else { false } }
+
+    var snapshot: SnapshotBuild? { if case .snapshot(let build) = self { build } else { nil } }
+
+    /// Does one slice. `snapshots`: those that are being written.
+    mutating func step(_ writer: BackendWriter, rows: Int, beside snapshots: [SnapshotBuild] = []) throws(BackendError) -> JobStep {
         if case .snapshot(let build) = self { return try build.step(writer) }
-        return try lastResult(writer, rows).map { .last($0) } ?? .more
+        return try lastResult(writer, rows, snapshots).map { .last($0) } ?? .more
     }
 
     /// Does one slice. The result when it was the last.
-    private mutating func lastResult(_ writer: BackendWriter, _ rows: Int) throws(BackendError) -> JobResult? {
+    private mutating func lastResult(_ writer: BackendWriter, _ rows: Int, _ snapshots: [SnapshotBuild]) throws(BackendError) -> JobResult? {
         switch self {
-        case .compaction(var compaction, let remembersHash, _):
+        case .compaction(var compaction, let remembersHash, _, _):
+            guard snapshots.allSatisfy(\.hasRoomForCompaction) else {
+                self = .compaction(compaction, remembersHash: remembersHash, awaitsRoom: true)
+                return nil
+            }
             let deletedBefore = compaction.deletedRows
-            let progress = try compaction.step(writer, budgetRows: rows)
+            let progress = try compaction.step(writer, budgetRows: rows, keepingFor: snapshots.map(\.compacted))
             self = .compaction(compaction, remembersHash: remembersHash, hasDeleted: compaction.deletedRows > deletedBefore)
             return progress == .done ? .compacted(hash: remembersHash ? compaction.hash : nil) : nil
         case .hashRows(var sum):

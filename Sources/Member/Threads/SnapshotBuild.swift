@@ -12,11 +12,15 @@ final class SnapshotBuild {
     private let path: String
     private let version: String
     private let space: SpaceGuard
-    private let isForClients: Bool
+    let isForClients: Bool
+    /// What compactions have deleted since it began.
+    let compacted: CompactedRows
     /// Several clients get it, and so only when it is complete.
     var isShared = false
     /// This member waits for the leader's database, which replaces the one that is written here.
     var isOutdated = false
+    /// Another job cannot go on before this one has ended.
+    var isAwaited = false
     private var hasBegun = false
     /// Its reader has it, and nobody else can.
     private(set) var isRead = false
@@ -28,7 +32,7 @@ final class SnapshotBuild {
     private var secondsWaited = 0.0
     /// More than one step writes.
     private static let stepBytes = 8 << 20
-    /// Other jobs wait for this one. So it does not wait for a reader that takes less in a second.
+    /// While it `isAwaited`, it does not wait for a reader that has taken less in a second, and writes the rest to the disk.
     private static let readerBytesPerSecond = Double(32 << 20)
     private static let patienceSeconds = 5.0
 
@@ -38,14 +42,24 @@ final class SnapshotBuild {
         path = "\(directory)/tmp-snapshot-\(Entropy.number()).db"
         self.version = version
         pipe = SnapshotPipe(path)
+        compacted = CompactedRows(in: SnapshotSpill(in: directory))
         export = BoltExport(to: pipe, hasV2Keys: hasV2Keys)
+        export.compacted = compacted
         if isForClients { export.origin = DataDirectory.incarnation(inMember: Files.directory(of: directory)) }
     }
 
     deinit { if !isComplete { pipe.fail("the member could not write all of it") } }
 
     /// How long nothing can be done. A fast reader takes longer than 2 ms for what it has before it.
-    var pause: Interval { awaitsRoom ? .milliseconds(10) : awaitsReaderSince != nil ? .milliseconds(2) : .zero }
+    var pause: Interval {
+        if awaitsRoom { return .milliseconds(10) }
+        return awaitsReaderSince == nil ? .zero : .milliseconds(isReaderSlow ? 10 : 2)
+    }
+
+    private var isReaderSlow: Bool { secondsWaited >= Self.patienceSeconds + Double(pipe.readBytes) / Self.readerBytesPerSecond }
+
+    /// False: a compaction has to wait, because its rows could take the room that this snapshot needs if its reader is slow.
+    var hasRoomForCompaction: Bool { !compacted.isFull && space.hasRoom(for: Int(export.byteCount) + 4 * Self.stepBytes) }
 
     func step(_ writer: BackendWriter) throws(BackendError) -> JobStep {
         if isOutdated { return fail("this member is getting the leader's database: ask again, or ask another member") }
@@ -84,8 +98,7 @@ final class SnapshotBuild {
     private func mustWaitForReader() -> Bool {
         let now = Clock.now
         if let since = awaitsReaderSince { secondsWaited += (now - since).seconds }
-        let patience = Self.patienceSeconds + Double(pipe.readBytes) / Self.readerBytesPerSecond
-        awaitsReaderSince = pipe.isFull && secondsWaited < patience ? now : nil
+        awaitsReaderSince = pipe.isFull && !(isAwaited && isReaderSlow) ? now : nil
         return awaitsReaderSince != nil
     }
 

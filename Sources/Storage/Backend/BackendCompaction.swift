@@ -33,20 +33,25 @@ package struct BackendCompaction: Sendable {
     }
 
     /// Processes about `budgetRows` rows (etcd: 1000) and commits once if there was anything to delete. After an error the slice
-    /// may be repeated.
-    package mutating func step(_ writer: BackendWriter, budgetRows: Int = 1000) throws(BackendError) -> JobProgress {
+    /// may be repeated. `exports`: of those that are under way.
+    package mutating func step(_ writer: BackendWriter, budgetRows: Int = 1000, keepingFor exports: [CompactedRows] = []) throws(BackendError)
+        -> JobProgress
+    {
         precondition(budgetRows > 0)
         try schedule(writer)
         var slice = self
         var doomed: [EngineDeletion] = []
         var rest = budgetRows
+        defer { for export in exports { export.endChunk() } }
         let isLast = try writer.readRows(from: next, before: Revision(main: revision + 1, sub: 0)) { row, isTombstone, bytes in
             guard rest > 0 else {
                 slice.next = row
                 return false
             }
             rest -= 1
-            if slice.visit(row, isTombstone, bytes) { doomed.append(EngineDeletion(revision: row, isTombstone: isTombstone)) }
+            guard slice.visit(row, isTombstone, bytes) else { return true }
+            doomed.append(EngineDeletion(revision: row, isTombstone: isTombstone))
+            for export in exports { export.add(row, isTombstone, bytes) }
             return true
         }
         if !doomed.isEmpty || isLast { try writer.write(deleting: doomed, finished: isLast ? revision : nil) }

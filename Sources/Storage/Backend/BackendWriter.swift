@@ -3,7 +3,7 @@ import EtcdBase
 /// The writing side of the store: background thread only.
 ///
 /// Batches are committed in the order in which they were sealed. Long jobs (compaction, hashes, the snapshot file) run in
-/// slices between commits; at most one of them at a time.
+/// slices between commits. Only snapshot files are written beside another job (`CompactedRows`).
 package struct BackendWriter: Sendable {
     let engine: Engine
 

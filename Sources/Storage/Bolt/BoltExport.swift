@@ -1,7 +1,7 @@
 import EtcdBase
 
 /// Writes the store into a bbolt file, in slices: a snapshot in the format that official tools and members accept (formats.md §6,
-/// without the trailing sha256). Background thread; no compaction may run meanwhile.
+/// without the trailing sha256). Background thread; a compaction that runs meanwhile has to keep its rows in `compacted`.
 ///
 /// The file shows the store at the time of the first slice: the rows up to the last one at that time, and the other buckets as
 /// copied then. Commits between the slices only add later rows. Memory: the small buckets, and a page for each level of the tree.
@@ -13,6 +13,8 @@ package struct BoltExport: ~Copyable {
     private let edit: Edit?
     /// See `BoltOrigin`.
     package var origin: UInt64?
+    /// To be set before the first slice. Nil: no compaction runs meanwhile.
+    package var compacted: CompactedRows?
 
     private var pages = BoltPageWriter()
     private var rows = BoltTreeWriter()
@@ -48,6 +50,28 @@ package struct BoltExport: ~Copyable {
     package var lastRevision: Revision? { last }
 
     package mutating func step(_ writer: BackendWriter, budgetRows: Int = 2000) throws(BackendError) -> JobProgress {
+        let progress = try slice(writer, budgetRows)
+        // While they are counted, all rows are needed once more.
+        let wanted = (layout == nil ? Revision.least : next)..<end
+        compacted?.wanted = wanted
+        return progress
+    }
+
+    /// Follows the last row.
+    private var end: Revision { last.map { Revision(main: $0.main, sub: $0.sub + 1) } ?? .least }
+
+    private func nextWindow() throws(BackendError) -> RowWindow {
+        guard let compacted else { return RowWindow(range: next..<end) }
+        return try compacted.window(of: next..<end)
+    }
+
+    /// `row`: the first that the slice has left out of `window`. Returns true when rows are left.
+    private mutating func advance(to row: Revision?, in window: RowWindow) -> Bool {
+        next = row ?? window.range.upperBound
+        return next < end
+    }
+
+    private mutating func slice(_ writer: BackendWriter, _ budgetRows: Int) throws(BackendError) -> JobProgress {
         precondition(budgetRows > 0 && !isDone)
         guard hasStarted else {
             try start(writer)
@@ -55,7 +79,7 @@ package struct BoltExport: ~Copyable {
             return .more
         }
         if let layout {
-            if let last, try addRows(writer, through: last, budget: budgetRows) { return .more }
+            if last != nil, try addRows(writer, budget: budgetRows) { return .more }
             guard try finishTrees() == layout else {
                 throw .system(path: "a snapshot", operation: "writing", reason: "the database has changed meanwhile")
             }
@@ -64,7 +88,7 @@ package struct BoltExport: ~Copyable {
             isDone = true
             return .done
         }
-        if let last, try countRows(writer, through: last, budget: budgetRows * Self.countedForEachWritten) { return .more }
+        if last != nil, try countRows(writer, budget: budgetRows * Self.countedForEachWritten) { return .more }
         let layout = try finishTrees()
         self.layout = layout
         pages = BoltPageWriter(output, layout, origin: origin)
@@ -104,9 +128,10 @@ package struct BoltExport: ~Copyable {
     }
 
     /// Returns true when rows are left.
-    private mutating func countRows(_ writer: BackendWriter, through last: Revision, budget: Int) throws(BackendError) -> Bool {
+    private mutating func countRows(_ writer: BackendWriter, budget: Int) throws(BackendError) -> Bool {
         var (count, following, failure): (Int, Revision?, BackendError?) = (0, nil, nil)
-        try writer.readRowLengths(from: next, before: Revision(main: last.main, sub: last.sub + 1)) { row, isTombstone, bytes in
+        let window = try nextWindow()
+        try window.readRowLengths(writer) { row, isTombstone, bytes in
             guard count < budget else {
                 following = row
                 return false
@@ -119,14 +144,14 @@ package struct BoltExport: ~Copyable {
             return failure == nil
         }
         if let failure { throw failure }
-        if let following { next = following }
-        return following != nil
+        return advance(to: following, in: window)
     }
 
     /// Returns true when rows are left. The read transaction lasts while the output is written, and holds nothing back: this thread alone commits.
-    private mutating func addRows(_ writer: BackendWriter, through last: Revision, budget: Int) throws(BackendError) -> Bool {
+    private mutating func addRows(_ writer: BackendWriter, budget: Int) throws(BackendError) -> Bool {
         var (count, bytes, following, failure): (Int, Int, Revision?, BackendError?) = (0, 0, nil, nil)
-        _ = try writer.readRows(from: next, before: Revision(main: last.main, sub: last.sub + 1)) { row, isTombstone, value in
+        let window = try nextWindow()
+        try window.readRows(writer) { row, isTombstone, value in
             guard count < budget, bytes < Self.sliceBytesMax else {
                 following = row
                 return false
@@ -140,8 +165,7 @@ package struct BoltExport: ~Copyable {
             return failure == nil
         }
         if let failure { throw failure }
-        if let following { next = following }
-        return following != nil
+        return advance(to: following, in: window)
     }
 
     private static let sliceBytesMax = 4 << 20

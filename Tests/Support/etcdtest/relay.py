@@ -53,6 +53,8 @@ class _Connection:
             while data := source.recv(1 << 16):
                 if source is self.caller:
                     self._look_at(data)
+                    if self.relay.stalls and self.relay.stalls[0] in self.head:
+                        self.relay.stalls[1].wait()
                 elif self.relay.rewrite:
                     data = self.relay.rewrite(data)
                 if source not in self.muted:
@@ -84,6 +86,8 @@ class Relay:
         self.target, self.port = target, port or free_port()
         self.delay = self.jitter = 0.0
         self.trap: Trap | None = None
+        # Until the event is set, nothing more is read from the callers whose first request contains the text.
+        self.stalls: tuple[bytes, threading.Event] | None = None
         # Changes each piece of the server's answers.
         self.rewrite: Callable[[bytes], bytes] | None = None
         self._connections: set[_Connection] = set()

@@ -1,16 +1,45 @@
 import EtcdBase
 
 /// Responses: a stream that has something to send waits for its turn, and sends it when the connection is flushed.
+///
+/// Short answers and the messages of watches pass long answers, which take turns in a queue of their own. While both kinds wait, each gets about half of
+/// the bytes.
 extension HTTP2Session {
     /// More was queued, the response has ended, or the client has made room. What is gathered for a JSON answer does not leave before that has its head.
     func resume(_ stream: ServerStream) {
         guard !stream.isQueued, stream.headersSent || stream.head.isGRPC else { return }
         stream.isQueued = true
-        ready.append(stream.handle)
+        guard isBulk(stream) else { return ready.append(stream.handle) }
+        if bulk.count > 2 * openStreams + 16 { bulk.removeAll { server.stream($0) == nil } }
+        bulk.append(stream.handle)
     }
 
+    /// It is in the middle of a long answer. The client of a watch keeps its side open.
+    @inline(__always)
+    private func isBulk(_ stream: ServerStream) -> Bool { stream.queuedBytes > Self.frameBytesMax && stream.remoteClosed && stream.headersSent }
+
     /// The next stream that may send. Those that waited for the connection's window come first.
-    private func popReady() -> StreamHandle? { (sendWindow > 0 ? heldBack.popFirst() : nil) ?? ready.popFirst() }
+    private func popReady() -> StreamHandle? {
+        guard sendWindow > 0 else { return ready.popFirst() }
+        if passedBytes >= Self.frameBytesMax, !bulk.isEmpty { return bulk.popFirst() }
+        return heldBack.popFirst() ?? ready.popFirst() ?? bulk.popFirst()
+    }
+
+    /// `count` bytes of the stream are about to leave. Nothing can pass what the kernel has taken, so it gets less on a connection that carries both
+    /// long answers and a watch. Other connections keep the large buffer, which needs fewer system calls.
+    @inline(__always)
+    private func noteSending(_ count: Int, of stream: ServerStream) {
+        if isBulk(stream) {
+            passedBytes = 0
+            guard !hasSentBulk else { return }
+            hasSentBulk = true
+        } else {
+            passedBytes &+= count
+            guard !hasSentToOpenCall, !stream.remoteClosed else { return }
+            hasSentToOpenCall = true
+        }
+        if hasSentBulk, hasSentToOpenCall { connection.limitKernelQueue() }
+    }
 
     func reset(_ stream: ServerStream, _ code: HTTP2ErrorCode) {
         stream.resetCode = code
@@ -90,6 +119,7 @@ extension HTTP2Session {
         let isLast = stream.ended && count == stream.queuedBytes
         if count > 0 || (isLast && !isGRPC) {
             waiting.append(frame: .data, flags: isLast && !isGRPC ? FrameFlag.endStream : 0, stream: stream.id, count: count)
+            noteSending(count, of: stream)
             if count > 0 { server.dequeue(stream, count, into: &waiting) }
             stream.sendWindow -= count
             sendWindow -= count
@@ -100,7 +130,7 @@ extension HTTP2Session {
             return end(stream)
         }
         guard stream.queuedBytes > 0, stream.sendWindow > 0 else { return }
-        if sendWindow > 0 { return resume(stream) }
+        if sendWindow > 0 || isBulk(stream) { return resume(stream) }
         holdBack(stream)
     }
 

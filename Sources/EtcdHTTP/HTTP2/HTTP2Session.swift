@@ -85,6 +85,16 @@ final class HTTP2Session {
     }
     /// Streams that the connection's window alone holds back.
     var heldBack = Queue<StreamHandle>()
+    /// Streams in the middle of long answers, which are in neither of those two.
+    @exclusivity(unchecked) private var uncheckedBulk = Queue<StreamHandle>()
+    var bulk: Queue<StreamHandle> {
+        @inline(__always) _read { yield unsafe uncheckedBulk }
+        @inline(__always) _modify { yield unsafe &uncheckedBulk }
+    }
+    /// What other streams have sent since the last frame of one of them.
+    var passedBytes = 0
+    /// The connection has carried a long answer, and a message of a call whose client may still send.
+    var (hasSentBulk, hasSentToOpenCall) = (false, false)
     /// How much the client takes on all streams together, and on a new one.
     var sendWindow = HTTP2Session.windowBytes
     var streamSendWindow = HTTP2Session.windowBytes

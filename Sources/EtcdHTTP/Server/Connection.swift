@@ -1,3 +1,4 @@
+import CEtcdSystem
 import EtcdBase
 import EtcdPlatform
 
@@ -269,6 +270,12 @@ final class Connection: EventHandler, TimerHandler {
 
     /// What a full socket holds, where that counts.
     private var kernelBytes: Int { blockedSince == nil ? 0 : server.limits.scarceMemory?.fullSocketBytes ?? 0 }
+
+    /// Where memory is scarce, all sockets have such a limit already.
+    func limitKernelQueue() {
+        guard server.limits.scarceMemory == nil else { return }
+        Socket.setOption(stream.descriptor, Int32(IPPROTO_TCP), TCP_NOTSENT_LOWAT, server.limits.kernelQueueBytesMax)
+    }
 
     /// The kernel would keep what a full socket holds for minutes after it is closed.
     func dropUnsent() { if blockedSince != nil { Socket.dropUnsentOnClose(stream.descriptor) } }

@@ -53,6 +53,8 @@ package struct HTTPLimits: Sendable {
     package var outputBytesMax = 768 << 20
     /// Encoded bytes made ahead of what the socket takes.
     package var writeAheadBytes = 64 << 10
+    /// What the kernel may hold unsent where long answers and a watch share a connection. What is in flight is not bounded by this.
+    var kernelQueueBytesMax: Int32 = 128 << 10
 
     /// What a client may send of each request before memory for the whole of it is reserved (`HTTP2Session+Windows`).
     package var streamWindowBytes: Int32 = 65_535

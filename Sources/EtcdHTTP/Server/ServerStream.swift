@@ -38,7 +38,7 @@ final class ServerStream {
     var receiveWindow = 0
     /// What is still to come of the body whose length the head has told.
     var contentLeft: Int?
-    /// It is in its session's `ready` or `heldBack`.
+    /// It is in its session's `ready`, `heldBack` or `bulk`.
     var isQueued = false
     /// It ends with RST_STREAM, whatever is queued.
     var resetCode: HTTP2ErrorCode?

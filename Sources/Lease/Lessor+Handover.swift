@@ -4,6 +4,8 @@ import EtcdBase
 ///
 /// For each lease there are 16 bytes: its id, and the nanoseconds that it has left. The time on the way lengthens it, and nothing shortens it.
 extension Lessor {
+    package static let formerDeadlineBytes = 16
+
     package var hasFormerDeadlines: Bool { !formerDeadlines.isEmpty }
 
     package mutating func forgetFormerDeadlines() { formerDeadlines = [] }

@@ -17,7 +17,7 @@ package struct Lessor: ~Copyable {
     var leases: [Lease] = []
     /// Unused slots in `leases`.
     private var freeSlots: [UInt32] = []
-    var slots: [LeaseID: UInt32] = [:]
+    var slots = LeaseSlots()
     /// On the primary: leases by the time when `expired` has to name them next.
     var due = SlotHeap()
     private var keys = AttachedKeys()
@@ -110,7 +110,7 @@ package struct Lessor: ~Copyable {
 
     /// Ends the lease. Returns its attached keys, sorted, which the caller has to delete in one transaction.
     package mutating func revoke(_ id: LeaseID) throws(LeaseError) -> [Bytes] {
-        guard let slot = slots.removeValue(forKey: id) else { throw .notFound }
+        guard let slot = slots.remove(id) else { throw .notFound }
         let attached = keys.sortedKeys(head: leases[Int(slot)].head)
         keys.removeAll(head: &leases[Int(slot)].head)
         due.remove(slot)
@@ -300,10 +300,15 @@ package struct Lessor: ~Copyable {
     /// Delays deadlines so that they are at least 1/750 s apart, and keeps their order.
     private mutating func spread() {
         let spacing = Interval(nanoseconds: 1_000_000_000 / Int64(Self.spreadPerSecond) + 1)
-        let order = leases.indices.filter { leases[$0].id != .zero }
-            .sorted { (leases[$0].deadline, leases[$0].id) < (leases[$1].deadline, leases[$1].id) }
+        // Leases with the same TTL have the same deadline, and stay in the order of their slots: so there is little to sort.
+        var order: [(deadline: Int64, slot: Int)] = []
+        order.reserveCapacity(count)
+        for slot in leases.indices where leases[slot].id != .zero { order.append((leases[slot].deadline.nanoseconds, slot)) }
+        order.sort { $0.deadline < $1.deadline }
+        // A heap that is filled in ascending order moves nothing.
+        due.removeAll()
         var earliest = Instant(nanoseconds: .min)
-        for slot in order {
+        for (_, slot) in order {
             let deadline = Swift.max(leases[slot].deadline, earliest)
             earliest = deadline + spacing
             leases[slot].deadline = deadline
@@ -323,7 +328,7 @@ package struct Lessor: ~Copyable {
             slot = UInt32(leases.count)
             leases.append(lease)
         }
-        slots[row.id] = slot
+        slots.insert(slot, for: row.id)
         return slot
     }
 

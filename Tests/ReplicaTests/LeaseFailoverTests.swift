@@ -39,6 +39,20 @@ import Testing
         #expect(life >= .seconds(10) && life <= .milliseconds(10_520))
     }
 
+    @Test func `deadlines that take several turns to inherit all count`() throws {
+        let cluster = try leasedCluster()
+        var deadlines = ByteBuffer()
+        for id in Array(100..<40_000) + [5] {
+            deadlines.append(littleEndian: UInt64(id))
+            deadlines.append(littleEndian: UInt64(2_000_000_000))
+        }
+        let answer = Bytes(deadlines.freeze())
+        cluster.answering = { $0.question == .peerLeaseDeadlines ? .body(answer) : nil }
+        moveLeader(in: cluster)
+        let life = try cluster.time { try cluster.value("k", at: cluster.members[0], serializable: true) == nil }
+        #expect(life >= .seconds(2) && life < .seconds(3))
+    }
+
     @Test func `a renewal at the new leader counts, although the former leader's deadline comes after it`() throws {
         let cluster = try leasedCluster()
         cluster.advance(.seconds(8))

@@ -14,6 +14,8 @@ struct LeaseLeadership {
         var givesUpAt: Instant
         /// Nil while the answer is awaited.
         var asksAt: Instant?
+        /// What is still to be taken over of the answer.
+        var rest: Bytes?
     }
 
     /// When the last round began that has confirmed this leader in its present term.
@@ -36,7 +38,7 @@ struct LeaseLeadership {
     var isBeingConfirmed: Bool { round != nil }
 
     /// For a leader.
-    func nextDeadline(now: Instant) -> Instant? { isConfirmationWanted && round == nil ? now : inheritance?.asksAt }
+    func nextDeadline(now: Instant) -> Instant? { (isConfirmationWanted && round == nil) || inheritance?.rest != nil ? now : inheritance?.asksAt }
 
     /// Whether a renewal that came at `arrival` may be answered. While renewals keep coming, the next round begins before it is needed.
     mutating func mayRenew(arrival: Instant, tick: Interval) -> Bool {
@@ -110,6 +112,7 @@ extension Replica {
             state.lessor.forgetFormerDeadlines()
         }
         guard let inheritance = leaseLeadership.inheritance else { return }
+        if let rest = inheritance.rest { return inheritSlice(of: rest) }
         guard now < inheritance.givesUpAt else { return leaseLeadership.inheritance = nil }
         guard let time = inheritance.asksAt, time <= now else { return }
         leaseLeadership.inheritance?.asksAt = nil
@@ -123,10 +126,28 @@ extension Replica {
             leaseLeadership.inheritance?.asksAt = now + .milliseconds(5)
             return
         case .body(let body):
-            state.lessor.inherit(deadlines: body.span, now: now)
-            leadership.nextLeaseExpiry = now
+            if body.count.isMultiple(of: Lessor.formerDeadlineBytes) { return inheritSlice(of: body) }
         case .status, .unreachable: break
         }
+        endInheritance()
+    }
+
+    /// So many deadlines take a few milliseconds. Those of later slices are longer by the time until then.
+    private static let inheritedPerSlice = 16_384
+
+    private mutating func inheritSlice(of deadlines: Bytes) {
+        let count = min(deadlines.count, Self.inheritedPerSlice * Lessor.formerDeadlineBytes)
+        let slice = deadlines.slice(0, count: count)
+        state.lessor.inherit(deadlines: slice.span, now: now)
+        guard count == deadlines.count else {
+            leaseLeadership.inheritance?.rest = deadlines.slice(count, count: deadlines.count - count)
+            return
+        }
+        leadership.nextLeaseExpiry = now
+        endInheritance()
+    }
+
+    private mutating func endInheritance() {
         leaseLeadership.inheritance = nil
         leaseLeadership.hasNews = true
     }

@@ -302,7 +302,7 @@ extension Replica {
         exchangeWithRaft(into: &effects)
         guard !state.store.backend.isDamaged else { return }
         // Calls that wait come before the next turn's requests, which could otherwise use up the budget every time.
-        turn = TurnBudget(bytesMax: configuration.answerBytesAtOnce)
+        turn = TurnBudget(bytesMax: configuration.answerBytesAtOnce, isBesideParts: longAnswers.isSendingParts(now: now))
         continueForwardedLeaseCalls(into: &effects)
         finishTransfers(into: &effects)
         checkForCorruption(into: &effects)

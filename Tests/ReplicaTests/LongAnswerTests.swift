@@ -149,6 +149,25 @@ import Testing
         #expect(order.count == 21 && order[1] == tickets[20])
     }
 
+    /// A write waits for several turns, and its event with it.
+    @Test func whileAnswersAreSentInPartsTheNextOneBeginsWithLittleWork() throws {
+        var member = try filled(atOnce: 4 << 20, part: 256 << 10)
+        for number in 100..<200 {
+            member.send(.put, PB.PutRequest.with { ($0.key, $0.value) = (Array("key\(number)".utf8), [UInt8](repeating: 1, count: 50_000)) })
+        }
+        let first = member.send(.range, all)
+        let alone = parts(member, first).bytes.count
+        #expect(alone > 3 << 20)
+        let second = member.send(.range, all)
+        let beside = parts(member, second).bytes.count
+        #expect(beside > 0 && beside < 1 << 20)
+        let (one, other) = (try rest(&member, first), try rest(&member, second))
+        #expect(one.kvs.count == 150 && one == other)
+        member.advance(.seconds(1))
+        let later = member.send(.range, all)
+        #expect(parts(member, later).bytes.count == alone)
+    }
+
     /// Otherwise the last of many clients would wait for as many turns.
     @Test func manyAnswersThatLackAFewRowsAreFinishedTogether() throws {
         var member = try filled(part: 1 << 20)

@@ -89,6 +89,13 @@ struct LongAnswers {
     /// Memory for answers that are being made.
     private(set) var heldBytes = 0
 
+    private var sendsPartsUntil = Instant(nanoseconds: .min)
+
+    /// An answer was sent in parts a moment ago, so that the next request may well be for another.
+    func isSendingParts(now: Instant) -> Bool { now < sendsPartsUntil }
+
+    mutating func notePart(now: Instant) { sendsPartsUntil = now + .milliseconds(100) }
+
     var isEmpty: Bool { answers.isEmpty }
     var hasWork: Bool { !turns.isEmpty || sorts.contains { $0.hasRoom && !$0.waiting.isEmpty } }
 

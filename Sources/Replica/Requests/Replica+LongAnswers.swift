@@ -11,6 +11,8 @@ import Storage
 extension Replica {
     /// Reading so many rows takes about two milliseconds, which is what other requests may have to wait.
     private static let rowsPerPiece = 2_000
+    /// To copy so many bytes takes about as long as to look a row up.
+    private static let shortRowBytes = 256
 
     // MARK: Beginning
 
@@ -115,7 +117,7 @@ extension Replica {
 
     private mutating func continueMessage(_ answer: LongAnswer, _ outline: AnswerOutline, _ responses: ResponseBuilder) throws(CallError) {
         if !outline.isMeasured {
-            let textMax = longAnswers.heldBytes < configuration.answerBytesInMaking ? configuration.answerBytesAtOnce : 0
+            let textMax = textBytesMax(of: outline)
             do throws(StoreError) {
                 try outline.prepare(from: state.store, textMax: textMax, rowsMax: Self.rowsPerPiece)
             } catch { throw CallError(error) }
@@ -134,6 +136,7 @@ extension Replica {
             throw .other("etcdserver: the data changed while it was read")
         }
         if isFirst, outline.isSent { return responses.finishMessage(answer.call.ticket, from: start) }
+        if outline.bytes > configuration.answerBytesAtOnce { longAnswers.notePart(now: now) }
         let isEmpty = responses.bytes.count == start
         if !isEmpty { responses.finishPart(answer.call.ticket, from: start, length: isFirst ? outline.bytes : nil) }
         if outline.isSent {
@@ -143,6 +146,15 @@ extension Replica {
         } else {
             longAnswers.suspend(answer)
         }
+    }
+
+    /// How much of an answer is read before its length is known. Those rows are looked up once instead of twice, but copied once more, and all in one
+    /// turn. If the answer is likely to be a long one, that pays only for short rows.
+    private func textBytesMax(of outline: AnswerOutline) -> Int {
+        guard longAnswers.heldBytes < configuration.answerBytesInMaking else { return 0 }
+        let bytesMax = configuration.answerBytesAtOnce
+        guard longAnswers.isSendingParts(now: now) else { return bytesMax }
+        return min(bytesMax, max(TurnBudget.besideParts(bytesMax), outline.cost * Self.shortRowBytes))
     }
 
     /// A transaction may return less than a range.

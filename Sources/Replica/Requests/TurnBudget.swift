@@ -11,10 +11,14 @@ struct TurnBudget {
     /// Rows that may be looked at to foresee how long the answers of transactions become.
     var rowsToForesee = 5_000
 
-    init(bytesMax: Int) {
+    /// `isBesideParts`: answers are being sent in parts. A further one would use up the budget and then be copied twice, and a write waits for three
+    /// or four such turns.
+    init(bytesMax: Int, isBesideParts: Bool = false) {
         self.bytesMax = bytesMax
-        shared = .atOnce(bytes: bytesMax)
+        shared = .atOnce(bytes: isBesideParts ? Self.besideParts(bytesMax) : bytesMax)
     }
+
+    static func besideParts(_ bytesMax: Int) -> Int { bytesMax / 8 }
 
     /// The requests of this turn have read enough. What can wait waits.
     var isSpent: Bool { shared.isExceeded || shared.bytesLeft < shortBytes }

@@ -1,0 +1,77 @@
+// What surrounds every page: the navigation, the user, and the banner that says when the server is gone.
+
+import { get } from "../lib/api.js";
+import { fill, h, patch } from "../lib/dom.js";
+import { icon } from "../lib/icons.js";
+import { poll } from "../lib/poll.js";
+import { currentRoute, href, navigate } from "../lib/router.js";
+import { session, userName } from "../lib/session.js";
+import { shortcut, showShortcuts } from "../lib/shortcuts.js";
+import { escapeBytes, visible } from "../lib/visible.js";
+import { badge, notice } from "../lib/widgets.js";
+import { logOut } from "./login.js";
+import { ROUTES } from "./routes.js";
+import { switchTheme, theme } from "./theme.js";
+
+const SERVERS = { member: "Member", proxy: "Proxy", etcdctl: "etcdctl", snapshot: "Snapshot" };
+
+/** @param {HTMLElement} root */
+export function showFrame(root) {
+  const sidebar = h("header.sidebar");
+  const banner = h("div.banner", { role: "alert" });
+  const main = h("main", { tabindex: -1 });
+  const draw = () => {
+    patch(sidebar, brand(), navigation(), footer(nextTheme));
+    patch(banner, !session.isOnline && offlineNotice());
+  };
+  const nextTheme = () => {
+    switchTheme();
+    draw();
+  };
+  fill(root, h("button.skip", { onclick: () => main.focus() }, "Skip to the content"), sidebar, h("div.content", banner, main));
+  draw();
+  session.events.addEventListener("change", draw);
+  addEventListener("hashchange", draw);
+  for (const route of ROUTES) shortcut(`g ${route.key}`, `Go to ${route.title}`, () => navigate(route.name));
+  shortcut("t", "Switch the theme", nextTheme);
+  shortcut("?", "Show this help", showShortcuts);
+  // Any answer takes the banner away.
+  const probe = async () => session.isOnline || get("about", { signal: AbortSignal.timeout(5000) });
+  poll(probe, { milliseconds: 1000, signal: new AbortController().signal, onError: draw });
+}
+
+/** @returns {HTMLElement} */
+function brand() {
+  const { served_by: server, name = "", version, read_only: isReadOnly } = session.about;
+  const title = `${SERVERS[server]} ${escapeBytes(name)}, version ${version}`;
+  return h("div.brand",
+    h("img", { src: "icon.svg", alt: "", width: 28, height: 28 }),
+    h("div.grow", { title }, h("strong", "etcd"), h("div.muted.clip", `${SERVERS[server]} `, visible(name))),
+    isReadOnly && badge("warn", "Read-only"));
+}
+
+/** @returns {HTMLElement} */
+function navigation() {
+  const current = currentRoute().name || ROUTES[0].name;
+  const link = ({ name, title, icon: iconName }) => h("a", { href: href(name), "aria-current": name === current && "page" }, icon(iconName), title);
+  return h("nav", { "aria-label": "Pages" }, ROUTES.map(link));
+}
+
+/** @param {() => void} nextTheme @returns {HTMLElement} */
+function footer(nextTheme) {
+  const button = (name, label, onclick) => h("button.quiet", { "aria-label": label, title: label, "data-key": onclick.name, onclick }, icon(name));
+  return h("div.sidebar-footer",
+    userName() && h("span.user.grow.clip", { title: escapeBytes(userName()) }, visible(userName())),
+    session.login && button("logout", "Log out", logOut),
+    button({ system: "system", light: "sun", dark: "moon" }[theme()], `Theme: ${theme()}`, nextTheme),
+    button("help", "Keyboard shortcuts", showShortcuts));
+}
+
+/** @returns {HTMLElement} */
+function offlineNotice() {
+  const advice = {
+    member: "The cluster may be well: the other members serve the console too.",
+    proxy: "The cluster may be well: check the proxy.",
+  }[session.about.served_by] ?? "If etcdctl has ended, start it again and open its new address.";
+  return notice("warn", h("strong", `No connection to ${location.host}. `), `What you see may be out of date. Trying again. ${advice}`);
+}

@@ -1,0 +1,74 @@
+// Shows the page that the address names, and ends the one before it.
+
+import { isAbort } from "../lib/api.js";
+import { dialog } from "../lib/dialog.js";
+import { fill, h } from "../lib/dom.js";
+import { currentRoute, href } from "../lib/router.js";
+import { session } from "../lib/session.js";
+import { emptyState, errorState, loadingState } from "../lib/widgets.js";
+import { ROUTES } from "./routes.js";
+
+/** @type {{name: string, address: string, page: import("../lib/router.js").Page, controller: AbortController} | null} */
+let shown = null;
+/** @type {Map<string, Promise<void>>} */
+const styleSheets = new Map();
+
+/** Follows the address from now on. */
+export function startPages() {
+  addEventListener("hashchange", followAddress);
+  addEventListener("beforeunload", (event) => shown.page.hasUnsavedWork?.() && event.preventDefault());
+  showPage();
+}
+
+/** Shows the present page anew, with nothing left of what it had loaded. @returns {Promise<void>} */
+export async function showPage() {
+  const { name: given, params } = currentRoute();
+  const name = given || ROUTES[0].name;
+  const route = ROUTES.find((route) => route.name === name);
+  const controller = new AbortController();
+  const root = h("div.page", { class: route && `page-${name}` }, loadingState());
+  const page = { root, params, signal: controller.signal, onParams: null, hasUnsavedWork: null };
+  const main = document.querySelector("main");
+  if (shown && !document.querySelector("dialog[open]")) main.focus({ preventScroll: true });
+  shown?.controller.abort();
+  shown = { name, address: location.href, page, controller };
+  document.title = `${route?.title ?? "Not found"} · etcd`;
+  fill(main, root);
+  scrollTo(0, 0);
+  if (!route) return fill(root, emptyState("search", "There is no such page", null, h("a.button", { href: href("cluster") }, "Go to the cluster")));
+  try {
+    const [module] = await Promise.all([import(`../pages/${name}/${name}.js`), loadStyleSheet(name)]);
+    page.signal.throwIfAborted();
+    page.params = currentRoute().params;
+    fill(root);
+    await module.show(page);
+  } catch (error) {
+    // A browser does not try again to import a module that failed to load.
+    if (!isAbort(error)) fill(root, errorState(error, error instanceof TypeError && session.isOnline ? () => location.reload() : showPage));
+  }
+}
+
+/** Asks before unsaved work is lost. @returns {Promise<boolean>} */
+export async function mayLeave() {
+  if (!shown.page.hasUnsavedWork?.()) return true;
+  const body = h("p", "What you have changed here is not saved.");
+  return Boolean(await dialog({ title: "Discard your changes?", body, action: "Discard", closeLabel: "Keep editing", isDangerous: true }));
+}
+
+/** @returns {Promise<void>} */
+async function followAddress() {
+  if (location.href === shown.address) return;
+  if (!(await mayLeave())) return location.replace(shown.address);
+  const { name, params } = currentRoute();
+  if (name !== shown.name || !shown.page.onParams) return showPage();
+  shown.address = location.href;
+  shown.page.params = params;
+  shown.page.onParams();
+}
+
+/** @param {string} name @returns {Promise<void>} */
+function loadStyleSheet(name) {
+  const load = (done) => document.head.append(h("link", { rel: "stylesheet", href: `pages/${name}/${name}.css`, onload: done, onerror: done }));
+  if (!styleSheets.has(name)) styleSheets.set(name, new Promise(load));
+  return styleSheets.get(name);
+}

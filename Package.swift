@@ -65,15 +65,26 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         ]
     ),
     (
+        6, "Console",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Kubernetes", "Gateway", "Service", "CConsoleFiles", "CEtcdOpenSSL",
+            "CEtcdSystem",
+        ]
+    ),
+    (
         7, "Member",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
-            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "CEtcdSystem",
+            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "Console",
+            "CEtcdSystem",
         ]
     ),
     (
         7, "Proxy",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "CEtcdSystem"]
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Console",
+            "CEtcdSystem",
+        ]
     ),
     (
         7, "BackupService",
@@ -194,12 +205,16 @@ let excluded = [
 // `.ci/fuzz.sh` makes a program of FuzzTests, for which libFuzzer has the `main`.
 let isFuzzing = Context.environment["LIBFUZZER"] != nil
 
+// The console's web files, which a C file embeds. SwiftPM's resources would need Foundation, and files beside the program.
+let consoleFiles = Target.target(name: "CConsoleFiles", exclude: ["Web"])
+
 let package = Package(
     name: "etcd",
     // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
     products: [.library(name: "Etcd", targets: ["Etcd"])],
     targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CPCRE2", "CZstd", "CEtcdSystem"]
         .map { .systemLibrary(name: $0) }
+        + [consoleFiles]
         + modules.map { module in
             .target(
                 name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },

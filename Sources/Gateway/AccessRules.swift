@@ -3,7 +3,7 @@ import EtcdHTTP
 
 /// Which web pages may send requests, and under which host names. It protects members that a browser can reach and strangers cannot,
 /// such as one on the developer's own machine.
-struct AccessRules {
+package struct AccessRules {
     private let origins: [(name: String, fields: ResponseFields)]
     private let forAll: ResponseFields?
     private let hosts: [String]
@@ -51,7 +51,7 @@ struct AccessRules {
             body: Bytes("the host name \"\(name)\" is not one of --host-whitelist (\(hosts.joined(separator: ","))): add it there, or use TLS\n"))
     }
 
-    private static func withoutPort(_ host: String) -> String {
+    package static func withoutPort(_ host: String) -> String {
         if host.hasPrefix("["), let end = host.firstIndex(of: "]") { return String(host[host.index(after: host.startIndex)..<end]) }
         return String(host.prefix { $0 != ":" })
     }
@@ -77,8 +77,8 @@ struct AccessRules {
         return Failure.answer(7, "\(AccessRules.name(ofPage: origin)) \(deed)name the page's origin in --cors")
     }
 
-    /// For the v2 API, whose every write can be a form: a page writes only if `--cors` names its origin or `*`. Members serve no pages that
-    /// would use it, so one that claims to come from here has changed what its name stands for. What a page reads, the browser keeps from it
+    /// For the v2 API, whose every write can be a form: a page writes only if `--cors` names its origin or `*`. The console has paths of its
+    /// own, so a page that claims to come from here has changed what its name stands for. What a page reads, the browser keeps from it
     /// without `fieldsV2`.
     func refusal(ofWritingPage head: borrowing RequestHead) -> PlainAnswer? {
         guard accessV2 != .readAndWrite, !head.methodText.equals("GET"), !head.methodText.equals("HEAD") else { return nil }
@@ -88,9 +88,9 @@ struct AccessRules {
         return Failure.answer(7, "\(AccessRules.name(ofPage: origin)) may not write by the v2 API: name the page's origin in --cors")
     }
 
-    private static func name(ofPage origin: String?) -> String { origin.map { "a web page of \($0)" } ?? "a web page of another site" }
+    package static func name(ofPage origin: String?) -> String { origin.map { "a web page of \($0)" } ?? "a web page of another site" }
 
-    private static func isForeign(_ origin: String?, to host: String, site: String?) -> Bool {
+    package static func isForeign(_ origin: String?, to host: String, site: String?) -> Bool {
         guard let origin else { return site == "cross-site" || site == "same-site" }
         for scheme in ["http://", "https://"] where origin.hasPrefix(scheme) {
             return origin.dropFirst(scheme.utf8.count).lowercased() != host.lowercased()

@@ -3,8 +3,8 @@ import EtcdHTTP
 import EtcdWire
 
 /// How a failed call looks in HTTP: the form and statuses of etcd 3.6 (errors.tsv, "gateway").
-enum Failure {
-    static func answer(_ code: Int, _ message: String) -> PlainAnswer {
+package enum Failure {
+    package static func answer(_ code: Int, _ message: String) -> PlainAnswer {
         var json = JSONWriter()
         write(code, message, &json)
         return answer(code, message, json.take())

@@ -43,12 +43,13 @@ package enum PageAccessV2: Sendable {
 /// server, on its loop's thread.
 package final class Gateway: RequestGate {
     private let rules: AccessRules
-    private let routes: RouteTable?
+    private let isEnabled: Bool
+    private let routes = RouteTable()
     private let bodyLimitV2: BodyLimit?
 
     package init(_ settings: GatewaySettings = GatewaySettings()) {
         rules = AccessRules(settings)
-        routes = settings.isEnabled ? RouteTable() : nil
+        isEnabled = settings.isEnabled
         bodyLimitV2 = settings.bodyLimitV2
     }
 
@@ -57,7 +58,7 @@ package final class Gateway: RequestGate {
         if Gateway.isV2(head.target) { return admitV2(head) }
         let fields = rules.fields(for: head)
         if head.methodText.equals("OPTIONS") { return Admission(fields: fields, answer: PlainAnswer(status: 200)) }
-        guard let routes, let name = RouteTable.name(head.target) else { return Admission(fields: fields) }
+        guard isEnabled, let name = RouteTable.name(head.target) else { return Admission(fields: fields) }
         guard let calls = routes.calls(name) else { return Admission(fields: fields, answer: Failure.answer(5, "Not Found")) }
         if head.asksForWebSocket {
             guard calls.route.shape != .unary else { return Admission(fields: fields, answer: Failure.answer(3, Gateway.noStream)) }
@@ -66,6 +67,12 @@ package final class Gateway: RequestGate {
         }
         if let refusal = rules.refusal(ofPage: head) { return Admission(fields: fields, answer: refusal) }
         return Admission(fields: fields, translation: calls.translation(bytesAreText: Gateway.wantsText(head.target)))
+    }
+
+    /// For a gate that has its own paths and rules, and also when JSON requests are not served. `name`: what would follow `/v3/`.
+    package func translation(of name: String, target: RawSpan) -> (any CallTranslation)? {
+        let name = Bytes(name)
+        return routes.calls(name.span)?.translation(bytesAreText: Gateway.wantsText(target))
     }
 
     private static let noStream = "this call has one answer and no WebSocket: send it by POST"

@@ -27,23 +27,23 @@ extension KubernetesField {
     }
 
     /// Goes on in the line that `out` ends with; further lines begin with `indent`.
-    func write(text out: inout String, indent: String = "") {
+    func write(text out: inout String, indent: String = "", bytesMax: Int) {
         switch self {
         case .literal(let text): out += text + "\n"
         case .bytes(let bytes): out += "!!binary \(Self.base64(bytes))\n"
-        case .text(let text): out += Self.block(text, indent: indent) ?? Self.scalar(text) + "\n"
+        case .text(let text): out += Self.block(text, indent: indent, bytesMax: bytesMax) ?? Self.scalar(text) + "\n"
         case .list(let elements):
             if elements.isEmpty { out += "[]\n" }
-            for (index, element) in elements.enumerated() {
+            for (index, element) in elements.enumerated() where index == 0 || out.utf8.count < bytesMax {
                 out += (index > 0 ? indent : "") + "- "
-                element.write(text: &out, indent: indent + "  ")
+                element.write(text: &out, indent: indent + "  ", bytesMax: bytesMax)
             }
         case .object(let members):
             if members.isEmpty { out += "{}\n" }
-            for (index, member) in members.enumerated() {
+            for (index, member) in members.enumerated() where index == 0 || out.utf8.count < bytesMax {
                 out += (index > 0 ? indent : "") + (Self.isPlain(member.name) ? member.name : GoText.quote(member.name))
                 out += member.field.hasParts ? ":\n\(indent)  " : ": "
-                member.field.write(text: &out, indent: indent + "  ")
+                member.field.write(text: &out, indent: indent + "  ", bytesMax: bytesMax)
             }
         }
     }
@@ -57,8 +57,9 @@ extension KubernetesField {
     }
 
     /// Several printable lines, as a file in a ConfigMap has them; nil for other text.
-    private static func block(_ text: String, indent: String) -> String? {
-        guard text.utf8.contains(0x0A) else { return nil }
+    private static func block(_ text: String, indent: String, bytesMax: Int) -> String? {
+        let lineEnds = text.utf8.count { $0 == 0x0A }
+        guard lineEnds > 0, lineEnds * (indent.utf8.count + MemoryLayout<String>.size) < bytesMax else { return nil }
         let lines = text.utf8.split(separator: 0x0A, omittingEmptySubsequences: false).map { String(decoding: $0, as: UTF8.self) }
         guard lines.allSatisfy(isPrintable) else { return nil }
         let endsLine = text.utf8.last == 0x0A

@@ -50,10 +50,10 @@ package struct KubernetesValue {
         return out.span.array
     }
 
-    /// Indented lines in the manner of YAML, each with its line end, and safe for a terminal.
-    package func text(showsSecrets: Bool) -> String {
+    /// Indented lines in the manner of YAML, each with its line end, and safe for a terminal. No further field begins after `bytesMax`.
+    package func text(showsSecrets: Bool, bytesMax: Int = .max) -> String {
         var out = ""
-        tree(showsSecrets: showsSecrets).withShortManagedFields.write(text: &out)
+        tree(showsSecrets: showsSecrets).withShortManagedFields.write(text: &out, bytesMax: bytesMax)
         return out
     }
 

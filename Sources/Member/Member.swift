@@ -2,6 +2,7 @@ import APIV2
 import CEtcdSystem
 import Cluster
 import CommandLine
+import Console
 import DataFiles
 import EtcdBase
 import EtcdHTTP
@@ -101,7 +102,8 @@ package final class Member {
         security.register(in: metrics.registry)
         if let settings = flags.tracing { try startTracing(settings) }
         let status = SharedStatus()
-        clients = try makeClientLoops(clientThreads, connections, status, found.clusterID)
+        let console = ConsoleSettings(member: flags)
+        clients = try makeClientLoops(clientThreads, connections, status, found.clusterID, console)
         // A process that may use one processor would take the time for polling from its own work.
         if processors > 1 { for own in clients.map(\.loop) + [peerLoop] { own.pollTime = flags.busyPollTime } }
         if !flags.sharesTurns { for own in clients.map(\.loop) + [peerLoop] { own.keepTurns() } }
@@ -116,10 +118,15 @@ package final class Member {
         } catch {
             throw StartError("\(error)")
         }
+        if httpListeners.isEmpty {
+            console?.announce(flags.listenClientURLs, listeners, to: logger)
+        } else {
+            console?.announce(flags.listenClientHTTPURLs, httpListeners, to: logger)
+        }
     }
 
     private func makeClientLoops(
-        _ count: Int, _ connections: ConnectionShares, _ status: SharedStatus, _ clusterID: ClusterID
+        _ count: Int, _ connections: ConnectionShares, _ status: SharedStatus, _ clusterID: ClusterID, _ console: ConsoleSettings?
     ) throws(StartError) -> [ClientLoop] {
         let (clientGroup, scraperGroup) = (ServerGroup(), ServerGroup())
         let clientLimits = HTTPLimits(flags, connections: connections.clients)
@@ -146,7 +153,7 @@ package final class Member {
                     index: UInt8(index), audience: audience, loop: own,
                     limits: isForClients ? clientLimits : scraperLimits, group: isForClients ? clientGroup : scraperGroup,
                     replica: replicaInbox, shared: status, metrics: metrics, logger: logger, signedTokens: signedTokens,
-                    tracer: isForClients ? tracing?.makeTracer() : nil, gateway: gateway,
+                    tracer: isForClients ? tracing?.makeTracer() : nil, gateway: gateway, console: console,
                     routes: { pages.routes(for: audience, $0) }, onDrained: { control.post(.drained) }))
             clients[index].coordinated.loginInterval = Interval(nanoseconds: max(flags.authTokenLifetime.nanoseconds / 3, 100_000_000))
         }

@@ -188,6 +188,11 @@ extension EtcdConfiguration {
         corsOrigins = EtcdConfiguration.unlessAll(flags.list("cors"))
         namesAllOrigins = flags.isSet("cors") && flags.list("cors").contains { $0.withoutOuterWhitespace == "*" }
         hostWhitelist = EtcdConfiguration.unlessAll(flags.list("host-whitelist"))
+        enableUI = flags.bool("enable-ui")
+        isUIReadOnly = flags.bool("ui-read-only")
+        knownHostNames =
+            (listenClientURLs + listenClientHTTPURLs + advertiseClientURLs).filter { !$0.isUnix }.map(\.host)
+            + flags.list("host-whitelist").map(\.withoutOuterWhitespace).filter { $0 != "*" }
         socketReusePort = flags.bool("socket-reuse-port")
         socketReuseAddress = flags.bool("socket-reuse-address")
         metrics = MetricsDetail(rawValue: flags.text("metrics")) ?? .basic

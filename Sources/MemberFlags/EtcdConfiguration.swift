@@ -158,6 +158,10 @@ package struct EtcdConfiguration: Sendable {
     package var isV2Open = false
     /// Empty: all hosts.
     package var hostWhitelist: [String] = []
+    package var enableUI = false
+    package var isUIReadOnly = false
+    /// The hosts of the client URLs, and those that `--host-whitelist` names, also beside `*`.
+    package var knownHostNames: [String] = []
     package var socketReusePort = false
     package var socketReuseAddress = false
     package var metrics = MetricsDetail.basic

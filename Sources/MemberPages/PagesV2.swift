@@ -62,7 +62,7 @@ package final class PagesV2 {
         let method = keys.message.quorum && request.method == "GET" ? "QGET" : request.method
         metrics.received(method)
         let began = Clock.now
-        replica.ask(Self.question(.v2, keys.message, token: request.token), for: reply) { [self] answer in
+        replica.ask(Self.question(.v2, keys.message, of: request), for: reply) { [self] answer in
             let made: PlainAnswer
             switch answer {
             case .message(let bytes): made = KeysReply.make(bytes, omitsNodes: keys.omitsNodes)
@@ -78,10 +78,14 @@ package final class PagesV2 {
         ReplicaQuestion(method, message.encoded(), token: token, isUserInCertificate: true)
     }
 
+    private static func question(_ method: RequestMethod, _ message: Etcdserverpb.Request, of request: HTTPRequest) -> ReplicaQuestion {
+        ReplicaQuestion(method, message.encoded(), token: request.token, isUserInCertificate: !request.isOfConsole)
+    }
+
     // MARK: Waiting for events
 
     private func wait(_ reply: PageReply, _ request: HTTPRequest, _ keys: KeysRequest) {
-        replica.follow(Self.question(.v2Watch, keys.message, token: request.token), for: reply) { [self] answer in tell(reply, answer) }
+        replica.follow(Self.question(.v2Watch, keys.message, of: request), for: reply) { [self] answer in tell(reply, answer) }
     }
 
     /// The head of the answer, then events. A client that does not read its stream loses it, and asks again from the index it has.

@@ -3,10 +3,10 @@ import CommandLine
 /// The flags of the proxy's commands. `grpc` and `gateway` have those of `etcd grpc-proxy start` and `etcd gateway start`, with their names
 /// and defaults (flags-etcd.tsv).
 enum ProxyFlags {
-    static let grpc = listening + members + connecting + securityOfListeners + calls + sharing + logging
+    static let grpc = listening + members + connecting + securityOfListeners + calls + sharing + web + logging
 
     static let http =
-        listening + members + connecting + securityOfListeners + calls + logging + [
+        listening + members + connecting + securityOfListeners + calls + web + logging + [
             CommandFlag("readonly", nil, .bool, "false", "let only reads pass")
         ]
 
@@ -15,6 +15,8 @@ enum ProxyFlags {
             listenAddress,
             CommandFlag("trusted-ca-file", nil, .string, "", "authorities that may sign the certificates of members found by --discovery-srv"),
             CommandFlag("retry-delay", nil, .duration, "1m0s", "how long a member that cannot be reached is left out"),
+            CommandFlag("enable-ui", nil, .bool, "false", "refused: this mode does not look into connections", isHidden: true),
+            CommandFlag("ui-read-only", nil, .bool, "false", "refused: this mode does not look into connections", isHidden: true),
         ]
 
     private static let listenAddress = CommandFlag("listen-addr", nil, .string, "127.0.0.1:23790", "host and port at which to serve clients")
@@ -79,6 +81,13 @@ enum ProxyFlags {
         CommandFlag("experimental-leasing-prefix", nil, .string, "", "without effect: linearizable reads always ask the cluster"),
         CommandFlag(
             "experimental-serializable-ordering", nil, .bool, "false", "rather fail a serializable read than go back behind what its client has seen"),
+    ]
+
+    private static let web = [
+        CommandFlag("enable-ui", nil, .bool, "false", "serve the console for browsers at /ui"),
+        CommandFlag("ui-read-only", nil, .bool, "false", "refuse all changes made in the console; the API is not affected"),
+        CommandFlag(
+            "host-whitelist", nil, .strings, "*", "host names that HTTP requests without TLS may be sent to; *: all, but not for the console"),
     ]
 
     private static let logging = [

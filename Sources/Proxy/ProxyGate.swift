@@ -5,7 +5,7 @@ import Gateway
 /// Turns JSON requests into calls, as a member does. Requests of the v2 API go to members as they are, and members decide which web pages may
 /// send them. The name of the host is checked here for all: members do so only without TLS, and theirs may have it.
 final class ProxyGate: RequestGate {
-    private let gateway: Gateway
+    let gateway: Gateway
 
     init(_ settings: GatewaySettings) { gateway = Gateway(settings) }
 

@@ -1,3 +1,4 @@
+import Console
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -32,6 +33,8 @@ final class ProxyPages: HTTPService {
         case "/metrics": reverse.forward(stream, request)
         case "/health" where isForScrapers: answerHealth(stream)
         case _ where isForScrapers: answer(stream, 404, "text/plain; charset=utf-8", "404 page not found\n")
+        // A console takes these requests first.
+        case "/ui", "/ui/": server.respond(stream, status: 404, headers: ConsolePages.turnedOff.headers, body: ConsolePages.turnedOff.body)
         case "/v2/config/local/proxy" where mode == .http: answerMembers(stream, request)
         default: forward(stream, request)
         }

@@ -1,5 +1,6 @@
 import CEtcdSystem
 import CommandLine
+import Console
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -62,8 +63,11 @@ struct ProxyServer {
             group.register(in: metrics.registry, listener: "clients", limits)
             scraperGroup.register(in: metrics.registry, listener: "metrics", scraperLimits)
             let delegate = LoggingDelegate(loop, logger)
-            let server = HTTPServer(
-                loop: loop, limits: limits, group: group, grpc: relay, http: pages, gate: ProxyGate(settings.gateway), delegate: delegate)
+            let ordinary = ProxyGate(settings.gateway)
+            let gate: any RequestGate = settings.console.map { ConsoleGate($0, gateway: ordinary.gateway, next: ordinary) } ?? ordinary
+            let console = settings.console.map { ConsolePages($0, loop: loop, next: pages) }
+            let server = HTTPServer(loop: loop, limits: limits, group: group, grpc: relay, http: console ?? pages, gate: gate, delegate: delegate)
+            console?.server = server
             relay.server = server
             pages.server = server
             let pagesForScrapers = ProxyPages(settings, metrics, reverse(), isForScrapers: true)
@@ -79,6 +83,7 @@ struct ProxyServer {
                     "mode": .string(settings.mode.rawValue), "listen-addr": .strings(settings.listenURLs.map(\.text)),
                     "endpoints": .strings(channel.configuration.endpoints.map(\.text)),
                 ])
+            settings.console?.announce(settings.listenURLs, listeners, to: logger)
             let memoryReturn = MemoryReturn(on: loop)
             try service.run { _ in
                 relay.withdraw {

@@ -1,4 +1,5 @@
 import CommandLine
+import Console
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -24,6 +25,8 @@ struct ProxySettings: Sendable {
     var members: MemberSource
     var relay = RelaySettings()
     var gateway = GatewaySettings()
+    /// Nil: there is none.
+    var console: ConsoleSettings?
     var times = ReverseProxy.Times()
     var limits = HTTPLimits()
     var logLevel = LogLevel.info
@@ -63,6 +66,21 @@ struct ProxySettings: Sendable {
             relay.isReadOnly = flags.bool("readonly")
             relay.sharesWork = false
         }
+        let hosts = flags.list("host-whitelist").map(\.withoutOuterWhitespace)
+        gateway.hostWhitelist = hosts.contains("*") ? [] : hosts
+        guard flags.bool("enable-ui") else { return }
+        let advertised = relay.advertisedAddress
+        let advertisedHost = (try? TransportURL(advertised))?.host ?? HostAndPort(advertised[...])?.host ?? url.host
+        enableConsole(isReadOnly: flags.bool("ui-read-only"), hostNames: [url.host, advertisedHost] + hosts.filter { $0 != "*" })
+    }
+
+    /// Requires the settings of the relay.
+    mutating func enableConsole(isReadOnly: Bool, hostNames: [String]) {
+        var console = ConsoleSettings(servedBy: .proxy, name: listenURLs.first?.address ?? "", isReadOnly: isReadOnly || relay.isReadOnly)
+        // The keys of the v2 API are outside of every namespace.
+        console.hasV2 = relay.namespace.isEmpty
+        console.hostNames = hostNames
+        self.console = console
     }
 
     private mutating func setLimits(_ flags: CommandFlags) throws(UsageError) {

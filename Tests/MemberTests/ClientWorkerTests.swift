@@ -1,8 +1,7 @@
 import EtcdPlatform
+import Service
 import Synchronization
 import Testing
-
-@testable import Member
 
 @Suite struct ClientWorkerTests {
     private final class Record: Sendable {

@@ -35,7 +35,8 @@ struct ModuleTable {
             (name: String($0.1), dependencies: Self.names(in: $0.2))
         }
         let libraries = manifest.firstMatch(of: #/targets: \[([^\]]*)\]\s*\.map/#)
-        systemLibraries = libraries.map { Self.names(in: $0.1) } ?? []
+        let targetsInC = manifest.matches(of: #/\.target\(name: "(C[A-Z]\w+)"/#).map { String($0.1) }
+        systemLibraries = (libraries.map { Self.names(in: $0.1) } ?? []).union(targetsInC)
         files = try Self.sources(under: root)
     }
 

@@ -1,3 +1,4 @@
+import Console
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
@@ -51,7 +52,8 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
     init(
         index: UInt8, audience: Audience, loop: EventLoop, limits: HTTPLimits, group: ServerGroup, replica: ReplicaInbox,
         shared: SharedStatus, metrics: MemberMetrics, logger: Logger, signedTokens: SignedTokens? = nil, tracer: CallTracer? = nil,
-        gateway: GatewaySettings = GatewaySettings(), routes: (any ReplicaAccess) -> [HTTPRoute], onDrained: @escaping @Sendable () -> Void
+        gateway: GatewaySettings = GatewaySettings(), console: ConsoleSettings? = nil, routes: (any ReplicaAccess) -> [HTTPRoute],
+        onDrained: @escaping @Sendable () -> Void
     ) {
         self.loop = loop
         self.shared = shared
@@ -68,12 +70,20 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         commands = Mailbox(waker: loop.waker)
         let pages = PageService(routes(pageQuestions), onClosed: pageQuestions.closed)
         let isForClients = audience == .clients
+        let json = isForClients ? Gateway(gateway) : nil
+        var (gate, http): ((any RequestGate)?, any HTTPService) = (json, pages)
+        var consolePages: ConsolePages?
+        if let console, let json {
+            let own = ConsolePages(console, loop: loop, next: pages)
+            (gate, http, consolePages) = (ConsoleGate(console, gateway: json, next: json), own, own)
+        }
         server = HTTPServer(
             loop: loop, limits: limits, group: group, counters: isForClients ? metrics.clientTraffic : HTTPCounters(),
-            calls: isForClients ? metrics.calls.addLoop() : nil, tracer: tracer, grpc: isForClients ? self : nil, http: pages,
-            gate: isForClients ? Gateway(gateway) : nil, delegate: self)
+            calls: isForClients ? metrics.calls.addLoop() : nil, tracer: tracer, grpc: isForClients ? self : nil, http: http,
+            gate: gate, delegate: self)
         link.server = server
         pages.server = server
+        consolePages?.server = server
         loop.addTurnHandler(self, phase: .receive)
     }
 

@@ -1,3 +1,4 @@
+import Console
 import EtcdBase
 import MemberPages
 import Service
@@ -13,6 +14,8 @@ struct MemberRoutes {
         var routes = [.metrics(metrics.registry)] + HealthPages(replica, metrics.health).routes
         guard audience == .clients else { return routes }
         routes.append(.version(replica))
+        // A console takes these requests before any route.
+        routes += ["/ui", "/ui/"].map { HTTPRoute($0, methods: []) { _, reply in reply.send(ConsolePages.turnedOff) } }
         routes += DebugPages(replica, memberID: metrics.memberID) { [metrics] in metrics.replica.counters }.routes
         if let (clusterID, name) = settingsV2 {
             routes +=

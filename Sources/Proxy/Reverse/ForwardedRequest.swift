@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
+import Service
 
 /// One request on its way to a member and back.
 ///
@@ -14,6 +15,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     private let method: String
     private var request: HTTP1ClientRequest
     private let began: Instant
+    private let isOfConsole: Bool
 
     private var members: [Endpoint] = []
     private var endpoint: Endpoint?
@@ -36,7 +38,8 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         self.client = client
         method = request.method
         began = proxy.context.loop.now
-        var fields = ForwardedFields.request(request.headers, client: client)
+        isOfConsole = request.isOfConsole
+        var fields = ForwardedFields.request(request.headers, client: client).filter { $0.name != HTTPRequest.consoleHeader }
         if proxy.connections.showsName, request.path.hasPrefix("/v2/") { fields = ForwardedFields.named(fields) }
         // The server leaves the body out of its answer to HEAD, and says how long it is.
         self.request = HTTP1ClientRequest(
@@ -93,12 +96,16 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         proxy.metrics.answered(method, status: response.status, after: proxy.context.loop.now - began)
         isShort = response.header("content-length").flatMap { Int($0) }.map { $0 <= Self.shortBytesMax } ?? (response.status == 204)
         guard !isShort else { return }
-        proxy.server.begin(stream, status: response.status, headers: ForwardedFields.response(response.headers))
+        proxy.server.begin(stream, status: response.status, headers: headers(of: response))
         guard method == "HEAD" else { return }
         // A long body would only be thrown away.
         connection.close()
         proxy.ended(stream)
         proxy.server.end(stream)
+    }
+
+    private func headers(of response: HTTP1ClientResponse) -> [(String, String)] {
+        ForwardedFields.response(isOfConsole ? response.headers.filter { !$0.name.hasPrefix("access-control-") } : response.headers)
     }
 
     func responseBody(_ connection: HTTP1ClientConnection, _ bytes: RawSpan) {
@@ -114,8 +121,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         proxy.ended(stream)
         guard let response else { return }
         guard isShort else { return proxy.server.end(stream) }
-        let headers = ForwardedFields.response(response.headers)
-        proxy.server.respond(stream, status: response.status, headers: headers, body: Bytes(body.freeze()))
+        proxy.server.respond(stream, status: response.status, headers: headers(of: response), body: Bytes(body.freeze()))
     }
 
     func failed(_ connection: HTTP1ClientConnection, _ failure: HTTP1ClientFailure) {

@@ -16,6 +16,11 @@ struct TunnelSettings: Sendable {
 
     /// Faults are in the words of `etcd gateway start`.
     init(_ flags: CommandFlags) throws(UsageError) {
+        if let flag = ["enable-ui", "ui-read-only"].first(where: { flags.bool($0) }) {
+            throw UsageError(
+                "--\(flag): the gateway passes on connections without looking into them, and has no console of its own. Give the flag to the members, "
+                    + "or use etcd-proxy grpc")
+        }
         let address = flags.text("listen-addr")
         do throws(TransportURLError) { listenURL = try TransportURL("http://" + address) } catch {
             throw UsageError("failed to validate listen address: \(address); write host:port")

@@ -6,7 +6,7 @@ import Synchronization
 ///
 /// The queue is bounded: what does not fit is refused at once, so that a flood of such requests costs the others nothing. The thread
 /// starts with the first job.
-final class ClientWorker: Sendable {
+package final class ClientWorker: Sendable {
     private enum Work: Sendable {
         case job(@Sendable () -> Void)
         case stop
@@ -17,10 +17,10 @@ final class ClientWorker: Sendable {
     private let queued = Atomic(0)
     private let thread = Mutex<Thread?>(nil)
 
-    init(queueMax: Int) { self.queueMax = queueMax }
+    package init(queueMax: Int) { self.queueMax = queueMax }
 
     /// Has `job` run after those before it; it posts its result to whichever loop waits. False when too many wait already.
-    func submit(_ job: @escaping @Sendable () -> Void) -> Bool {
+    package func submit(_ job: @escaping @Sendable () -> Void) -> Bool {
         guard queued.wrappingAdd(1, ordering: .relaxed).newValue <= queueMax, start() else {
             queued.wrappingSubtract(1, ordering: .relaxed)
             return false
@@ -51,7 +51,7 @@ final class ClientWorker: Sendable {
     }
 
     /// Returns when the jobs that were submitted before are done.
-    func stop() {
+    package func stop() {
         inbox.post(.stop)
         thread.withLock { thread in
             thread?.join()

@@ -1,0 +1,86 @@
+// The console's web files, compiled into the programs. A test compares this list with the folder `Web`.
+#include "console_files.h"
+
+#pragma clang diagnostic ignored "-Wc23-extensions"
+
+static const struct console_file files[] = {
+    {"app.js", (const unsigned char[]){
+#embed "Web/app.js" suffix(, 0)
+    }},
+    {"icon.svg", (const unsigned char[]){
+#embed "Web/icon.svg" suffix(, 0)
+    }},
+    {"index.html", (const unsigned char[]){
+#embed "Web/index.html" suffix(, 0)
+    }},
+    {"lib/api.js", (const unsigned char[]){
+#embed "Web/lib/api.js" suffix(, 0)
+    }},
+    {"lib/bytes.js", (const unsigned char[]){
+#embed "Web/lib/bytes.js" suffix(, 0)
+    }},
+    {"lib/dialog.js", (const unsigned char[]){
+#embed "Web/lib/dialog.js" suffix(, 0)
+    }},
+    {"lib/dom.js", (const unsigned char[]){
+#embed "Web/lib/dom.js" suffix(, 0)
+    }},
+    {"lib/format.js", (const unsigned char[]){
+#embed "Web/lib/format.js" suffix(, 0)
+    }},
+    {"lib/icons.js", (const unsigned char[]){
+#embed "Web/lib/icons.js" suffix(, 0)
+    }},
+    {"lib/poll.js", (const unsigned char[]){
+#embed "Web/lib/poll.js" suffix(, 0)
+    }},
+    {"lib/router.js", (const unsigned char[]){
+#embed "Web/lib/router.js" suffix(, 0)
+    }},
+    {"lib/session.js", (const unsigned char[]){
+#embed "Web/lib/session.js" suffix(, 0)
+    }},
+    {"lib/shortcuts.js", (const unsigned char[]){
+#embed "Web/lib/shortcuts.js" suffix(, 0)
+    }},
+    {"lib/visible.js", (const unsigned char[]){
+#embed "Web/lib/visible.js" suffix(, 0)
+    }},
+    {"lib/widgets.js", (const unsigned char[]){
+#embed "Web/lib/widgets.js" suffix(, 0)
+    }},
+    {"shell/frame.js", (const unsigned char[]){
+#embed "Web/shell/frame.js" suffix(, 0)
+    }},
+    {"shell/login.js", (const unsigned char[]){
+#embed "Web/shell/login.js" suffix(, 0)
+    }},
+    {"shell/pages.js", (const unsigned char[]){
+#embed "Web/shell/pages.js" suffix(, 0)
+    }},
+    {"shell/routes.js", (const unsigned char[]){
+#embed "Web/shell/routes.js" suffix(, 0)
+    }},
+    {"shell/secret.js", (const unsigned char[]){
+#embed "Web/shell/secret.js" suffix(, 0)
+    }},
+    {"shell/theme.js", (const unsigned char[]){
+#embed "Web/shell/theme.js" suffix(, 0)
+    }},
+    {"styles/base.css", (const unsigned char[]){
+#embed "Web/styles/base.css" suffix(, 0)
+    }},
+    {"styles/content.css", (const unsigned char[]){
+#embed "Web/styles/content.css" suffix(, 0)
+    }},
+    {"styles/controls.css", (const unsigned char[]){
+#embed "Web/styles/controls.css" suffix(, 0)
+    }},
+    {"styles/frame.css", (const unsigned char[]){
+#embed "Web/styles/frame.css" suffix(, 0)
+    }},
+};
+
+int console_file_count(void) { return sizeof files / sizeof files[0]; }
+
+struct console_file console_file_at(int index) { return files[index]; }

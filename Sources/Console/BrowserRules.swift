@@ -1,0 +1,61 @@
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import Gateway
+
+/// Keeps the pages of other sites away from the console: under which host names it answers, who may call its API, and what a browser lets
+/// the page itself do. `--cors` has no effect here.
+struct BrowserRules {
+    private static let policy =
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "
+        + "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+
+    private static let common = [
+        ("Content-Security-Policy", policy), ("X-Content-Type-Options", "nosniff"), ("X-Frame-Options", "DENY"),
+        // With no-referrer, a browser may send the page's own requests with the origin "null".
+        ("Referrer-Policy", "same-origin"), ("Cross-Origin-Opener-Policy", "same-origin"), ("Cross-Origin-Resource-Policy", "same-origin"),
+    ]
+
+    /// A browser asks each time whether a file has changed, so that it never mixes those of two releases.
+    let fieldsOfFiles = ResponseFields(common + [("Cache-Control", "no-cache")])
+    let fieldsOfAPI = ResponseFields(common + [("Cache-Control", "no-store")])
+
+    private let hostNames: [String]
+    private let isForLoopback: Bool
+
+    init(_ settings: ConsoleSettings) {
+        hostNames = settings.hostNames.map { $0.lowercased() }
+        isForLoopback = settings.sessions != nil
+    }
+
+    /// A page can have its own host name point to this server, so that the browser takes both for one site (DNS rebinding). It cannot do so with
+    /// an IP address, and with TLS it lacks the certificate. Any port is accepted, because containers publish theirs under other numbers.
+    func refusal(ofHost host: String, isSecure: Bool) -> PlainAnswer? {
+        let name = AccessRules.withoutPort(host).lowercased()
+        let address = SocketAddress(numericHost: name, port: 0)
+        guard name != "localhost", address?.isLoopback != true else { return nil }
+        guard isForLoopback || !isSecure && address == nil && !hostNames.contains(name) else { return nil }
+        let advice =
+            isForLoopback
+            ? "open the address that etcdctl has printed"
+            : "open it by an IP address or with TLS, or start the server with --host-whitelist '*,\(name)'"
+        let text = "the console is not served under the host name \"\(name)\": \(advice)\n"
+        return PlainAnswer(status: 421, headers: [("Content-Type", "text/plain; charset=utf-8")], body: Bytes(text))
+    }
+
+    /// A browser adds `X-Etcd-Console` for another site only after a preflight request, and none is ever granted. The origin is checked besides.
+    /// `Sec-Fetch-Site` counts first: it is also right behind a reverse proxy that changes the host.
+    func refusal(ofCaller head: borrowing RequestHead, host: String) -> PlainAnswer? {
+        let origin = head.text(of: "origin")
+        let isForeign =
+            head.text(of: "sec-fetch-site").map { $0 != "same-origin" && $0 != "none" } ?? AccessRules.isForeign(origin, to: host, site: nil)
+        if isForeign {
+            let text =
+                "\(AccessRules.name(ofPage: origin)) may not use the console at \(host). A reverse proxy must pass on the Host header that it gets"
+            return Failure.answer(GRPCCode.permissionDenied, text)
+        }
+        guard head.text(of: "x-etcd-console")?.isEmpty != false else { return nil }
+        return Failure.answer(
+            GRPCCode.permissionDenied, "the header X-Etcd-Console is missing: this API is for the console's page; programs use /v3/")
+    }
+}

@@ -1,0 +1,137 @@
+import CommandLine
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+import Gateway
+import Service
+
+/// Answers the requests under `/ui` that `ConsoleGate` has admitted and that are no gRPC calls. It checks nothing of what the gate checks, so a
+/// server needs both. One for each server, on its loop's thread.
+package final class ConsolePages: HTTPService, TurnHandler {
+    /// Decodes values for all loops, so that none waits for a large one.
+    private static let decoder = ClientWorker(queueMax: 8)
+
+    private let settings: ConsoleSettings
+    private let next: (any HTTPService)?
+    /// From other threads.
+    private let answers: Mailbox<(StreamHandle, PlainAnswer)>
+    /// Set once: the server needs its services first.
+    package unowned var server: HTTPServer!
+
+    /// `next` gets the requests outside `/ui`, and those of the console for the v2 API.
+    package init(_ settings: ConsoleSettings, loop: EventLoop, next: (any HTTPService)?) {
+        self.settings = settings
+        self.next = next
+        answers = Mailbox(waker: loop.waker)
+        loop.addTurnHandler(self, phase: .receive)
+    }
+
+    package func request(_ stream: StreamHandle, _ request: HTTPRequest) {
+        guard let route = ConsoleRoute(request.target) else { return pass(stream, request) }
+        switch route {
+        case .entrance: send(stream, PlainAnswer(status: 301, headers: [("Location", "ui/")]))
+        case .file(let path): send(stream, WebFile.all[path]?.answer(to: request) ?? Self.notFound)
+        case .about: send(stream, about(request))
+        case .session: send(stream, session(request))
+        case .decode: decode(stream, request.body)
+        case .keysV2(let target): passV2(stream, request, target)
+        case .cluster, .doctor, .leader, .top, .watches:
+            send(stream, Failure.answer(GRPCCode.unimplemented, "this console does not know a cluster"))
+        case .call, .unknown: send(stream, ConsoleGate.unknown)
+        }
+    }
+
+    package func requestClosed(_ stream: StreamHandle) { next?.requestClosed(stream) }
+    package func responseWritable(_ stream: StreamHandle) { next?.responseWritable(stream) }
+
+    // MARK: Answers
+
+    static var notFound: PlainAnswer { plain(404, PageReply.notFoundText) }
+
+    /// For `/ui` on a server without the console. It begins like etcd's answer.
+    package static var turnedOff: PlainAnswer { plain(404, PageReply.notFoundText + "The console is off: start this server with --enable-ui.\n") }
+
+    private static func plain(_ status: Int, _ text: String) -> PlainAnswer {
+        PlainAnswer(status: status, headers: [("Content-Type", "text/plain; charset=utf-8")], body: Bytes(text))
+    }
+
+    static func json(_ body: Bytes, status: Int = 200) -> PlainAnswer {
+        PlainAnswer(status: status, headers: [("Content-Type", "application/json")], body: body)
+    }
+
+    private func send(_ stream: StreamHandle, _ answer: PlainAnswer) {
+        server.respond(stream, status: answer.status, headers: answer.headers, body: answer.body)
+    }
+
+    /// Lets any thread answer the request. Nothing happens if its client has left.
+    private func later(_ stream: StreamHandle) -> @Sendable (PlainAnswer) -> Void { { [answers] in answers.post((stream, $0)) } }
+
+    package func turn(now: Instant) {
+        guard answers.hasItems else { return }
+        var arrived: [(StreamHandle, PlainAnswer)] = []
+        answers.drain(into: &arrived)
+        for (stream, answer) in arrived { send(stream, answer) }
+    }
+
+    // MARK: The API
+
+    private func about(_ request: HTTPRequest) -> PlainAnswer {
+        let needsSecret = settings.sessions?.has(request.header(HTTPRequest.consoleHeader) ?? "") == false
+        var json = JSONWriter()
+        json.open()
+        json.field("served_by", always: settings.servedBy.rawValue)
+        json.field("needs_secret", always: needsSecret)
+        if !needsSecret {
+            json.field("name", always: settings.name)
+            json.field("version", always: Release.version)
+            json.field("read_only", always: settings.isReadOnly)
+            json.field("has_v2", always: settings.hasV2)
+            json.field("user", always: settings.user)
+        }
+        json.close()
+        return Self.json(json.take())
+    }
+
+    private func session(_ request: HTTPRequest) -> PlainAnswer {
+        guard let sessions = settings.sessions else { return Failure.answer(GRPCCode.unimplemented, "only etcdctl ui has sessions") }
+        var secret = ""
+        do throws(JSONError) {
+            var reader = try JSONReader(request.body.span)
+            var seen: UInt64 = 0
+            try reader.open()
+            while try reader.next("secret", &seen) != nil { secret = try reader.string() ?? "" }
+        } catch {
+            return Failure.answer(GRPCCode.invalidArgument, "\(error)")
+        }
+        guard let session = sessions.exchange(secret) else {
+            return Failure.answer(GRPCCode.unauthenticated, "this secret is wrong or has been used: open the last address that etcdctl has printed")
+        }
+        var json = JSONWriter()
+        json.open()
+        json.field("session", always: session)
+        json.close()
+        return Self.json(json.take())
+    }
+
+    private func decode(_ stream: StreamHandle, _ body: Bytes) {
+        let done = later(stream)
+        guard !Self.decoder.submit({ done(ValueDecoding.answer(to: body)) }) else { return }
+        send(stream, Failure.answer(GRPCCode.resourceExhausted, "too many values wait to be decoded: try again"))
+    }
+
+    private func pass(_ stream: StreamHandle, _ request: HTTPRequest) {
+        guard let next else { return send(stream, Self.notFound) }
+        next.request(stream, request)
+    }
+
+    private func passV2(_ stream: StreamHandle, _ request: HTTPRequest, _ target: String) {
+        guard settings.hasV2 else { return send(stream, Failure.answer(GRPCCode.unimplemented, "this console has no v2 API")) }
+        var request = request
+        request.target = target
+        // The page has been checked, and a member behind a proxy would refuse it. The session stays in this process.
+        request.headers = request.headers.filter { ["authorization", "content-type", "x-forwarded-for"].contains($0.name) }
+        request.headers.append((HTTPRequest.consoleHeader, "1"))
+        pass(stream, request)
+    }
+}

@@ -25,7 +25,8 @@ extension EtcdFlags {
     static let web: [FlagDefinition] = [
         .init("cors", .strings, "*", "Clients", "Web pages' origins that may send requests and read the answers (* or empty: all; for /v2 say *)."),
         .init(
-            "host-whitelist", .strings, "*", "Clients", "Host names that HTTP requests without TLS may be sent to (* or empty: all)."),
+            "host-whitelist", .strings, "*", "Clients",
+            "Host names that HTTP requests without TLS may be sent to (* or empty: all, except for the console)."),
         .init("enable-ui", .bool, "false", "Clients", "Serve the console for browsers at /ui on the client URLs; ours alone."),
         .init("ui-read-only", .bool, "false", "Clients", "Refuse all changes made in the console; the API is not affected; ours alone."),
         .init(

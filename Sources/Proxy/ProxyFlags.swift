@@ -84,11 +84,24 @@ enum ProxyFlags {
     ]
 
     private static let web = [
-        CommandFlag("enable-ui", nil, .bool, "false", "serve the console for browsers at /ui"),
-        CommandFlag("ui-read-only", nil, .bool, "false", "refuse all changes made in the console; the API is not affected"),
+        CommandFlag("enable-ui", nil, .bool, "false", "serve the console for browsers at /ui; also ETCD_PROXY_ENABLE_UI"),
         CommandFlag(
-            "host-whitelist", nil, .strings, "*", "host names that HTTP requests without TLS may be sent to; *: all, but not for the console"),
+            "ui-read-only", nil, .bool, "false", "refuse all changes made in the console; the API is not affected; also ETCD_PROXY_UI_READ_ONLY"),
+        CommandFlag(
+            "host-whitelist", nil, .strings, "*",
+            "host names for HTTP requests without TLS (*: all, except for the console); also ETCD_PROXY_HOST_WHITELIST"),
     ]
+
+    /// `given`, with the flags of the console that only the environment sets. A Compose file uses the variables, which an earlier build ignores.
+    static func completed(_ given: CommandFlags, _ environment: [(name: String, value: String)]) throws(UsageError) -> CommandFlags {
+        var flags = given
+        for flag in web {
+            let variable = "ETCD_PROXY_" + flag.name.replacing("-", with: "_").uppercased()
+            guard let value = environment.first(where: { $0.name == variable })?.value, !value.isEmpty else { continue }
+            if let fault = flags.supply(flag.name, value) { throw UsageError("\(variable) is \"\(value)\": \(fault)") }
+        }
+        return flags
+    }
 
     private static let logging = [
         CommandFlag("debug", nil, .bool, "false", "log more"),

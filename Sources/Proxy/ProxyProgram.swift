@@ -50,7 +50,9 @@ package enum ProxyProgram {
 
     private static func serve(_ mode: ProxySettings.Mode, _ flags: CommandFlags) -> Int32 {
         let settings: ProxySettings
-        do throws(UsageError) { settings = try ProxySettings(mode, flags) } catch { return ServiceProgram.refuse(error) }
+        do throws(UsageError) { settings = try ProxySettings(mode, ProxyFlags.completed(flags, ProcessEnvironment.all)) } catch {
+            return ServiceProgram.refuse(error)
+        }
         return serve(settings, logger: Logger(level: settings.logLevel))
     }
 

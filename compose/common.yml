@@ -45,6 +45,11 @@ x-settings: &settings
   ETCD_SPARE_AFTER: ${ETCD_SPARE_AFTER:-0}
   # A leader whose disk is much slower than the others' hands over.
   ETCD_SLOW_LEADER_HANDOVER: ${ETCD_SLOW_LEADER_HANDOVER:-false}
+  # The console at /ui. An image without one warns of these two variables, and starts.
+  ETCD_ENABLE_UI: ${ETCD_ENABLE_UI:-true}
+  ETCD_UI_READ_ONLY: ${ETCD_UI_READ_ONLY:-false}
+  # The API answers under every host name, the console only under those that it knows.
+  ETCD_HOST_WHITELIST: "*,${ETCD_HOSTS:-}"
 
 services:
   # Any other program of the suite.
@@ -116,6 +121,11 @@ services:
       - --metrics-addr=http://0.0.0.0:2381
       # Clients that ask for the members get the real ones, and not the proxy.
       - --advertise-client-url=
+    environment:
+      <<: *direct
+      ETCD_PROXY_ENABLE_UI: ${ETCD_ENABLE_UI:-true}
+      ETCD_PROXY_UI_READ_ONLY: ${ETCD_UI_READ_ONLY:-false}
+      ETCD_PROXY_HOST_WHITELIST: "*,proxy,${ETCD_HOSTS:-}"
     ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
     # It keeps nothing. Otherwise the image would give it a volume.
     tmpfs: ["/etcd-data"]

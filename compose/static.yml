@@ -3,6 +3,8 @@
 #   docker compose -f compose/static.yml up --detach
 #   etcdctl --endpoints=http://127.0.0.1:2379 put hello world
 #
+# The console is at http://127.0.0.1:2379/ui.
+#
 # The variables in compose/.env or the environment change the ports, the image and the limits. docs/compose.md says how the fourth member joins, and
 # how members are restored.
 #

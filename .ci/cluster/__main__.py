@@ -194,7 +194,15 @@ The cluster is up. Talk to it with any etcd client, for example:
 {secrets}\
   {relative(self.etcdctl)} --endpoints={self.topology.url} put hello world
   {relative(self.etcdctl)} --endpoints={self.topology.url} get hello
+{self._console_hint()}\
 Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make help. `make down` stops it and keeps its data.""")
+
+    def _console_hint(self) -> str:
+        """A line on where the console is; empty if it is off."""
+        if self.topology.scheme == "https":
+            return f"A browser has no client certificate, so open the console with: {relative(self.etcdctl)} --endpoints={self.topology.url} ui\n"
+        is_off = settings(os.environ).get("ETCD_ENABLE_UI", "true").lower() in ("false", "f", "0")
+        return "" if is_off else f"The console is at {self.topology.url}/ui\n"
 
     def _start_joined(self) -> None:
         """Those that have joined before, and belong to the cluster."""

@@ -13,7 +13,7 @@ from certificates import Certificates
 from console import quietly, run, say, show
 from etcdtest.certificates import Security
 from etcdtest.server import Server
-from etcdtest.topology import Place, Topology, failover_variables, initial_cluster, settings, static_bootstrap
+from etcdtest.topology import Place, Topology, console_variables, failover_variables, initial_cluster, settings, static_bootstrap
 from etcdtest.waiting import until
 from past import Past
 from records import Records
@@ -92,6 +92,7 @@ class Proxy(Process):
     def __init__(self, binary: pathlib.Path, topology: Topology, directory: pathlib.Path):
         super().__init__(binary, Place("proxy", topology.port, topology.port, False, topology.scheme), directory, None)
         self.topology = topology
+        self.environment |= console_variables(settings(os.environ), "ETCD_PROXY")
 
     def arguments(self) -> list[str]:
         # As in compose/tls.yml, TLS passes through.
@@ -113,7 +114,7 @@ class Processes:
         self.records = Records(topology, directory)
         for place, member in self.members.items():
             member.prefix = self.records.prefix
-            member.environment |= failover_variables(settings(os.environ), place)
+            member.environment |= failover_variables(settings(os.environ), place) | console_variables(settings(os.environ), "ETCD")
         self.discovery = None
         if topology.bootstrap == "discovery":
             security = self._security("discovery")

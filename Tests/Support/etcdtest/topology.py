@@ -151,6 +151,12 @@ def failover_variables(settings: Mapping[str, str], place: Place) -> dict[str, s
     return {name: value for name, value in found.items() if value not in ("", "0", "false")}
 
 
+def console_variables(settings: Mapping[str, str], prefix: str) -> dict[str, str]:
+    """The same for the console. `prefix` is ETCD for a member, and ETCD_PROXY for the proxy."""
+    found = {name: settings.get(f"ETCD_{name}", "") for name in ("ENABLE_UI", "UI_READ_ONLY")}
+    return {f"{prefix}_{name}": value for name, value in found.items() if value not in ("", "false")}
+
+
 def settings(environment: Mapping[str, str]) -> dict[str, str]:
     """The variables of compose/.env, which the compose files read too. Those of the environment take precedence unless they are empty."""
     lines = (ROOT / "compose/.env").read_text().splitlines()

@@ -105,6 +105,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "EtcdClientCore", "MemberFlags",
             "MVCC", "Auth", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
+            "Cluster", "StoreV2", "Gateway", "Service", "APIV2", "Console",
         ]
     ),
     (

@@ -10,9 +10,13 @@ import MVCC
 /// Answers the requests of `du` and `find`: by the member's own calls, or from paged ranges once a member has said that it lacks them. Both ways use
 /// the same `ChildTally` and `KeySearch`, and so give the same answers.
 final class UsageSource {
-    private let context: CommandContext
     private let client: EtcdClient
+    private let userName: () -> String?
+    /// Nil for a command, which shows its progress and takes all children at once. Is asked before each range.
+    private let isWanted: (() -> Bool)?
     private var hasOwnCalls = true
+    /// Of the last range.
+    private(set) var header: Etcdserverpb.ResponseHeader?
     /// For ranges. Nil until it is needed.
     private var readable: KeyIntervals?
     /// Keys in the next range. It follows the size of the values.
@@ -23,14 +27,25 @@ final class UsageSource {
     private static let (pageBytes, pageKeysMax) = (8 << 20, 20_000)
 
     init(_ context: CommandContext, title: String) throws(ExitError) {
-        self.context = context
-        client = try context.client()
+        let client = try context.client()
+        self.client = client
+        userName = { client.userName }
+        isWanted = nil
         progress = ProgressBar(title)
+    }
+
+    /// For the console, which knows that the members lack the calls.
+    init(rangesOf client: EtcdClient, userName: String?, isWanted: @escaping () -> Bool) {
+        self.client = client
+        self.userName = { userName }
+        self.isWanted = isWanted
+        hasOwnCalls = false
+        progress = ProgressBar("")
     }
 
     /// Short work shows no bar.
     func showProgress(_ done: Int64, of total: Int64) {
-        if Clock.now - began > .milliseconds(500) { progress.update(Int(done), of: Int(total)) }
+        if isWanted == nil, Clock.now - began > .milliseconds(500) { progress.update(Int(done), of: Int(total)) }
     }
 
     func endProgress() { progress.interrupt() }
@@ -38,7 +53,7 @@ final class UsageSource {
     func children(_ request: Usagepb.ChildrenRequest) throws(ClientError) -> Usagepb.ChildrenResponse {
         if let response: Usagepb.ChildrenResponse = try ownCall(.children, request) { return response }
         var tally: ChildTally
-        do throws(UsageRefusal) { tally = try ChildTally(request, isPaged: false) } catch { throw ClientError(error) }
+        do throws(UsageRefusal) { tally = try ChildTally(request, isPaged: isWanted != nil) } catch { throw ClientError(error) }
         var pages = try pages(request.prefix, from: [], at: request.revision, isSerializable: request.serializable)
         var done: Int64 = 0
         while let page = try next(&pages) {
@@ -100,7 +115,9 @@ final class UsageSource {
     private func next(_ pages: inout Pages) throws(ClientError) -> [Mvccpb.KeyValue]? {
         guard let part = pages.parts.first else { return nil }
         (pages.request.key, pages.request.rangeEnd) = part
+        guard isWanted?() ?? true else { throw ClientError(code: GRPCCode.cancelled, message: "context canceled") }
         let response = try read(pages.request)
+        header = response.header
         if pages.request.revision == 0 { pages.request.revision = response.header?.revision ?? 0 }
         pages.remaining = max(0, response.count - Int64(response.kvs.count))
         if response.more, let last = response.kvs.last {
@@ -140,7 +157,7 @@ final class UsageSource {
         do throws(ClientError) {
             _ = try client.call(.range, probe, returning: Etcdserverpb.RangeResponse.self)
         } catch {
-            guard error.known == .permissionDenied, let userName else { throw error }
+            guard error.known == .permissionDenied, let userName = userName() else { throw error }
             var permissions: [Authpb.Permission] = []
             for role in try client.userGet(userName).roles { permissions += try client.roleGet(role).perm }
             keys = KeyIntervals(permissions.filter { $0.permType != .write })
@@ -148,12 +165,16 @@ final class UsageSource {
         readable = keys
         return keys
     }
+}
 
+extension EtcdClient {
     /// From `--user`, or from the client's certificate. A token does not tell it.
-    private var userName: String? {
-        guard client.configuration.user.isEmpty else { return client.configuration.user }
-        guard context.text("auth-jwt-token").isEmpty else { return nil }
-        return try? TLSSettings.Identity(certificateFile: context.text("cert"), keyFile: context.text("key")).commonName()
+    var userName: String? {
+        guard configuration.user.isEmpty else { return configuration.user }
+        guard configuration.token == nil, let certificate = configuration.security.certificateFile, let key = configuration.security.keyFile else {
+            return nil
+        }
+        return try? TLSSettings.Identity(certificateFile: certificate, keyFile: key).commonName()
     }
 }
 

@@ -31,8 +31,14 @@ static const struct console_file files[] = {
     {"lib/icons.js", (const unsigned char[]){
 #embed "Web/lib/icons.js" suffix(, 0)
     }},
+    {"lib/paging.js", (const unsigned char[]){
+#embed "Web/lib/paging.js" suffix(, 0)
+    }},
     {"lib/poll.js", (const unsigned char[]){
 #embed "Web/lib/poll.js" suffix(, 0)
+    }},
+    {"lib/rights.js", (const unsigned char[]){
+#embed "Web/lib/rights.js" suffix(, 0)
     }},
     {"lib/router.js", (const unsigned char[]){
 #embed "Web/lib/router.js" suffix(, 0)
@@ -48,6 +54,78 @@ static const struct console_file files[] = {
     }},
     {"lib/widgets.js", (const unsigned char[]){
 #embed "Web/lib/widgets.js" suffix(, 0)
+    }},
+    {"pages/access/access.css", (const unsigned char[]){
+#embed "Web/pages/access/access.css" suffix(, 0)
+    }},
+    {"pages/access/access.js", (const unsigned char[]){
+#embed "Web/pages/access/access.js" suffix(, 0)
+    }},
+    {"pages/access/change.js", (const unsigned char[]){
+#embed "Web/pages/access/change.js" suffix(, 0)
+    }},
+    {"pages/access/permissions.js", (const unsigned char[]){
+#embed "Web/pages/access/permissions.js" suffix(, 0)
+    }},
+    {"pages/access/roles.js", (const unsigned char[]){
+#embed "Web/pages/access/roles.js" suffix(, 0)
+    }},
+    {"pages/access/users.js", (const unsigned char[]){
+#embed "Web/pages/access/users.js" suffix(, 0)
+    }},
+    {"pages/cluster/changes.js", (const unsigned char[]){
+#embed "Web/pages/cluster/changes.js" suffix(, 0)
+    }},
+    {"pages/cluster/cluster.css", (const unsigned char[]){
+#embed "Web/pages/cluster/cluster.css" suffix(, 0)
+    }},
+    {"pages/cluster/cluster.js", (const unsigned char[]){
+#embed "Web/pages/cluster/cluster.js" suffix(, 0)
+    }},
+    {"pages/cluster/doctor.js", (const unsigned char[]){
+#embed "Web/pages/cluster/doctor.js" suffix(, 0)
+    }},
+    {"pages/cluster/download.js", (const unsigned char[]){
+#embed "Web/pages/cluster/download.js" suffix(, 0)
+    }},
+    {"pages/cluster/file.js", (const unsigned char[]){
+#embed "Web/pages/cluster/file.js" suffix(, 0)
+    }},
+    {"pages/cluster/learner.js", (const unsigned char[]){
+#embed "Web/pages/cluster/learner.js" suffix(, 0)
+    }},
+    {"pages/cluster/members.js", (const unsigned char[]){
+#embed "Web/pages/cluster/members.js" suffix(, 0)
+    }},
+    {"pages/cluster/model.js", (const unsigned char[]){
+#embed "Web/pages/cluster/model.js" suffix(, 0)
+    }},
+    {"pages/cluster/plots.js", (const unsigned char[]){
+#embed "Web/pages/cluster/plots.js" suffix(, 0)
+    }},
+    {"pages/cluster/verdict.js", (const unsigned char[]){
+#embed "Web/pages/cluster/verdict.js" suffix(, 0)
+    }},
+    {"pages/leases/lease-view.js", (const unsigned char[]){
+#embed "Web/pages/leases/lease-view.js" suffix(, 0)
+    }},
+    {"pages/leases/lease.js", (const unsigned char[]){
+#embed "Web/pages/leases/lease.js" suffix(, 0)
+    }},
+    {"pages/leases/leases.css", (const unsigned char[]){
+#embed "Web/pages/leases/leases.css" suffix(, 0)
+    }},
+    {"pages/leases/leases.js", (const unsigned char[]){
+#embed "Web/pages/leases/leases.js" suffix(, 0)
+    }},
+    {"pages/leases/list-view.js", (const unsigned char[]){
+#embed "Web/pages/leases/list-view.js" suffix(, 0)
+    }},
+    {"pages/leases/locks-view.js", (const unsigned char[]){
+#embed "Web/pages/leases/locks-view.js" suffix(, 0)
+    }},
+    {"pages/leases/search.js", (const unsigned char[]){
+#embed "Web/pages/leases/search.js" suffix(, 0)
     }},
     {"shell/frame.js", (const unsigned char[]){
 #embed "Web/shell/frame.js" suffix(, 0)

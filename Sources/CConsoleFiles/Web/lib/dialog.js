@@ -17,21 +17,22 @@ import { explain, notice } from "./widgets.js";
  * @param {(values: Record<string, string>) => Promise<T>} [options.onSubmit] gets the values of the named inputs
  * @param {boolean} [options.isDangerous] the main button is red, and does not have the focus at first
  * @param {string} [options.mustType] a word that the user has to type first
+ * @param {boolean} [options.isInterruptible] it can be closed while `onSubmit` runs
  * @param {boolean} [options.isWide]
  * @param {string} [options.closeLabel]
  * @param {AbortSignal} [options.signal] closes the dialog
  * @returns {Promise<T | true | null>} what `onSubmit` returned, or true if nothing; null if the user cancelled
  */
-export function dialog({ title, body, action, onSubmit, isDangerous, mustType, isWide, closeLabel = action ? "Cancel" : "Close", signal }) {
+export function dialog({ title, body, action, onSubmit, isDangerous, mustType, isInterruptible, isWide, closeLabel, signal }) {
   let [result, isBusy] = [null, false];
   const failure = h("div", { role: "alert" });
-  const close = h("button", { type: "button", onclick: () => element.close() }, closeLabel);
+  const close = h("button", { type: "button", onclick: () => element.close() }, closeLabel ?? (action ? "Cancel" : "Close"));
   const submit = action && h("button", { class: isDangerous ? "danger solid" : "primary", disabled: Boolean(mustType) }, action);
   const typed = mustType && h("label.field", h("span", "Type ", h("code", mustType), " to confirm"),
     h("input", { autocomplete: "off", oninput: (event) => (submit.disabled = event.target.value !== mustType) }));
   const heading = h("h2", { id: `dialog-${++dialogCount}` }, title);
   const form = h("form", { onsubmit }, heading, h("div.dialog-body", body, typed, failure), h("footer", close, submit));
-  const element = h("dialog", { class: isWide && "wide", "aria-labelledby": heading.id, oncancel: () => !isBusy }, form);
+  const element = h("dialog", { class: isWide && "wide", "aria-labelledby": heading.id, oncancel: () => !close.disabled }, form);
 
   /** @param {SubmitEvent} event */
   async function onsubmit(event) {
@@ -51,7 +52,8 @@ export function dialog({ title, body, action, onSubmit, isDangerous, mustType, i
 
   /** @param {boolean} busy */
   function setBusy(busy) {
-    isBusy = close.disabled = busy;
+    isBusy = busy;
+    close.disabled = busy && !isInterruptible;
     submit.setAttribute("aria-busy", String(busy));
   }
 

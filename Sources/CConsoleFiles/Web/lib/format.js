@@ -17,7 +17,7 @@ export function plural(value, one, many = `${one}s`) {
 
 /** A member's or lease's id as etcdctl prints it. @param {Integer} id @param {number} [digits] leases have 16 @returns {string} */
 export function hexID(id = 0, digits = 0) {
-  return BigInt(id).toString(16).padStart(digits, "0");
+  return BigInt(id) < 0n ? `-${hexID(-BigInt(id), digits - 1)}` : BigInt(id).toString(16).padStart(digits, "0");
 }
 
 /** For `sort`. @param {Integer} a @param {Integer} b @returns {number} */

@@ -10,7 +10,7 @@ import { ROUTES } from "./routes.js";
 
 /** @type {{name: string, address: string, page: import("../lib/router.js").Page, controller: AbortController} | null} */
 let shown = null;
-/** @type {Map<string, Promise<void>>} */
+/** @type {Map<string, {link: HTMLLinkElement, loaded: Promise<void>}>} */
 const styleSheets = new Map();
 
 /** Follows the address from now on. */
@@ -37,7 +37,7 @@ export async function showPage() {
   scrollTo(0, 0);
   if (!route) return fill(root, emptyState("search", "There is no such page", null, h("a.button", { href: href("cluster") }, "Go to the cluster")));
   try {
-    const [module] = await Promise.all([import(`../pages/${name}/${name}.js`), loadStyleSheet(name)]);
+    const [module] = await Promise.all([import(`../pages/${name}/${name}.js`), useStyleSheet(name)]);
     page.signal.throwIfAborted();
     page.params = currentRoute().params;
     fill(root);
@@ -66,9 +66,12 @@ async function followAddress() {
   shown.page.onParams();
 }
 
-/** @param {string} name @returns {Promise<void>} */
-function loadStyleSheet(name) {
-  const load = (done) => document.head.append(h("link", { rel: "stylesheet", href: `pages/${name}/${name}.css`, onload: done, onerror: done }));
-  if (!styleSheets.has(name)) styleSheets.set(name, new Promise(load));
-  return styleSheets.get(name);
+/** Only the present page's style sheet applies, so that pages can use the same class names. @param {string} name @returns {Promise<void>} */
+function useStyleSheet(name) {
+  if (!styleSheets.has(name)) {
+    const link = document.head.appendChild(h("link", { rel: "stylesheet", href: `pages/${name}/${name}.css` }));
+    styleSheets.set(name, { link, loaded: new Promise((resolve) => (link.onload = link.onerror = resolve)) });
+  }
+  for (const [owner, { link }] of styleSheets) link.media = owner === name ? "all" : "not all";
+  return styleSheets.get(name).loaded;
 }

@@ -1,0 +1,126 @@
+// The cluster page: asks for the cluster's state every two seconds, and puts the parts together.
+
+import { get } from "../../lib/api.js";
+import { h, patch } from "../../lib/dom.js";
+import { clock, hexID } from "../../lib/format.js";
+import { icon } from "../../lib/icons.js";
+import { poll } from "../../lib/poll.js";
+import { authStatus } from "../../lib/rights.js";
+import { canWrite, isSnapshot, session } from "../../lib/session.js";
+import { errorState, explain, loadingState, notice, pageHeader } from "../../lib/widgets.js";
+import { Doctor } from "./doctor.js";
+import { downloadSnapshot } from "./download.js";
+import { showFile } from "./file.js";
+import { addLearner, learnerCards } from "./learner.js";
+import { membersCard } from "./members.js";
+import { nameOf } from "./model.js";
+import { Plots } from "./plots.js";
+import { alarmNotices, recoveryCard, verdict } from "./verdict.js";
+
+/**
+ * What the parts of the page need in order to change the cluster.
+ * @typedef {object} Context
+ * @property {import("./model.js").Cluster} cluster always the latest
+ * @property {boolean} mayChange
+ * @property {() => void} refresh
+ * @property {AbortSignal} signal
+ */
+
+const ANSWER_MILLISECONDS_MAX = 10_000;
+
+/** @param {import("../../lib/router.js").Page} page @returns {Promise<void> | void} */
+export function show(page) {
+  if (isSnapshot()) return showFile(page);
+  new ClusterPage(page).draw();
+}
+
+/** @implements {Context} */
+class ClusterPage {
+  cluster = null;
+  /** Of the last attempt to get the cluster. @type {Error | null} */
+  #error = null;
+  /** Null while it is not known. @type {boolean | null} */
+  #isAdmin = null;
+  /** The login for which `#isAdmin` was asked, and whether the cluster accepted it. */
+  #checked = null;
+  #root;
+  #plots = new Plots(() => this.draw());
+  #doctor;
+
+  /** @param {import("../../lib/router.js").Page} page */
+  constructor({ root, signal }) {
+    this.#root = root;
+    this.signal = signal;
+    this.#doctor = new Doctor(this, () => this.draw());
+    const onError = (error) => {
+      this.#error = error;
+      this.draw();
+    };
+    this.refresh = poll(() => this.#load(), { milliseconds: 2000, signal, onError });
+    session.events.addEventListener("change", this.refresh, { signal });
+  }
+
+  /** @returns {boolean} */
+  get mayChange() {
+    return canWrite() && this.#isAdmin === true && this.cluster.has_quorum && !this.cluster.needs_login && !this.#error;
+  }
+
+  /** @returns {Promise<void>} */
+  async #load() {
+    const signal = AbortSignal.any([this.signal, AbortSignal.timeout(ANSWER_MILLISECONDS_MAX)]);
+    const cluster = await get(`cluster?since=${this.#plots.newestAt}`, { signal, asksForLogin: false });
+    cluster.members.sort((a, b) => !a.name - !b.name || nameOf(a).localeCompare(nameOf(b), "en", { numeric: true }));
+    this.#plots.add(cluster.history ?? []);
+    [this.cluster, this.#error] = [cluster, null];
+    // A login needs a quorum, so without one the page shows what anyone may see.
+    const state = `${session.login?.token} ${cluster.needs_login}`;
+    if (cluster.has_quorum && this.#checked !== state) this.#checkRights(state);
+    if (!cluster.needs_login && (this.#isAdmin ?? !cluster.has_quorum)) this.#doctor.start();
+    this.draw();
+  }
+
+  /** Asks for a login if one is needed. @param {string} state @returns {Promise<void>} */
+  async #checkRights(state) {
+    this.#checked = state;
+    try {
+      this.#isAdmin = (await authStatus({ signal: this.signal })).isAdmin;
+      this.refresh();
+    } catch (error) {
+      if (error.needsLogin) return;
+      this.#checked = null;
+      // A learner does not answer this call. The server still refuses what the user may not do.
+      this.#isAdmin ??= true;
+    }
+  }
+
+  draw() {
+    const { cluster } = this;
+    if (!cluster) return patch(this.#root, pageHeader("Cluster"), h("div.card", this.#error ? errorState(this.#error, this.refresh) : loadingState(6)));
+    patch(this.#root,
+      this.#header(),
+      this.#error && notice("warn", h("strong", `This is the state of ${clock(cluster.at)}. `), explain(this.#error)),
+      verdict(cluster, Boolean(this.#error)),
+      cluster.needs_login && this.#loginNotice(),
+      alarmNotices(cluster),
+      !cluster.has_quorum && recoveryCard(cluster),
+      learnerCards(this),
+      membersCard(this),
+      this.#plots.card(cluster),
+      this.#doctor.card(cluster.needs_login || this.#isAdmin === false));
+  }
+
+  /** @returns {HTMLElement} */
+  #header() {
+    const { cluster_id: id, needs_login: needsLogin } = this.cluster;
+    return pageHeader("Cluster", id && h("span.mono", hexID(id)),
+      !needsLogin && this.#isAdmin !== false && h("button", { onclick: () => downloadSnapshot(this) }, icon("download"), "Download snapshot"),
+      this.mayChange && h("button.primary", { onclick: () => addLearner(this) }, icon("plus"), "Add learner"));
+  }
+
+  /** @returns {HTMLElement} */
+  #loginNotice() {
+    const onclick = () => this.#checkRights(this.#checked);
+    const next = this.cluster.has_quorum ? h("button.small", { onclick }, "Log in") : "A login needs a quorum.";
+    return notice("accent", h("div.row", h("span.grow", "Without a login, this page shows only what the metrics tell anyone."), next));
+  }
+}

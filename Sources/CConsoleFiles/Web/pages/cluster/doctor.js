@@ -1,0 +1,98 @@
+// What `etcdctl doctor` finds. It makes every member hash its database, so it runs once, and then only on request.
+
+import { isAbort, post } from "../../lib/api.js";
+import { h } from "../../lib/dom.js";
+import { clock } from "../../lib/format.js";
+import { icon } from "../../lib/icons.js";
+import { visible } from "../../lib/visible.js";
+import { badge, card, commands, emptyState, errorState } from "../../lib/widgets.js";
+import { nameOf } from "./model.js";
+import { names } from "./verdict.js";
+
+/** @typedef {{id: string, name: string}} Named */
+/** @typedef {{name: string, severity: "critical" | "warning", members: Named[], evidence: string, cure: string, commands: string[]}} Finding */
+/** @typedef {{findings: Finding[], not_checked: {checks: string[], members: Named[], reason: string}[], at: number}} Report */
+
+export class Doctor {
+  /** @type {Report | null} */
+  #report = null;
+  /** @type {Error | null} */
+  #error = null;
+  #isRunning = false;
+  /** The state of the members when the report was asked for. @type {string | null} */
+  #examined = null;
+  #context;
+  #redraw;
+
+  /** @param {import("./cluster.js").Context} context @param {() => void} redraw */
+  constructor(context, redraw) {
+    this.#context = context;
+    this.#redraw = redraw;
+  }
+
+  /** Gets the first report. The server may have one of the last minutes. */
+  start() {
+    if (this.#examined == null) this.#run(false);
+  }
+
+  /** @param {boolean} isForbidden @returns {HTMLElement} */
+  card(isForbidden) {
+    if (isForbidden) return card({ title: "Doctor" }, h("p.card-body.muted", "Only users with the role root can examine the cluster."));
+    const isOutdated = this.#examined !== this.#state() && !this.#isRunning;
+    const note = this.#report && [`Examined at ${clock(this.#report.at)} `, isOutdated && badge("warn", "The cluster has changed since")];
+    const actions = h("button.small", { "aria-busy": String(this.#isRunning), onclick: () => this.#run(true) }, "Examine again");
+    return card({ title: "Doctor", note, actions }, this.#content());
+  }
+
+  /** @returns {import("../../lib/dom.js").Child} */
+  #content() {
+    if (this.#error) return errorState(this.#error);
+    if (!this.#report) return emptyState("search", "Examining the cluster", "This observes all members for about five seconds.");
+    const { findings = [], not_checked: notChecked = [] } = this.#report;
+    const skipped = ({ checks, members, reason }) =>
+      h("p.muted", `Not checked: ${checks.join(", ")}`, members?.length > 0 && [" on ", memberNames(members)], " (", visible(reason), ")");
+    return [
+      findings.length === 0 && h("p.card-body.row.good", h("span.toned.row", icon("check")), "Nothing was found."),
+      findings.map(finding),
+      notChecked.length > 0 && h("footer", h("div", notChecked.map(skipped))),
+    ];
+  }
+
+  /** @param {boolean} fresh @returns {Promise<void>} */
+  async #run(fresh) {
+    if (this.#isRunning) return;
+    [this.#isRunning, this.#error, this.#examined] = [true, null, this.#state()];
+    this.#redraw();
+    try {
+      this.#report = await post("doctor", { fresh }, { signal: this.#context.signal, asksForLogin: fresh });
+    } catch (error) {
+      if (isAbort(error)) return;
+      this.#error = error;
+    }
+    this.#isRunning = false;
+    this.#redraw();
+  }
+
+  /** @returns {string} */
+  #state() {
+    const { members, alarms, has_quorum: hasQuorum } = this.#context.cluster;
+    return JSON.stringify([hasQuorum, alarms, members.map((member) => [member.id, member.health])]);
+  }
+}
+
+/** @param {Finding} found @returns {HTMLElement} */
+function finding({ name, severity, members = [], evidence, cure, commands: lines = [] }) {
+  const sentence = (text) => visible(text.replace(/[^.]$/, "$&."), { multiline: true });
+  return h("article.finding",
+    severity === "critical" ? badge("bad", "Critical") : badge("warn", "Warning"),
+    h("div.grow",
+      h("h3", name, h("span.muted", " ", memberNames(members))),
+      h("p", sentence(evidence)),
+      h("p.muted", sentence(cure)),
+      lines.length > 0 && commands(lines.join("\n"))));
+}
+
+/** @param {Named[]} members @returns {import("../../lib/dom.js").Child} */
+function memberNames(members) {
+  return names(members.map(nameOf));
+}

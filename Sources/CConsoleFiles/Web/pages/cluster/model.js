@@ -1,0 +1,86 @@
+// The answer of /ui/api/cluster, and the arithmetic of quorums.
+
+import { hexID } from "../../lib/format.js";
+
+/**
+ * A value that is not known is null or missing.
+ * @typedef {object} Member
+ * @property {string} id
+ * @property {string} [name]
+ * @property {string[]} [peer_urls]
+ * @property {string[]} [client_urls]
+ * @property {"leader" | "follower" | "learner"} role
+ * @property {boolean} started
+ * @property {boolean} is_self whether it serves this page
+ * @property {"healthy" | "unhealthy" | "unknown"} health
+ * @property {string[]} [problems]
+ * @property {string} [version]
+ * @property {string} [raft_index]
+ * @property {string} [applied_index]
+ * @property {number} [lag] entries behind the leader
+ * @property {string} [db_size]
+ * @property {string} [db_size_in_use]
+ * @property {string} [quota]
+ * @property {number} [sync_seconds]
+ * @property {{to: string, round_trip_seconds: number}[]} [links]
+ */
+
+/** @typedef {{at: number, members: Record<string, Record<string, number>>}} Sample */
+
+/**
+ * @typedef {object} Cluster
+ * @property {number} at
+ * @property {string} cluster_id
+ * @property {string} term
+ * @property {string} revision
+ * @property {boolean} has_quorum
+ * @property {number} voters
+ * @property {number} healthy_voters
+ * @property {number} quorum
+ * @property {number} may_fail
+ * @property {boolean} needs_login then members have no names and URLs
+ * @property {{member: string, alarm: string}[]} alarms
+ * @property {Member[]} members
+ * @property {Sample[]} history
+ */
+
+/** @typedef {{voters: number, healthy: number, quorum: number, mayFail: number}} Tolerance `mayFail` is negative without a quorum */
+
+/** @param {Member} member @returns {string} */
+export function nameOf(member) {
+  return member.name || hexID(member.id);
+}
+
+/** @param {Cluster} cluster @param {string} id @returns {string} */
+export function nameByID(cluster, id) {
+  return nameOf(cluster.members.find((member) => member.id === id) ?? { id });
+}
+
+/** @param {Member} member @returns {boolean} */
+export function isHealthy(member) {
+  return member.health === "healthy";
+}
+
+/** @param {Member} member @returns {boolean} */
+export function isVoter(member) {
+  return member.role !== "learner";
+}
+
+/** @param {Member} member @returns {import("../../lib/widgets.js").Tone} */
+export function toneOf(member) {
+  if (isHealthy(member)) return "good";
+  return member.health === "unhealthy" && (member.started || isVoter(member)) ? "bad" : "neutral";
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {Member} [member]
+ * @param {-1 | 0 | 1} [change] whether `member` stops being a voter, or becomes one
+ * @returns {Tolerance}
+ */
+export function tolerance(cluster, member, change = 0) {
+  const voters = cluster.voters + change;
+  const healthy = cluster.healthy_voters + (member && isHealthy(member) ? change : 0);
+  const quorum = Math.floor(voters / 2) + 1;
+  return { voters, healthy, quorum, mayFail: healthy - quorum };
+}

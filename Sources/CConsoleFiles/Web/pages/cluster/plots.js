@@ -1,0 +1,125 @@
+// Plots of the last minutes, with a line for each member.
+
+import { h, svg } from "../../lib/dom.js";
+import { clock, duration, latency, short, size, UNKNOWN } from "../../lib/format.js";
+import { visible } from "../../lib/visible.js";
+import { card, emptyState } from "../../lib/widgets.js";
+import { nameOf } from "./model.js";
+
+/** @typedef {import("./model.js").Sample} Sample */
+/** @typedef {{field: string, title: string, format: (value: number) => string, least: number, base?: number}} Measure `least`: the lowest scale */
+
+const MINUTE = 60_000;
+const KEPT_MILLISECONDS = 10 * MINUTE;
+/** A line is not drawn across a longer time without samples. */
+const GAP_MILLISECONDS = 25_000;
+const COLOURS = 7;
+
+/** @type {Measure[]} */
+const MEASURES = [
+  { field: "writes", title: "Writes per second", format: short, least: 2 },
+  { field: "reads", title: "Reads per second", format: short, least: 2 },
+  { field: "sync_seconds", title: "Disk sync", format: latency, least: 0.001 },
+  { field: "lag", title: "Lag in entries", format: short, least: 10 },
+  { field: "db_size", title: "Database size", format: size, least: 1024, base: 2 },
+  { field: "watchers", title: "Watchers", format: short, least: 2 },
+];
+
+export class Plots {
+  /** @type {Sample[]} */
+  #samples = [];
+  /** The time that the user points at in all plots. @type {number | null} */
+  #pointedAt = null;
+  #redraw;
+
+  /** @param {() => void} redraw */
+  constructor(redraw) {
+    this.#redraw = redraw;
+  }
+
+  /** @returns {number} */
+  get newestAt() {
+    return this.#samples.at(-1)?.at ?? 0;
+  }
+
+  /** @param {Sample[]} samples those after `newestAt` */
+  add(samples) {
+    const all = [...this.#samples, ...samples];
+    this.#samples = all.filter((sample) => sample.at >= all.at(-1).at - KEPT_MILLISECONDS);
+  }
+
+  /** @param {import("./model.js").Cluster} cluster @returns {HTMLElement} */
+  card({ members }) {
+    if (this.#samples.length < 2) return card({ title: "Activity" }, emptyState("clock", "Collecting samples", "The plots begin in a few seconds."));
+    const span = Math.ceil((this.newestAt - this.#samples[0].at) / MINUTE) * MINUTE;
+    const pointed = this.#samples.find((sample) => sample.at === this.#pointedAt);
+    const legend = members.map((member, index) => h("span.legend.clip", swatch(index), visible(nameOf(member))));
+    const onkeydown = (event) => this.#step(event);
+    const onblur = () => this.#point(null);
+    return card({ title: "Activity", note: pointed ? `At ${clock(pointed.at)}` : `Last ${duration(span / 1000)}`, actions: legend },
+      h("div.plots", { tabindex: 0, role: "group", "aria-label": "Plots. The left and right arrow keys choose a time.", onkeydown, onblur },
+        MEASURES.map((measure) => this.#plot(measure, members, span, pointed))));
+  }
+
+  /** @param {Measure} measure @param {import("./model.js").Member[]} members @param {number} span @param {Sample} [pointed] @returns {HTMLElement} */
+  #plot(measure, members, span, pointed) {
+    const valueIn = (sample, member) => sample.members[member.id]?.[measure.field];
+    const series = members.map((member) => this.#samples.map((sample) => [sample.at, valueIn(sample, member)]).filter(([, value]) => value != null));
+    const top = roundUp(Math.max(measure.least, ...series.flat().map(([, value]) => value)), measure.base);
+    const x = (at) => (100 - ((this.newestAt - at) / span) * 100).toFixed(2);
+    const y = (value) => (100 - (value / top) * 100).toFixed(1);
+    // "h0" makes a single sample a dot.
+    const path = (points) => points.map(([at, value], index) =>
+      `${index > 0 && at - points[index - 1][0] <= GAP_MILLISECONDS ? "L" : "M"}${x(at)} ${y(value)}h0`).join("");
+    const reading = (member, index) => {
+      const value = valueIn(pointed ?? this.#samples.at(-1), member);
+      return h("span", swatch(index), h("span.unseen", visible(nameOf(member)), ": "), value == null ? UNKNOWN : measure.format(value));
+    };
+    const onpointermove = ({ currentTarget, clientX }) => {
+      const { right, width } = currentTarget.getBoundingClientRect();
+      const at = this.newestAt - ((right - clientX) / width) * span;
+      this.#point(this.#samples.reduce((best, sample) => (Math.abs(sample.at - at) < Math.abs(best.at - at) ? sample : best)).at);
+    };
+    return h("figure",
+      h("figcaption", measure.title),
+      h("div.plot",
+        h("div.scale", { "aria-hidden": "true" }, h("span", measure.format(top)), h("span", "0")),
+        svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", "aria-hidden": "true", onpointermove, onpointerleave: () => this.#point(null) },
+          svg("path.grid", { d: "M0 0H100M0 50H100M0 100H100" }),
+          series.map((points, index) => svg("path.line", { d: path(points), style: colour(index) })),
+          pointed && svg("path.cursor", { d: `M${x(pointed.at)} 0V100` }))),
+      h("div.readings", members.map(reading)));
+  }
+
+  /** @param {KeyboardEvent} event */
+  #step(event) {
+    const direction = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
+    if (!direction) return;
+    event.preventDefault();
+    const index = this.#samples.findIndex((sample) => sample.at === (this.#pointedAt ?? this.newestAt));
+    this.#point(this.#samples[Math.max(0, index + direction)]?.at ?? null);
+  }
+
+  /** @param {number | null} at */
+  #point(at) {
+    if (at === this.#pointedAt) return;
+    this.#pointedAt = at;
+    this.#redraw();
+  }
+}
+
+/** The next round number, for the top of a scale. @param {number} value @param {number} [base] @returns {number} */
+function roundUp(value, base = 10) {
+  const power = base ** Math.floor(Math.log(value) / Math.log(base));
+  return [1, 2, 4, 6, 8, 10].map((factor) => factor * power).find((round) => round >= value) ?? value;
+}
+
+/** @param {number} index @returns {Record<string, string>} */
+function colour(index) {
+  return { "--series": `var(--series-${index % COLOURS})` };
+}
+
+/** @param {number} index @returns {HTMLElement} */
+function swatch(index) {
+  return h("span.swatch", { style: colour(index) });
+}

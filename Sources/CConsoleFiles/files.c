@@ -106,6 +106,87 @@ static const struct console_file files[] = {
     {"pages/cluster/verdict.js", (const unsigned char[]){
 #embed "Web/pages/cluster/verdict.js" suffix(, 0)
     }},
+    {"pages/keys/deletion.js", (const unsigned char[]){
+#embed "Web/pages/keys/deletion.js" suffix(, 0)
+    }},
+    {"pages/keys/editor.js", (const unsigned char[]){
+#embed "Web/pages/keys/editor.js" suffix(, 0)
+    }},
+    {"pages/keys/folder-panel.js", (const unsigned char[]){
+#embed "Web/pages/keys/folder-panel.js" suffix(, 0)
+    }},
+    {"pages/keys/history.js", (const unsigned char[]){
+#embed "Web/pages/keys/history.js" suffix(, 0)
+    }},
+    {"pages/keys/key-panel.js", (const unsigned char[]){
+#embed "Web/pages/keys/key-panel.js" suffix(, 0)
+    }},
+    {"pages/keys/keys.css", (const unsigned char[]){
+#embed "Web/pages/keys/keys.css" suffix(, 0)
+    }},
+    {"pages/keys/keys.js", (const unsigned char[]){
+#embed "Web/pages/keys/keys.js" suffix(, 0)
+    }},
+    {"pages/keys/live.js", (const unsigned char[]){
+#embed "Web/pages/keys/live.js" suffix(, 0)
+    }},
+    {"pages/keys/path.css", (const unsigned char[]){
+#embed "Web/pages/keys/path.css" suffix(, 0)
+    }},
+    {"pages/keys/place.js", (const unsigned char[]){
+#embed "Web/pages/keys/place.js" suffix(, 0)
+    }},
+    {"pages/keys/prefix.js", (const unsigned char[]){
+#embed "Web/pages/keys/prefix.js" suffix(, 0)
+    }},
+    {"pages/keys/row-list.js", (const unsigned char[]){
+#embed "Web/pages/keys/row-list.js" suffix(, 0)
+    }},
+    {"pages/keys/search.js", (const unsigned char[]){
+#embed "Web/pages/keys/search.js" suffix(, 0)
+    }},
+    {"pages/keys/store-v2.js", (const unsigned char[]){
+#embed "Web/pages/keys/store-v2.js" suffix(, 0)
+    }},
+    {"pages/keys/store-v3.js", (const unsigned char[]){
+#embed "Web/pages/keys/store-v3.js" suffix(, 0)
+    }},
+    {"pages/keys/store.js", (const unsigned char[]){
+#embed "Web/pages/keys/store.js" suffix(, 0)
+    }},
+    {"pages/keys/toolbar.js", (const unsigned char[]){
+#embed "Web/pages/keys/toolbar.js" suffix(, 0)
+    }},
+    {"pages/keys/tree-view.js", (const unsigned char[]){
+#embed "Web/pages/keys/tree-view.js" suffix(, 0)
+    }},
+    {"pages/keys/tree.js", (const unsigned char[]){
+#embed "Web/pages/keys/tree.js" suffix(, 0)
+    }},
+    {"pages/keys/values/diff.js", (const unsigned char[]){
+#embed "Web/pages/keys/values/diff.js" suffix(, 0)
+    }},
+    {"pages/keys/values/hex.js", (const unsigned char[]){
+#embed "Web/pages/keys/values/hex.js" suffix(, 0)
+    }},
+    {"pages/keys/values/highlight.js", (const unsigned char[]){
+#embed "Web/pages/keys/values/highlight.js" suffix(, 0)
+    }},
+    {"pages/keys/values/json.js", (const unsigned char[]){
+#embed "Web/pages/keys/values/json.js" suffix(, 0)
+    }},
+    {"pages/keys/values/listing.js", (const unsigned char[]){
+#embed "Web/pages/keys/values/listing.js" suffix(, 0)
+    }},
+    {"pages/keys/values/readings.js", (const unsigned char[]){
+#embed "Web/pages/keys/values/readings.js" suffix(, 0)
+    }},
+    {"pages/keys/values/text.js", (const unsigned char[]){
+#embed "Web/pages/keys/values/text.js" suffix(, 0)
+    }},
+    {"pages/keys/versions.js", (const unsigned char[]){
+#embed "Web/pages/keys/versions.js" suffix(, 0)
+    }},
     {"pages/leases/lease-view.js", (const unsigned char[]){
 #embed "Web/pages/leases/lease-view.js" suffix(, 0)
     }},
@@ -126,6 +207,27 @@ static const struct console_file files[] = {
     }},
     {"pages/leases/search.js", (const unsigned char[]){
 #embed "Web/pages/leases/search.js" suffix(, 0)
+    }},
+    {"pages/load/load.css", (const unsigned char[]){
+#embed "Web/pages/load/load.css" suffix(, 0)
+    }},
+    {"pages/load/load.js", (const unsigned char[]){
+#embed "Web/pages/load/load.js" suffix(, 0)
+    }},
+    {"pages/load/space.js", (const unsigned char[]){
+#embed "Web/pages/load/space.js" suffix(, 0)
+    }},
+    {"pages/load/squarify.js", (const unsigned char[]){
+#embed "Web/pages/load/squarify.js" suffix(, 0)
+    }},
+    {"pages/load/traffic.js", (const unsigned char[]){
+#embed "Web/pages/load/traffic.js" suffix(, 0)
+    }},
+    {"pages/load/treemap.js", (const unsigned char[]){
+#embed "Web/pages/load/treemap.js" suffix(, 0)
+    }},
+    {"pages/load/watches.js", (const unsigned char[]){
+#embed "Web/pages/load/watches.js" suffix(, 0)
     }},
     {"shell/frame.js", (const unsigned char[]){
 #embed "Web/shell/frame.js" suffix(, 0)

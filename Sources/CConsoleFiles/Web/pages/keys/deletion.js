@@ -1,0 +1,90 @@
+// The dialogs that delete a key or a prefix. Neither takes what was written after the user has looked.
+
+import { dialog, toast } from "../../lib/dialog.js";
+import { fill, h } from "../../lib/dom.js";
+import { count, plural, size } from "../../lib/format.js";
+import { shellWord, visible } from "../../lib/visible.js";
+import { commands, notice, table } from "../../lib/widgets.js";
+import { compareAndSwap, isUncertain } from "./store.js";
+
+/** @typedef {import("./store.js").Store} Store */
+
+/** To delete more keys than this, the user has to type a word. */
+const KEYS_WITHOUT_TYPING = 100;
+
+/** @param {Store} store @param {import("./store.js").Entry} entry @param {AbortSignal} signal @returns {Promise<boolean>} */
+export async function deleteKey(store, entry, signal) {
+  const undo = store.isV2 ? "The v2 API has no history, so this cannot be undone." : "Its history can bring it back until the next compaction.";
+  const onSubmit = async () => {
+    if ((await compareAndSwap(store, entry.key, null, entry)).isDone) return;
+    throw new Error("Somebody else has changed the key meanwhile, so it was not deleted. Close this and look at the new value.");
+  };
+  const body = [h("p.mono", visible(entry.key)), h("p.muted", undo)];
+  const isDone = await dialog({ title: "Delete this key?", body, action: "Delete", isDangerous: true, onSubmit, signal });
+  if (isDone) toast("Deleted.");
+  return Boolean(isDone);
+}
+
+/**
+ * @param {import("./place.js").Place} place
+ * @param {() => void} onWrite
+ * @param {AbortSignal} signal
+ */
+export async function deletePrefix({ store, prefix, separator }, onWrite, signal) {
+  let preview = await store.preview(prefix, separator, signal);
+  if (preview.isPartial) throw new Error("You may read only some keys with this prefix, so you cannot delete it.");
+  const summary = h("div.stack", describe(store, prefix, preview));
+  const force = h("label.row", { hidden: true }, h("input", { type: "checkbox", name: "force" }), "Also delete keys that are written after this preview");
+  const onSubmit = async (values) => {
+    const result = await store.deletePrefix(prefix, values.force ? null : preview).catch(async (error) => {
+      if (!isUncertain(error)) throw error;
+      const now = await store.preview(prefix, separator).catch(() => null);
+      if (now && Number(now.keys) === 0) return { deleted: preview.keys, undoRevision: store.isV2 ? undefined : preview.revision };
+      throw new Error(`It is not known whether the keys were deleted: ${error.message}. It is safe to try again.`);
+    });
+    if (result) return result;
+    preview = await store.preview(prefix, separator, signal);
+    fill(summary, describe(store, prefix, preview));
+    force.hidden = false;
+    throw new Error("Keys were written after the preview, so nothing was deleted. The preview is now up to date.");
+  };
+  const mustType = Number(preview.keys) > KEYS_WITHOUT_TYPING ? "delete" : undefined;
+  const title = store.isV2 ? "Delete this directory?" : "Delete this prefix?";
+  const result = await dialog({ title, body: [summary, force], action: "Delete", isDangerous: true, isWide: true, mustType, onSubmit, signal });
+  if (!result) return;
+  onWrite();
+  const done = `Deleted ${plural(result.deleted, "key")}`;
+  if (!result.undoRevision || Number(result.deleted) === 0) return toast(`${done}.`);
+  await dialog({ title: done, body: undoAdvice(prefix, result.undoRevision), isWide: true });
+}
+
+/** @param {Store} store @param {Uint8Array} prefix @param {import("./store.js").Listing} preview */
+function describe(store, prefix, { children, count: total, keys, size: bytes }) {
+  const columns = [
+    { title: "Name", class: "mono", cell: (child) => visible(child.name, { bytesMax: 200 }) },
+    { title: "Keys", class: "number", cell: (child) => count(child.keys ?? 1) },
+    { title: "Size", class: "number", cell: (child) => size(child.size) },
+  ];
+  const rest = Number(total) - children.length;
+  return [
+    h("p", "This deletes ", h("strong", `${plural(keys, "key")} (${size(bytes)})`), ": all that begin with ", h("code", visible(prefix)), "."),
+    children.length > 0 && h("div.card.preview", table(columns, children, () => ""), rest > 0 && h("footer.muted", `and ${count(rest)} more`)),
+    store.isV2 ? notice("warn", "Hidden keys, whose names begin with _, are not listed but go too. The v2 API has no history: this cannot be undone.")
+      : h("p.muted", h("code", "etcdctl undo"), " can bring them back until the next compaction. You get the command afterwards."),
+  ];
+}
+
+/** @param {Uint8Array} prefix @param {bigint} revision the last that has the keys */
+function undoAdvice(prefix, revision) {
+  // No argument of a program can have a zero byte. The command then names what is before it, and has to be checked first.
+  const usable = prefix.includes(0) ? prefix.subarray(0, prefix.indexOf(0)) : prefix;
+  const isWider = usable.length < prefix.length;
+  const selection = usable.length === 0 ? "--all-keys" : `${usable[0] === 0x2d ? "-- " : ""}${shellWord(usable)}`;
+  return [
+    h("p", "To bring them back, run this before the next compaction. It shows what it would write, and asks."),
+    commands(`etcdctl undo --to ${revision} --keep-new ${selection}`),
+    isWider && notice("warn", "The prefix has a zero byte, which a shell cannot pass. The command covers more keys: read its preview with care."),
+    h("p.muted", "Keys whose lease has ended by then stay deleted. After a compaction, add ", h("code", "--from BACKUP"), " in place of ",
+      h("code", "--to"), "."),
+  ];
+}

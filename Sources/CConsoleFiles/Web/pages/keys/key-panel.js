@@ -1,0 +1,193 @@
+// The selected key: its facts, and its value, its history or the editor.
+
+import { isAbort } from "../../lib/api.js";
+import { dialog, toast } from "../../lib/dialog.js";
+import { fill, h, patch } from "../../lib/dom.js";
+import { count, duration, hexID, size } from "../../lib/format.js";
+import { icon } from "../../lib/icons.js";
+import { href } from "../../lib/router.js";
+import { canWrite } from "../../lib/session.js";
+import { escapeBytes, visible } from "../../lib/visible.js";
+import { badge, copyButton, emptyState, errorState, facts, loadingState, notice, tabs } from "../../lib/widgets.js";
+import { deleteKey } from "./deletion.js";
+import { Editor } from "./editor.js";
+import { History } from "./history.js";
+import { valueListing } from "./values/listing.js";
+import { readValue } from "./values/readings.js";
+
+export class KeyPanel {
+  /** Undefined until it is loaded; null if there is no such key. @type {import("./store.js").Entry | null | undefined} */
+  entry;
+  showsSecrets = false;
+  /** @type {Editor | null} */
+  editor = null;
+  /** Of the entry's value. @type {import("./values/readings.js").Reading | null} */
+  #reading = null;
+  /** @type {{view: History, controller: AbortController} | null} */
+  #history = null;
+  #loads = 0;
+  #head = h("header.panel-head");
+  #bar = h("div.value-bar");
+  #value = h("div.value-body");
+  #valueView = h("div.value", this.#bar, this.#value);
+  #body = h("div.panel-body", loadingState());
+  element = h("section.card.panel", { "aria-label": "Key", tabindex: -1 }, this.#head, this.#body);
+
+  /**
+   * @param {object} options
+   * @param {import("./place.js").Place} options.place
+   * @param {import("./live.js").Live} options.live
+   * @param {() => void} options.onWrite the user has changed a key
+   * @param {AbortSignal} options.signal
+   */
+  constructor({ place, live, onWrite, signal }) {
+    Object.assign(this, { place, live, onWrite, signal, key: place.key, store: place.store });
+    this.#drawHead();
+    this.#load();
+  }
+
+  /** @param {Uint8Array} value @returns {Promise<import("./values/readings.js").Reading>} */
+  read(value) {
+    return readValue(this.key, value, this);
+  }
+
+  /** Loads the value again only if the key has changed. A failure leaves what is shown. */
+  async check() {
+    if (this.entry === undefined) return;
+    const now = await this.store.read(this.key, { keysOnly: true, signal: this.signal }).catch(() => this.entry);
+    if (now?.revision !== this.entry?.revision) await this.#load();
+  }
+
+  /** The address has changed, with the user's consent if an edit is lost by that. */
+  follow() {
+    this.editor = null;
+    this.#draw();
+  }
+
+  async #load() {
+    const load = ++this.#loads;
+    try {
+      const entry = await this.store.read(this.key, { signal: this.signal });
+      const reading = entry && (await this.read(entry.value));
+      if (load !== this.#loads) return;
+      [this.entry, this.#reading] = [entry, reading];
+      this.#draw();
+    } catch (error) {
+      if (!isAbort(error) && !this.editor) this.#setBody(errorState(error, () => this.#load()));
+    }
+  }
+
+  #draw() {
+    this.#drawHead();
+    if (this.entry === undefined) return;
+    if (this.editor) return this.#setBody(this.editor.element);
+    if (this.#showsHistory()) {
+      const controller = new AbortController();
+      this.#history ??= { controller, view: new History(this, AbortSignal.any([this.signal, controller.signal])) };
+      this.#history.view.update();
+      return this.#setBody(this.#history.view.element);
+    }
+    this.#history?.controller.abort();
+    this.#history = null;
+    this.#setBody(this.entry ? this.#drawValue() : this.#missing());
+  }
+
+  #setBody(element) {
+    if (element.parentNode === this.#body) return;
+    const hadFocus = this.#body.contains(document.activeElement);
+    fill(this.#body, element);
+    if (hadFocus) this.element.focus();
+  }
+
+  #showsHistory() {
+    return this.place.get("tab") === "history" && !this.store.isV2;
+  }
+
+  #drawHead() {
+    const { entry, editor, key, place } = this;
+    const mayChange = canWrite() && entry && !editor;
+    patch(this.#head,
+      h("div.panel-title",
+        h("h2.mono", visible(key)), copyButton(escapeBytes(key), "Copy the key"), h("span.grow"),
+        mayChange && h("button", { "data-key": "edit", onclick: () => this.edit() }, icon("edit"), "Edit"),
+        mayChange && h("button.danger", { "aria-label": "Delete the key", title: "Delete the key", onclick: () => this.delete() }, icon("trash")),
+        h("a.button.quiet", { href: place.keyHref(null), "aria-label": "Close the key", title: "Close" }, icon("close"))),
+      entry && this.#facts(entry),
+      editor && editor.base?.revision !== entry?.revision && entry?.revision !== editor.entry.revision &&
+        notice("accent", "The key has changed since you began. Saving will show how."),
+      !editor && !this.store.isV2 && tabs("Views of the key", [
+        { title: "Value", href: place.keyHref(key), isCurrent: !this.#showsHistory() },
+        { title: "History", href: place.keyHref(key, { tab: "history" }), isCurrent: this.#showsHistory() },
+      ]));
+  }
+
+  #facts({ value, revision, created, version, lease, ttl }) {
+    const unit = this.store.isV2 ? "index" : "revision";
+    return facts([
+      ["Value", size(value.length)],
+      [`Changed at ${unit}`, count(revision)],
+      ["Created at", count(created)],
+      Boolean(version) && ["Version", count(version)],
+      Boolean(lease) && ["Lease", h("a.mono", { href: href("leases", { id: hexID(lease, 16) }) }, hexID(lease, 16))],
+      Boolean(ttl) && ["Time to live", duration(ttl)],
+    ]);
+  }
+
+  #drawValue() {
+    const reading = this.#reading;
+    const { views, object, isMasked, value } = reading;
+    const view = views.find(({ name }) => name === this.place.get("view")) ?? views[0];
+    const link = ({ name, title }) => h("a", { href: this.place.href({ view: name }), "aria-current": name === view.name && "true" }, title);
+    patch(this.#bar,
+      h("nav.segments", { "aria-label": "Show as" }, views.map(link)),
+      h("span.grow.clip", object?.kind && badge("neutral", visible(`${object.api_version} ${object.kind}`.trim(), { bytesMax: 100 }))),
+      this.secretButton(reading),
+      !isMasked && view.text && copyButton(view.text(), "Copy the value as it is shown"),
+      !isMasked && h("button.quiet.small", { "aria-label": "Download the value", title: "Download", onclick: () => download(this.key, value) },
+        icon("download")));
+    fill(this.#value, valueListing(reading, view));
+    return this.#valueView;
+  }
+
+  #missing() {
+    const { place, key } = this;
+    return emptyState("key", "There is no such key", "It was deleted, has expired, or was never written.", h("div.row.state-actions",
+      !this.store.isV2 && h("a.button", { href: place.keyHref(key, { tab: "history" }) }, icon("clock"), "Look in the history"),
+      canWrite() && h("a.button", { href: place.href({ new: 1 }) }, icon("plus"), "Create it")));
+  }
+
+  /** @param {import("./values/readings.js").Reading} reading @returns {HTMLElement | null} */
+  secretButton({ object }) {
+    const onclick = () => {
+      this.showsSecrets = !this.showsSecrets;
+      this.#load();
+    };
+    return object?.is_secret ? h("button.small", { "data-key": "secret", onclick }, icon("lock"), this.showsSecrets ? "Mask" : "Reveal") : null;
+  }
+
+  async edit() {
+    if (!canWrite() || !this.entry || this.editor) return;
+    if (this.entry.isInexact) return toast("The v2 API replaces bytes that are not UTF-8, so saving could damage this value.", "bad");
+    const body = h("p", "The editor shows the secret's data unmasked.");
+    if (this.#reading.isMasked && !(await dialog({ title: "Edit a secret?", body, action: "Reveal and edit", signal: this.signal }))) return;
+    const onClose = (saved) => {
+      if (saved) toast("Saved.");
+      if (saved) this.onWrite();
+      if (this.editor === editor) this.follow();
+    };
+    const editor = (this.editor = new Editor({ place: this.place, entry: this.entry, key: this.key, onClose, signal: this.signal }));
+    this.#draw();
+    editor.focus();
+  }
+
+  async delete() {
+    if (canWrite() && this.entry && !this.editor && (await deleteKey(this.store, this.entry, this.signal))) this.onWrite();
+  }
+}
+
+/** @param {Uint8Array} key @param {Uint8Array} value */
+function download(key, value) {
+  const address = URL.createObjectURL(new Blob([value], { type: "application/octet-stream" }));
+  h("a", { href: address, download: escapeBytes(key).split("/").at(-1).replace(/[^\w.-]+/g, "_").slice(0, 100) || "value" }).click();
+  setTimeout(() => URL.revokeObjectURL(address), 60_000);
+}

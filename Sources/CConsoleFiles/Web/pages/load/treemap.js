@@ -1,0 +1,70 @@
+// Draws a treemap of two levels. It is for the eye and the mouse: the table beside it has the same links for the keyboard.
+
+import { fill, h } from "../../lib/dom.js";
+import { visible } from "../../lib/visible.js";
+import { squarify } from "./squarify.js";
+
+/**
+ * @typedef {object} Tile
+ * @property {number} weight
+ * @property {Uint8Array | string} label
+ * @property {string} amount
+ * @property {string} [title]
+ * @property {string} [href]
+ * @property {number} [colour]
+ * @property {Tile[]} [parts] the largest first; they may weigh less than the tile
+ */
+
+/** In pixels. */
+const GAP = 3;
+const HEAD_HEIGHT = 24;
+const LABEL_WIDTH_MIN = 44;
+const PART_AREA_MIN = 200;
+
+export class Treemap {
+  #tiles = [];
+  element = h("div.treemap", { "aria-hidden": "true" });
+
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    const observer = new ResizeObserver(() => this.#draw());
+    observer.observe(this.element);
+    signal.addEventListener("abort", () => observer.disconnect());
+  }
+
+  /** @param {Tile[]} tiles */
+  setTiles(tiles) {
+    this.#tiles = tiles;
+    this.#draw();
+  }
+
+  #draw() {
+    const { clientWidth: width, clientHeight: height } = this.element;
+    if (width === 0) return;
+    const boxes = squarify(this.#tiles.map((tile) => tile.weight), { x: 0, y: 0, width: width + GAP, height: height + GAP });
+    fill(this.element, this.#tiles.map((tile, index) => {
+      const box = shrink(boxes[index], GAP);
+      return h("div.tile", { "data-colour": tile.colour, style: position(box) }, face("tile-face", tile, box), parts(tile, box));
+    }));
+  }
+}
+
+/** Parts too small to see are left out; their room stays empty. */
+function parts(tile, { width, height }) {
+  const room = { x: GAP, y: HEAD_HEIGHT, width: width - 2 * GAP + 1, height: height - HEAD_HEIGHT - GAP + 1 };
+  if (room.width < LABEL_WIDTH_MIN || room.height < HEAD_HEIGHT) return null;
+  const shown = (tile.parts ?? []).filter((part) => (part.weight / tile.weight) * room.width * room.height >= PART_AREA_MIN);
+  const weights = shown.map((part) => part.weight);
+  const rest = weights.reduce((left, weight) => left - weight, tile.weight);
+  const boxes = squarify(rest > 0 ? [...weights, rest] : weights, room).map((box) => shrink(box, 1));
+  return shown.map((part, index) => face("tile-part", part, boxes[index], position(boxes[index])));
+}
+
+function face(className, { label, amount, title, href }, { width, height }, style) {
+  const hasLabel = width >= LABEL_WIDTH_MIN && height >= HEAD_HEIGHT;
+  return h("a", { class: className, href, title, style, tabindex: -1 },
+    hasLabel && h("span.tile-label", h("span.clip.mono", visible(label, { bytesMax: 100 })), h("span.tile-amount", amount)));
+}
+
+const shrink = (box, gap) => ({ ...box, width: Math.max(0, box.width - gap), height: Math.max(0, box.height - gap) });
+const position = ({ x, y, width, height }) => ({ left: `${x}px`, top: `${y}px`, width: `${width}px`, height: `${height}px` });

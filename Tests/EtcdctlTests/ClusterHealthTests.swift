@@ -1,6 +1,7 @@
 import EtcdWire
 import Testing
 
+@testable import Doctor
 @testable import EtcdctlCommands
 
 @Suite struct ClusterHealthTests {

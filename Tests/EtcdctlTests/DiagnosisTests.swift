@@ -2,7 +2,7 @@ import EtcdPlatform
 import EtcdWire
 import Testing
 
-@testable import EtcdctlCommands
+@testable import Doctor
 
 @Suite struct DiagnosisTests {
     private static let now: Int64 = 1_800_000_000

@@ -1,4 +1,5 @@
 import CommandLine
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -171,14 +172,5 @@ final class ClusterSurvey {
         // Nothing but the login uses the client's own channel.
         guard client.channel.hasMember, client.channel.login.token == nil else { return nil }
         return ExitError(ExitError.Status.error, "cannot sign in within \(patience.text): a login needs a quorum, so the cluster may have none")
-    }
-}
-
-extension Channel {
-    /// Why the last attempt to connect has failed, without gRPC's wrapping. Nil while there is a connection.
-    var connectionError: String? {
-        guard !hasMember, let prefix = unavailableText.firstRange(of: "last connection error: ") else { return nil }
-        let wrapping = ["connection error: desc = \"", "transport: ", "Error while dialing "]
-        return String(wrapping.reduce(unavailableText[prefix.upperBound...]) { $0.trimmingPrefix($1) }.prefix { $0 != "\"" })
     }
 }

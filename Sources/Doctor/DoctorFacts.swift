@@ -2,7 +2,7 @@ import EtcdPlatform
 import EtcdWire
 
 /// What `Examination` has learnt about a cluster, and all that `Diagnosis` may use. Times are seconds since the observation began.
-struct DoctorFacts {
+package struct DoctorFacts {
     struct Sample<Value> {
         var at: Double
         var value: Value
@@ -93,28 +93,15 @@ extension DoctorFacts.Member {
     var label: String { listed.name.isEmpty ? String(id, radix: 16) : listed.name }
     var votes: Bool { !listed.isLearner }
     var metrics: ScrapedMetrics? { scrapes.last?.value }
-    var status: Etcdserverpb.StatusResponse? { statuses.last?.value ?? metrics.map(status) }
+    var status: Etcdserverpb.StatusResponse? { statuses.last?.value ?? metrics?.status(of: id) }
 
     /// A status needs a user, and a login needs a quorum. The metrics tell the same without either.
     var states: [DoctorFacts.Sample<Etcdserverpb.StatusResponse>] {
-        statuses.isEmpty ? scrapes.map { .init(at: $0.at, value: status($0.value)) } : statuses
+        statuses.isEmpty ? scrapes.map { .init(at: $0.at, value: $0.value.status(of: id)) } : statuses
     }
 
     /// When it last answered anything.
     var answeredAt: Double? { [statuses.last?.at, scrapes.last?.at, reads.last?.at].compactMap { $0 }.max() }
-
-    private func status(_ metrics: ScrapedMetrics) -> Etcdserverpb.StatusResponse {
-        func number(_ name: ScrapedMetrics.Name) -> Int64 { Int64(max(0, metrics[name] ?? 0)) }
-        var status = Etcdserverpb.StatusResponse()
-        status.header = .with { $0.revision = number(.revision) }
-        status.version = metrics.labels(.version, "server_version").first ?? ""
-        // The metrics do not say which other member leads.
-        status.leader = number(.isLeader) == 1 ? id : number(.hasLeader) == 1 ? .max : 0
-        (status.raftIndex, status.raftAppliedIndex) = (UInt64(number(.committed)), UInt64(number(.applied)))
-        (status.dbSize, status.dbSizeInUse) = (number(.size), number(.sizeInUse))
-        status.errors = metrics.labels(.alarms, "alarm_type").map { "alarm:" + $0 }
-        return status
-    }
 
     /// The mean of a histogram's new observations between each two scrapes. What it held before says nothing about the present.
     func means(_ sumAndCount: (ScrapedMetrics) -> (Double?, Double?)) -> [Double] {

@@ -2,55 +2,60 @@ import CommandLine
 import EtcdWire
 
 /// What the members have answered, by member id. The ids come from the answers' headers, because an address may lead to any member.
-struct ClusterAnswers {
-    var clusterID: UInt64 = 0
-    var members: [Etcdserverpb.Member] = []
-    var statuses: [UInt64: Etcdserverpb.StatusResponse] = [:]
+package struct ClusterAnswers {
+    package var clusterID: UInt64 = 0
+    package var members: [Etcdserverpb.Member] = []
+    package var statuses: [UInt64: Etcdserverpb.StatusResponse] = [:]
     /// Those that have answered anything.
-    var reached: Set<UInt64> = []
+    package var reached: Set<UInt64> = []
     /// Those that have answered a linearizable read: a quorum follows their leader, and they have applied what was committed before.
-    var confirmed: Set<UInt64> = []
+    package var confirmed: Set<UInt64> = []
     /// Why a member has given no status.
-    var failures: [UInt64: String] = [:]
+    package var failures: [UInt64: String] = [:]
     /// The commit index in the first answer of a leader. Under load, a later one would make the others look behind.
-    var committed: UInt64?
+    package var committed: UInt64?
+
+    package init(clusterID: UInt64 = 0, committed: UInt64? = nil) {
+        self.clusterID = clusterID
+        self.committed = committed
+    }
 }
 
-/// Decides which members are healthy, how many voters may still fail, and whether one may be stopped. Leaves the asking to `ClusterSurvey`.
+/// Decides which members are healthy, how many voters may still fail, and whether one may be stopped. Leaves the asking to its callers.
 ///
 /// A member that does not answer may be dead or only out of the caller's reach. Its health is unknown, and it never counts as healthy.
-struct ClusterHealth {
-    enum Role: String { case leader, voter, learner }
-    enum Health: String { case healthy, unhealthy, unknown }
+package struct ClusterHealth {
+    package enum Role: String { case leader, voter, learner }
+    package enum Health: String { case healthy, unhealthy, unknown }
 
-    struct Member {
-        let id: UInt64
-        let name: String
-        let role: Role
-        let isReachable: Bool
+    package struct Member {
+        package let id: UInt64
+        package let name: String
+        package let role: Role
+        package let isReachable: Bool
         /// Nil: not known.
-        var isCaughtUp: Bool?
-        var health = Health.unknown
-        var problems: [String] = []
+        package var isCaughtUp: Bool?
+        package var health = Health.unknown
+        package var problems: [String] = []
 
-        var votes: Bool { role != .learner }
-        var label: String { name.isEmpty ? GoText.hex(id) : name }
+        package var votes: Bool { role != .learner }
+        package var label: String { name.isEmpty ? GoText.hex(id) : name }
     }
 
-    struct Verdict: Equatable {
-        let canStop: Bool
-        let reason: String
+    package struct Verdict: Equatable {
+        package let canStop: Bool
+        package let reason: String
     }
 
     /// For members that have answered no linearizable read, which most learners refuse.
     static let lagEntriesMax: UInt64 = 1000
 
-    let clusterID: UInt64
-    let members: [Member]
+    package let clusterID: UInt64
+    package let members: [Member]
     /// A quorum has confirmed a read. That can be known although most members are out of reach.
-    let hasQuorum: Bool
+    package let hasQuorum: Bool
 
-    init(_ answers: ClusterAnswers) {
+    package init(_ answers: ClusterAnswers) {
         clusterID = answers.clusterID
         hasQuorum = !answers.confirmed.isEmpty
         let witnesses = answers.statuses.filter { answers.confirmed.contains($0.key) }.values
@@ -58,16 +63,16 @@ struct ClusterHealth {
         members = answers.members.map { Self.judge($0, leads: $0.id == leader, answers) }
     }
 
-    var voters: [Member] { members.filter(\.votes) }
-    var quorum: Int { voters.count / 2 + 1 }
-    func voters(_ health: Health) -> Int { voters.count { $0.health == health } }
+    package var voters: [Member] { members.filter(\.votes) }
+    package var quorum: Int { voters.count / 2 + 1 }
+    package func voters(_ health: Health) -> Int { voters.count { $0.health == health } }
     /// How many of the healthy voters may fail, so that the rest is still a quorum.
-    var mayFail: Int { hasQuorum ? max(0, voters(.healthy) - quorum) : 0 }
+    package var mayFail: Int { hasQuorum ? max(0, voters(.healthy) - quorum) : 0 }
 
-    static let noQuorum = "no member that answers has a quorum"
+    package static let noQuorum = "no member that answers has a quorum"
 
     /// Whether a healthy quorum is left without `member`.
-    func verdict(onStopping member: Member) -> Verdict {
+    package func verdict(onStopping member: Member) -> Verdict {
         guard hasQuorum else { return Verdict(canStop: false, reason: Self.noQuorum) }
         guard member.votes else { return Verdict(canStop: true, reason: "it is a learner, and the cluster has a quorum") }
         let others = voters.filter { $0.id != member.id }
@@ -80,7 +85,7 @@ struct ClusterHealth {
     }
 
     /// The members that `text` names: the one with that hexadecimal id, and those with that name.
-    func members(called text: String) -> [Member] {
+    package func members(called text: String) -> [Member] {
         let id = try? GoText.uint(text, radix: 16)
         return members.filter { $0.id == id || !text.isEmpty && $0.name == text }
     }
@@ -115,11 +120,16 @@ struct ClusterHealth {
         return member
     }
 
-    /// An error of a status, for people. An alarm comes as "memberID:10276657743932975437 alarm:NOSPACE ".
+    /// An error of a status, for people.
     private static func problem(_ error: String) -> String {
+        guard let alarm = alarm(error) else { return String(error.trimmingPrefix("etcdserver: ")) }
+        return "alarm \(alarm.kind)" + (alarm.member.map { " of \(GoText.hex($0))" } ?? "")
+    }
+
+    /// Nil for other errors of a status. An alarm comes as "memberID:10276657743932975437 alarm:NOSPACE ".
+    package static func alarm(_ error: String) -> (member: UInt64?, kind: String)? {
         let words = error.split(separator: " ")
         func value(_ name: String) -> Substring? { words.first { $0.hasPrefix(name) }?.dropFirst(name.count) }
-        guard let alarm = value("alarm:") else { return String(error.trimmingPrefix("etcdserver: ")) }
-        return "alarm \(alarm)" + (value("memberID:").flatMap { UInt64($0) }.map { " of \(GoText.hex($0))" } ?? "")
+        return value("alarm:").map { (value("memberID:").flatMap { UInt64($0) }, String($0)) }
     }
 }

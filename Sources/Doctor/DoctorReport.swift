@@ -2,12 +2,14 @@ import CommandLine
 import EtcdWire
 
 /// A `Diagnosis` as text for people and as JSON for programs.
-struct DoctorReport {
+package struct DoctorReport {
     let diagnosis: Diagnosis
+
+    package init(_ diagnosis: Diagnosis) { self.diagnosis = diagnosis }
 
     private static let columns = 120
 
-    var text: String {
+    package var text: String {
         var blocks = diagnosis.findings.map { finding in
             let title = "\(finding.severity.rawValue.uppercased()) \(finding.name.rawValue)" + suffix(finding.members)
             let commands = finding.commands.map { "            \(Self.printable($0))\n" }.joined()
@@ -19,35 +21,34 @@ struct DoctorReport {
         return (blocks + [summary + "\n"]).joined(separator: "\n")
     }
 
-    var table: TextTable {
+    package var table: TextTable {
         let found = diagnosis.findings.map {
             [$0.severity.rawValue, $0.name.rawValue, diagnosis.labels($0.members), $0.evidence, ([$0.cure] + $0.commands).joined(separator: " $ ")]
         }
         let omitted = omissions.map {
             ["not checked", $0.checks.map(\.rawValue).joined(separator: ", "), diagnosis.labels($0.members), $0.reason, ""]
         }
-        return Output.table(["severity", "finding", "members", "evidence", "cure"], (found + omitted).map { $0.map(Self.printable) })
+        var table = TextTable(["severity", "finding", "members", "evidence", "cure"])
+        for row in found + omitted { table.append(row.map(Self.printable)) }
+        return table
     }
 
-    var json: [UInt8] {
-        Output.json { json in
-            json.open()
-            json.field("cluster_id", always: diagnosis.facts.clusterID)
-            write(diagnosis.facts.members.map(\.id), &json)
-            Self.list("findings", diagnosis.findings, &json) { finding, json in
-                json.field("name", always: finding.name.rawValue)
-                json.field("severity", always: finding.severity.rawValue)
-                write(finding.members, &json)
-                json.field("evidence", always: finding.evidence)
-                json.field("cure", always: finding.cure)
-                Self.list("commands", texts: finding.commands, &json)
-            }
-            Self.list("not_checked", omissions, &json) { omission, json in
-                Self.list("checks", texts: omission.checks.map(\.rawValue), &json)
-                write(omission.members, &json)
-                json.field("reason", always: omission.reason)
-            }
-            json.close()
+    /// Into an object that is open.
+    package func writeFields(_ json: inout JSONWriter) {
+        json.field("cluster_id", always: diagnosis.facts.clusterID)
+        write(diagnosis.facts.members.map(\.id), &json)
+        Self.list("findings", diagnosis.findings, &json) { finding, json in
+            json.field("name", always: finding.name.rawValue)
+            json.field("severity", always: finding.severity.rawValue)
+            write(finding.members, &json)
+            json.field("evidence", always: finding.evidence)
+            json.field("cure", always: finding.cure)
+            Self.list("commands", texts: finding.commands, &json)
+        }
+        Self.list("not_checked", omissions, &json) { omission, json in
+            Self.list("checks", texts: omission.checks.map(\.rawValue), &json)
+            write(omission.members, &json)
+            json.field("reason", always: omission.reason)
         }
     }
 

@@ -36,6 +36,11 @@ final class ListenerCheck {
 
     var isDone: Bool { running == 0 }
 
+    func close() {
+        for client in clients { client.close() }
+        for channel in channels { channel.close() }
+    }
+
     func hasCheckedPeerPorts(of member: UInt64) -> Bool { checkedMembers.contains(member) }
 
     func check(client endpoint: Endpoint, at url: TransportURL?, of member: UInt64?, clusterID: UInt64) {

@@ -5,15 +5,17 @@ import EtcdWire
 /// Decides from `DoctorFacts` what is wrong with a cluster and what could not be checked. Does no I/O.
 ///
 /// Causes are looked for before their effects: a member that lags because of its disk, its link or its certificate gets that finding alone.
-struct Diagnosis {
+package struct Diagnosis {
     typealias Member = DoctorFacts.Member
 
     /// The thresholds that flags change. docs/doctor.md gives the source of each.
-    struct Limits {
-        var syncSeconds = 0.025
-        var roundTripSeconds = 0.1
-        var certificateSeconds = 14.0 * 86_400
-        var watchers = 10_000.0
+    package struct Limits {
+        package var syncSeconds = 0.025
+        package var roundTripSeconds = 0.1
+        package var certificateSeconds = 14.0 * 86_400
+        package var watchers = 10_000.0
+
+        package init() {}
     }
 
     /// A member that has not answered for this long at the end of the observation counts as silent.
@@ -48,6 +50,7 @@ struct Diagnosis {
         findings = findings.filter { $0.severity == .critical } + findings.filter { $0.severity == .warning }
     }
 
+    package var hasFindings: Bool { !findings.isEmpty }
     var voters: [Member] { facts.members.filter(\.votes) }
     /// The one of the newest term, if it answers.
     var leader: Member? { answering.filter { $0.status?.leader == $0.id }.max { $0.status?.raftTerm ?? 0 < $1.status?.raftTerm ?? 0 } }

@@ -10,7 +10,23 @@ import EtcdWire
 ///
 /// Each address is asked at its own pace, so that a frozen member holds up no other. Answers are filed under the member id that they carry,
 /// because an address may lead to any member, or through a proxy to each in turn.
-final class Examination {
+package final class Examination {
+    package struct Options {
+        /// For each answer.
+        package var patience: Interval
+        /// Opens connections for HTTP/1.1.
+        package var dialer: Dialer
+        package var showsProgress = false
+        package var visitsPeerPorts = true
+        /// Why an advertised client URL must not be asked; nil: it may.
+        package var objection: (Endpoint) -> String? = { _ in nil }
+
+        package init(patience: Interval, dialer: Dialer) {
+            self.patience = patience
+            self.dialer = dialer
+        }
+    }
+
     /// What is known of one address.
     final class Address {
         let endpoint: Endpoint
@@ -44,6 +60,7 @@ final class Examination {
     let patience: Interval
     var facts = DoctorFacts()
     private(set) var addresses: [Address] = []
+    let options: Options
     private let given: [Endpoint]
     private let http: PooledHTTPClient
     private let listeners: ListenerCheck
@@ -57,27 +74,21 @@ final class Examination {
     private static let samples: Int64 = 10
     private static let tick = Interval.milliseconds(20)
 
-    init(_ context: CommandContext) throws(ExitError) {
-        client = try context.client()
-        // The report names each failure once.
-        if !context.bool("debug") { client.channel.onAttemptFailed = nil }
-        patience = context.invocation.duration("command-timeout")
-        given = context.endpoints
-        do throws(ClientError) {
-            var dialer = try client.configuration.security.makeDialer(application: nil)
-            if !context.text("discovery-srv").isEmpty, !context.bool("insecure-discovery") {
-                dialer = dialer.expecting(context.text("discovery-srv"))
-            }
-            http = PooledHTTPClient(client.loop, dialer: dialer)
-        } catch { throw .arguments(error.description) }
-        listeners = ListenerCheck(client.loop, patience: patience)
-        facts.identity = Self.file("cert", context)
-        facts.authorities = Self.file("cacert", context)
+    package init(_ client: EtcdClient, _ options: Options) {
+        self.client = client
+        self.options = options
+        patience = options.patience
+        given = client.configuration.endpoints
+        http = PooledHTTPClient(client.loop, dialer: options.dialer)
+        listeners = ListenerCheck(client.loop, patience: options.patience)
+        facts.identity = Self.file("--cert", client.configuration.security.certificateFile)
+        facts.authorities = Self.file("--cacert", client.configuration.security.authoritiesFile)
         facts.isInContainer = ["/.dockerenv", "/run/.containerenv"].contains { Files.stamp($0) != nil }
     }
 
-    private static func file(_ flag: String, _ context: CommandContext) -> DoctorFacts.File? {
-        (try? CertificateSummary.all(inFile: context.text(flag))).map { .init(flag: "--" + flag, path: context.text(flag), certificates: $0) }
+    private static func file(_ flag: String, _ path: String?) -> DoctorFacts.File? {
+        guard let path else { return nil }
+        return (try? CertificateSummary.all(inFile: path)).map { .init(flag: flag, path: path, certificates: $0) }
     }
 
     /// Observes for `least`, and for up to `patience` more while `isInDoubt`. Without a member list, the facts hold only certificates.
@@ -86,7 +97,11 @@ final class Examination {
         listMembers()
         if let mistake { throw mistake }
         if facts.members.isEmpty { inferMembers() }
-        for url in facts.members.flatMap(\.listed.clientURLs) { add(Endpoint(url)) }
+        for (position, member) in facts.members.enumerated() {
+            for endpoint in member.listed.clientURLs.map({ Endpoint($0) }) {
+                if let objection = options.objection(endpoint) { facts.members[position].failures[.status] = objection } else { add(endpoint) }
+            }
+        }
         for address in addresses { listeners.check(client: address.endpoint, at: address.url, of: advertiser(address), clusterID: facts.clusterID) }
         if facts.members.isEmpty {
             wait(until: Clock.now + patience) { listeners.isDone }
@@ -97,6 +112,13 @@ final class Examination {
         }
         collect()
         return facts
+    }
+
+    /// Ends all connections, also those of the client.
+    package func close() {
+        http.close()
+        listeners.close()
+        client.close()
     }
 
     private func add(_ endpoint: Endpoint) {
@@ -158,7 +180,7 @@ final class Examination {
             fetchMetrics(address) { [self] metrics in
                 open -= 1
                 guard facts.members.isEmpty, let metrics, let own = metrics.memberID, metrics[.isLearner] != 1 else { return }
-                let peers = metrics.labels(.knownPeers, "Remote").compactMap { UInt64($0, radix: 16) }
+                let peers = metrics.members(.knownPeers, "Remote")
                 guard metrics.isOurs || !peers.isEmpty else { return }
                 facts.members = Set(peers + [own]).sorted().map { id in .init(listed: .with { ($0.id, $0.name) = (id, GoText.hex(id)) }) }
             }
@@ -178,19 +200,19 @@ final class Examination {
             for ask in [scrape, askStatus, read] { routines.append(Routine(pause) { ask(address, $0) }) }
         }
         routines.append(Routine(pause, causeSyncs))
-        var bar = ProgressBar("observing")
+        var bar = options.showsProgress ? ProgressBar("observing") : nil
         var lookAt = began + least
         let end = lookAt + patience
         wait(until: end) {
-            bar.update(Int((Clock.now - began).milliseconds), of: Int((lookAt - began).milliseconds)) { Diagnosis.time(Double($0) / 1000) }
-            checkPeerPorts()
+            bar?.update(Int((Clock.now - began).milliseconds), of: Int((lookAt - began).milliseconds)) { Diagnosis.time(Double($0) / 1000) }
+            if options.visitsPeerPorts { checkPeerPorts() }
             guard mistake == nil, Clock.now >= lookAt else { return mistake != nil }
             lookAt = min(end, Clock.now + pause)
             facts.seconds = (Clock.now - began).seconds
             collect()
             return listeners.isDone && !isInDoubt(facts)
         }
-        bar.interrupt()
+        bar?.interrupt()
         facts.seconds = (Clock.now - began).seconds
         (routines, isObserving) = ([], false)
     }
@@ -324,7 +346,7 @@ final class Examination {
     /// Nil if the call has only had no answer, or found no leader.
     private func refusal(_ status: GRPCStatus) -> String? {
         let error = ClientError(status: status)
-        if error.isRefusedLogin { mistake = error.exit }
+        if error.message.contains("authentication failed") { mistake = ExitError(ExitError.Status.badConnection, error.description) }
         if error.message.hasSuffix("user name is empty") { return "the cluster has authentication enabled, so give --user" }
         if error.message.hasSuffix("permission denied") { return "permission denied: that needs the role root" }
         return status.isPassing || status.code == GRPCCode.cancelled || error.message.hasPrefix("context ") ? nil : error.description

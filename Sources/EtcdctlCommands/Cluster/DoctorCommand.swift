@@ -1,5 +1,8 @@
 import CommandLine
+import Doctor
 import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
 import EtcdWire
 
 /// `etcdctl doctor`: its flags, its exit status and its report.
@@ -31,25 +34,37 @@ enum DoctorCommand {
         let (limits, ignored) = (try limits(context.invocation), try ignored(context.text("ignore")))
         let time = context.invocation.duration("observe")
         guard time >= .milliseconds(500), time <= .seconds(3600) else { throw .arguments("--observe is \(time.text); give between 500ms and 1h") }
-        let examination = try Examination(context)
+        let examination = try examination(context)
         guard context.output.format == .simple || context.output.format == .table || context.output.format == .json else {
             throw context.output.unsupported
         }
-        let facts = try examination.run(for: time) { Diagnosis($0, limits: limits).wantsMoreTime }
-        var diagnosis = Diagnosis(facts, limits: limits)
-        diagnosis.findings.removeAll { ignored.contains($0.name) }
-        let failure = "no endpoint lists the members: " + (facts.listFailure ?? "")
-        if facts.members.isEmpty {
-            // An expired certificate is the one cause that can be seen without an answer.
-            guard diagnosis.findings.contains(where: { $0.name == .certificateExpired }) else {
-                throw ExitError(ExitError.Status.badConnection, DoctorReport.printable(failure))
-            }
-            for check in OmittedChecks.Check.allCases where check != .certificates { diagnosis.omit(check, for: nil, failure) }
-        }
-        let report = DoctorReport(diagnosis: diagnosis)
-        try context.output.print(simple: { report.text }, fields: { "" }, table: { report.table }, json: { report.json })
+        let diagnosis = try examination.diagnose(for: time, limits: limits, ignoring: ignored)
+        let report = DoctorReport(diagnosis)
+        try context.output.print(simple: { report.text }, fields: { "" }, table: { report.table }, json: { json(report) })
         try StandardStreams.checkOutput()
-        if !diagnosis.findings.isEmpty { throw .status(ExitError.Status.error) }
+        if diagnosis.hasFindings { throw .status(ExitError.Status.error) }
+    }
+
+    private static func examination(_ context: CommandContext) throws(ExitError) -> Examination {
+        let client = try context.client()
+        // The report names each failure once.
+        if !context.bool("debug") { client.channel.onAttemptFailed = nil }
+        var dialer: Dialer
+        do throws(ClientError) { dialer = try client.configuration.security.makeDialer(application: nil) } catch {
+            throw .arguments(error.description)
+        }
+        if !context.text("discovery-srv").isEmpty, !context.bool("insecure-discovery") { dialer = dialer.expecting(context.text("discovery-srv")) }
+        var options = Examination.Options(patience: context.invocation.duration("command-timeout"), dialer: dialer)
+        options.showsProgress = true
+        return Examination(client, options)
+    }
+
+    private static func json(_ report: DoctorReport) -> [UInt8] {
+        Output.json { json in
+            json.open()
+            report.writeFields(&json)
+            json.close()
+        }
     }
 
     private static func limits(_ flags: Invocation) throws(ExitError) -> Diagnosis.Limits {
@@ -57,11 +72,12 @@ enum DoctorCommand {
             guard value > 0 else { throw .arguments("--\(name) is \(flags.printed(name)); it must be above 0. To leave out a finding, use --ignore") }
             return value
         }
-        return Diagnosis.Limits(
-            syncSeconds: try positive("slow-disk", flags.seconds("slow-disk")),
-            roundTripSeconds: try positive("slow-link", flags.seconds("slow-link")),
-            certificateSeconds: try positive("certificate-days", Double(flags.int("certificate-days"))) * 86_400,
-            watchers: try positive("max-watchers", Double(flags.int("max-watchers"))))
+        var limits = Diagnosis.Limits()
+        limits.syncSeconds = try positive("slow-disk", flags.seconds("slow-disk"))
+        limits.roundTripSeconds = try positive("slow-link", flags.seconds("slow-link"))
+        limits.certificateSeconds = try positive("certificate-days", Double(flags.int("certificate-days"))) * 86_400
+        limits.watchers = try positive("max-watchers", Double(flags.int("max-watchers")))
+        return limits
     }
 
     private static func ignored(_ list: String) throws(ExitError) -> [Finding.Name] {

@@ -1,7 +1,7 @@
 /// One fault that `etcdctl doctor` has found, with its cure.
-struct Finding {
+package struct Finding {
     /// The names are stable: scripts and `--ignore` use them.
-    enum Name: String, CaseIterable {
+    package enum Name: String, CaseIterable {
         case noQuorum = "no-quorum"
         case noTolerance = "no-tolerance"
         case memberDown = "member-down"

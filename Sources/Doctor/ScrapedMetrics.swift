@@ -1,7 +1,9 @@
-/// The few series of a /metrics page that `etcdctl doctor` uses. Lines that cannot be read are left out.
-struct ScrapedMetrics {
+import EtcdWire
+
+/// The few series of a /metrics page that `etcdctl doctor` and the console use. Lines that cannot be read are left out.
+package struct ScrapedMetrics {
     /// All but those of `etcd_swift_` are the official etcd's too (metrics.tsv).
-    enum Name: String {
+    package enum Name: String {
         case id = "etcd_server_id"
         case version = "etcd_server_version"
         case hasLeader = "etcd_server_has_leader"
@@ -18,6 +20,10 @@ struct ScrapedMetrics {
         case compactRevision = "etcd_debugging_mvcc_compact_revision"
         case lastCompaction = "etcd_debugging_mvcc_db_compaction_last"
         case keys = "etcd_debugging_mvcc_keys_total"
+        case ranges = "etcd_mvcc_range_total"
+        case puts = "etcd_mvcc_put_total"
+        case deletes = "etcd_mvcc_delete_total"
+        case authRevision = "etcd_debugging_auth_revision"
         case watchers = "etcd_debugging_mvcc_watcher_total"
         case slowWatchers = "etcd_debugging_mvcc_slow_watcher_total"
         case syncSeconds = "etcd_disk_wal_fsync_duration_seconds_sum"
@@ -54,7 +60,7 @@ struct ScrapedMetrics {
 
     init() {}
 
-    init(page: [UInt8]) {
+    package init(page: [UInt8]) {
         var (start, position) = (0, 0)
         while position <= page.count {
             if position == page.count || page[position] == UInt8(ascii: "\n") {
@@ -68,6 +74,8 @@ struct ScrapedMetrics {
     private mutating func add(_ page: [UInt8], _ start: Int, _ end: Int) {
         var nameEnd = start
         while nameEnd < end, page[nameEnd] != UInt8(ascii: "{"), page[nameEnd] != UInt8(ascii: " ") { nameEnd += 1 }
+        // Most lines are buckets of histograms, which are never needed.
+        guard !page[start..<nameEnd].reversed().starts(with: "_bucket".utf8.reversed()) else { return }
         guard nameEnd < end, let name = Name(rawValue: String(decoding: page[start..<nameEnd], as: UTF8.self)) else { return }
         let rest = page[nameEnd..<end]
         let brace = rest.lastIndex(of: UInt8(ascii: "}"))
@@ -76,17 +84,41 @@ struct ScrapedMetrics {
         series[name, default: []].append(Series(labels: brace.map { String(decoding: rest[(nameEnd + 1)..<$0], as: UTF8.self) } ?? "", value: value))
     }
 
-    subscript(name: Name) -> Double? { series[name]?.first?.value }
+    package subscript(name: Name) -> Double? { series[name]?.first?.value }
 
     /// The series whose `label` names a member.
-    subscript(name: Name, label: String, member: UInt64) -> Double? { series[name]?.first { $0.label(label) == String(member, radix: 16) }?.value }
+    package subscript(name: Name, label: String, member: UInt64) -> Double? { series[name]?.first { $0.label(label) == String(member, radix: 16) }?.value }
 
     /// The values of `label` in the series that are not 0.
-    func labels(_ name: Name, _ label: String) -> [String] { series[name, default: []].filter { $0.value != 0 }.compactMap { $0.label(label) } }
+    package func labels(_ name: Name, _ label: String) -> [String] { series[name, default: []].filter { $0.value != 0 }.compactMap { $0.label(label) } }
 
     /// It is the page of one of our members, and not of the official etcd.
-    var isOurs: Bool { self[.diskStalled] != nil }
+    package var isOurs: Bool { self[.diskStalled] != nil }
 
     /// Whose page this is; nil for that of a proxy.
-    var memberID: UInt64? { labels(.id, "server_id").first.flatMap { UInt64($0, radix: 16) } }
+    package var memberID: UInt64? { labels(.id, "server_id").first.flatMap { UInt64($0, radix: 16) } }
+
+    /// The members that the page's `label` names in the series that are not 0.
+    package func members(_ name: Name, _ label: String) -> [UInt64] { labels(name, label).compactMap { UInt64($0, radix: 16) } }
+
+    /// Those that are raised.
+    package var alarms: [(member: UInt64, kind: String)] {
+        series[.alarms, default: []].filter { $0.value != 0 }.map {
+            ($0.label("server_id").flatMap { UInt64($0, radix: 16) } ?? 0, $0.label("alarm_type") ?? "UNKNOWN")
+        }
+    }
+
+    /// What the member `id`, whose page this is, would answer to a Status call.
+    package func status(of id: UInt64) -> Etcdserverpb.StatusResponse {
+        func number(_ name: Name) -> Int64 { Int64(max(0, self[name] ?? 0)) }
+        var status = Etcdserverpb.StatusResponse()
+        status.header = .with { $0.revision = number(.revision) }
+        status.version = labels(.version, "server_version").first ?? ""
+        // The metrics do not say which other member leads.
+        status.leader = number(.isLeader) == 1 ? id : number(.hasLeader) == 1 ? .max : 0
+        (status.raftIndex, status.raftAppliedIndex) = (UInt64(number(.committed)), UInt64(number(.applied)))
+        (status.dbSize, status.dbSizeInUse) = (number(.size), number(.sizeInUse))
+        status.errors = labels(.alarms, "alarm_type").map { "alarm:" + $0 }
+        return status
+    }
 }

@@ -68,8 +68,8 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (
         6, "Console",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Kubernetes", "Gateway", "Service", "CConsoleFiles", "CEtcdOpenSSL",
-            "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore", "Gateway", "Service", "Doctor",
+            "CConsoleFiles", "CEtcdOpenSSL", "CEtcdSystem",
         ]
     ),
     (
@@ -77,7 +77,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
             "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "Console",
-            "CEtcdSystem",
+            "EtcdClientCore", "CEtcdSystem",
         ]
     ),
     (

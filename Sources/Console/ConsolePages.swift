@@ -37,7 +37,10 @@ package final class ConsolePages: HTTPService, TurnHandler {
         case .decode: decode(stream, request.body)
         case .keysV2(let target): passV2(stream, request, target)
         case .cluster, .doctor, .leader, .top, .watches:
-            send(stream, Failure.answer(GRPCCode.unimplemented, "this console does not know a cluster"))
+            guard let cluster = settings.cluster else {
+                return send(stream, Failure.answer(GRPCCode.unimplemented, "this console does not know a cluster"))
+            }
+            cluster.ask(route, request, later(stream))
         case .call, .unknown: send(stream, ConsoleGate.unknown)
         }
     }

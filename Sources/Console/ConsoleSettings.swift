@@ -23,6 +23,8 @@ package struct ConsoleSettings: Sendable {
     package var hostNames: [String] = []
     /// For a server that calls with credentials of its own. Its API then needs a session, and its host must be a loopback address.
     package var sessions: ConsoleSessions?
+    /// Nil: there is no cluster behind this console.
+    package var cluster: ClusterDesk?
 
     package init(servedBy: Server, name: String, isReadOnly: Bool) {
         self.servedBy = servedBy

@@ -87,10 +87,14 @@ package struct ScrapedMetrics {
     package subscript(name: Name) -> Double? { series[name]?.first?.value }
 
     /// The series whose `label` names a member.
-    package subscript(name: Name, label: String, member: UInt64) -> Double? { series[name]?.first { $0.label(label) == String(member, radix: 16) }?.value }
+    package subscript(name: Name, label: String, member: UInt64) -> Double? {
+        series[name]?.first { $0.label(label) == String(member, radix: 16) }?.value
+    }
 
     /// The values of `label` in the series that are not 0.
-    package func labels(_ name: Name, _ label: String) -> [String] { series[name, default: []].filter { $0.value != 0 }.compactMap { $0.label(label) } }
+    package func labels(_ name: Name, _ label: String) -> [String] {
+        series[name, default: []].filter { $0.value != 0 }.compactMap { $0.label(label) }
+    }
 
     /// It is the page of one of our members, and not of the official etcd.
     package var isOurs: Bool { self[.diskStalled] != nil }

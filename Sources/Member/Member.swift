@@ -56,6 +56,7 @@ package final class Member {
     var isReady = false
     var signs: SignsOfLife?
     private var memoryReturn: MemoryReturn?
+    private var ownConsole: MemberConsole?
 
     package typealias SettingsSource = () throws(UsageError) -> EtcdConfiguration
 
@@ -102,7 +103,9 @@ package final class Member {
         security.register(in: metrics.registry)
         if let settings = flags.tracing { try startTracing(settings) }
         let status = SharedStatus()
-        let console = ConsoleSettings(member: flags)
+        var console = ConsoleSettings(member: flags)
+        if console != nil { ownConsole = MemberConsole(flags, listeners, httpListeners, found.clusterID, status, metrics, on: loop) }
+        console?.cluster = ownConsole?.desk
         clients = try makeClientLoops(clientThreads, connections, status, found.clusterID, console)
         // A process that may use one processor would take the time for polling from its own work.
         if processors > 1 { for own in clients.map(\.loop) + [peerLoop] { own.pollTime = flags.busyPollTime } }

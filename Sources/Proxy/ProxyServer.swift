@@ -65,7 +65,7 @@ struct ProxyServer {
             let delegate = LoggingDelegate(loop, logger)
             let ordinary = ProxyGate(settings.gateway)
             let gate: any RequestGate = settings.console.map { ConsoleGate($0, gateway: ordinary.gateway, next: ordinary) } ?? ordinary
-            let console = settings.console.map { ConsolePages($0, loop: loop, next: pages) }
+            let console = consoleSettings(channel.configuration, dialer).map { ConsolePages($0, loop: loop, next: pages) }
             let server = HTTPServer(loop: loop, limits: limits, group: group, grpc: relay, http: console ?? pages, gate: gate, delegate: delegate)
             console?.server = server
             relay.server = server
@@ -98,6 +98,15 @@ struct ProxyServer {
             channel.close()
             return 0
         } catch { throw StartError("\(error)") }
+    }
+
+    private func consoleSettings(_ members: ClientConfiguration, _ httpDialer: Dialer) -> ConsoleSettings? {
+        guard var console = settings.console else { return nil }
+        var cluster = ClusterDesk.Settings(members, httpDialer: httpDialer)
+        if settings.listenURLs.contains(where: \.isTLS) { cluster.requiresTLS = true }
+        cluster.namespace = Array(settings.relay.namespace.utf8)
+        console.cluster = ClusterDesk(cluster)
+        return console
     }
 
     private func limits() throws(StartError) -> (clients: HTTPLimits, scrapers: HTTPLimits, connectionsToMembers: Int) {

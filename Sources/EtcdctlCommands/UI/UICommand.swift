@@ -81,6 +81,9 @@ enum UICommand {
         settings.user = try user(of: client, hasLeader: try reach(client, name))
         var dialer = try attempt { () throws(ClientError) in try client.configuration.security.makeDialer(application: nil) }
         if !context.text("discovery-srv").isEmpty, !context.bool("insecure-discovery") { dialer = dialer.expecting(context.text("discovery-srv")) }
+        var cluster = ClusterDesk.Settings(client.configuration, httpDialer: dialer)
+        cluster.hasOwnUser = true
+        settings.cluster = ClusterDesk(cluster)
         let (calls, keysV2) = (ClusterCalls(client, ownName: client.userName), ClusterKeysV2(client, dialer: dialer))
         defer { calls.close() }
         (settings.hasV2, settings.bodyLimitV2) = (keysV2.isServed(), KeysRequest.bodyLimit)

@@ -1,0 +1,99 @@
+import Doctor
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import Synchronization
+
+/// The figures of the last ten minutes, for the plots. It holds only what `/metrics` tells anyone. Any thread.
+package final class ClusterHistory: Sendable {
+    /// Of one member at one moment. The first four count from its start.
+    package struct Counters: Sendable {
+        package var reads = 0.0
+        package var writes = 0.0
+        package var syncs = 0.0
+        package var syncSeconds = 0.0
+        package var databaseBytes = 0.0
+        package var watchers = 0.0
+        package var lag = 0.0
+        var at = Clock.now
+
+        package init() {}
+    }
+
+    private struct Sample {
+        /// Milliseconds since 1970.
+        let at: Int64
+        let members: [(id: UInt64, before: Counters, after: Counters)]
+    }
+
+    private struct State {
+        var samples: [Sample] = []
+        /// At the end of the last sample, and since then.
+        var earlier: [UInt64: Counters] = [:]
+        var latest: [UInt64: Counters] = [:]
+    }
+
+    package static let interval = Interval.seconds(5)
+    static let span = Interval.seconds(600)
+
+    private let state = Mutex(State())
+
+    /// A sample has the last counters that were noted for it, and the highest lag.
+    package func note(_ counters: Counters, of member: UInt64) {
+        state.withLock { state in
+            if let known = state.latest[member] ?? state.earlier[member], known.at >= counters.at { return }
+            var counters = counters
+            counters.lag = max(counters.lag, state.latest[member]?.lag ?? 0)
+            state.latest[member] = counters
+        }
+    }
+
+    /// To be called once in each `interval`. A sample never changes afterwards, so a page needs each only once.
+    package func endSample() {
+        state.withLock { state in
+            let members = state.latest.compactMap { id, after in state.earlier[id].map { (id: id, before: $0, after: after) } }
+            (state.earlier, state.latest) = (state.latest, [:])
+            let now = Clock.wallMilliseconds
+            // The clock may have been set back.
+            state.samples.removeAll { $0.at >= now || $0.at < now - Self.span.milliseconds }
+            if !members.isEmpty { state.samples.append(Sample(at: now, members: members)) }
+        }
+    }
+
+    func write(since: Int64, _ json: inout JSONWriter) {
+        let since = max(since, Clock.wallMilliseconds - Self.span.milliseconds)
+        json.list("history", state.withLock { $0.samples.filter { $0.at > since } }) { sample, json in
+            json.field("at", count: Int(sample.at))
+            json.name("members")
+            json.open()
+            for (id, before, after) in sample.members {
+                // A restart begins the counts anew.
+                func rate(_ added: Double) -> Double? { added < 0 ? nil : (added / (after.at - before.at).seconds * 100).rounded() / 100 }
+                let syncs = after.syncs - before.syncs
+                json.name(String(id))
+                json.open()
+                json.field("reads", number: rate(after.reads - before.reads))
+                json.field("writes", number: rate(after.writes - before.writes))
+                json.field("sync_seconds", number: syncs > 0 ? max(0, after.syncSeconds - before.syncSeconds) / syncs : nil)
+                json.field("db_size", number: after.databaseBytes)
+                json.field("lag", number: after.lag)
+                json.field("watchers", number: after.watchers)
+                json.close()
+            }
+            json.close()
+        }
+    }
+}
+
+extension ClusterHistory.Counters {
+    init(_ metrics: ScrapedMetrics, lag: UInt64, at: Instant) {
+        self.init()
+        func value(_ name: ScrapedMetrics.Name) -> Double { metrics[name] ?? 0 }
+        (reads, writes, syncs, syncSeconds) = (value(.ranges), value(.puts) + value(.deletes), value(.syncs), value(.syncSeconds))
+        (databaseBytes, watchers, self.lag, self.at) = (value(.size), value(.watchers), Double(lag), at)
+    }
+}
+
+extension Clock {
+    static var wallMilliseconds: Int64 { wallNanoseconds / 1_000_000 }
+}

@@ -1,0 +1,62 @@
+import CommandLine
+import Doctor
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+import Gateway
+
+/// Runs one examination at a time, on a thread of its own. Only root gets here, so all callers may share its report.
+extension ClusterObserver {
+    struct DoctorState {
+        /// Not empty while an examination runs.
+        fileprivate var waiting: [ClusterDesk.Done] = []
+        fileprivate var last: (report: PlainAnswer, until: Instant)?
+    }
+
+    /// As `etcdctl doctor` without flags.
+    private static let observation = Interval.seconds(5)
+    private static let reportLifetime = Interval.seconds(300)
+
+    func diagnose(as caller: Caller, isFresh: Bool, _ done: @escaping ClusterDesk.Done) {
+        if !isFresh, let last = doctor.last, Clock.now < last.until { return done(last.report) }
+        doctor.waiting.append(done)
+        guard doctor.waiting.count == 1 else { return }
+        var client = settings.client
+        // A learner does not list the members, and the configured endpoints may be down.
+        let known = listed.members.compactMap { route(to: $0.id)?.endpoint }
+        client.endpoints += known.filter { settings.objection(to: $0) == nil && !settings.client.endpoints.contains($0) }
+        let isOwn = isOwnUser(caller)
+        if !isOwn { (client.user, client.password, client.token) = ("", "", caller.token.isEmpty ? nil : caller.token) }
+        let work: @Sendable () -> Void = { [client, settings, inbox] in
+            inbox.post(.diagnosed(ClusterObserver.examine(client, isOwnUser: isOwn, settings)))
+        }
+        do throws(SystemError) { try Thread.start(name: "doctor", work).detach() } catch {
+            diagnosed(Failure.answer(GRPCCode.resourceExhausted, error.description))
+        }
+    }
+
+    func diagnosed(_ report: PlainAnswer) {
+        doctor.last = report.status == 200 ? (report, Clock.now + Self.reportLifetime) : nil
+        for done in exchange(&doctor.waiting, with: []) { done(report) }
+    }
+
+    private static func examine(_ configuration: ClientConfiguration, isOwnUser: Bool, _ settings: ClusterDesk.Settings) -> PlainAnswer {
+        let client: EtcdClient
+        do throws(ClientError) { client = try EtcdClient(configuration) } catch { return Failure.answer(error.code, error.message) }
+        if !isOwnUser { client.metadata = [gatewayField.name: gatewayField.value] }
+        var options = Examination.Options(patience: observation, dialer: settings.httpDialer)
+        options.visitsPeerPorts = false
+        options.objection = settings.objection
+        let examination = Examination(client, options)
+        defer { examination.close() }
+        do throws(ExitError) {
+            let report = DoctorReport(try examination.diagnose(for: observation, limits: .init()))
+            return JSONWriter.answer { json in
+                report.writeFields(&json)
+                json.field("at", count: Int(Clock.wallMilliseconds))
+            }
+        } catch { return Failure.answer(GRPCCode.unavailable, error.message) }
+    }
+}

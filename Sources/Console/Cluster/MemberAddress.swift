@@ -1,0 +1,84 @@
+import Doctor
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+
+/// A configured endpoint or an advertised client URL, and its latest answers. Any member may answer there. The observer's thread.
+final class MemberAddress {
+    /// A request that is made again and again, but not twice at a time.
+    final class Poll {
+        private(set) var isRunning = false
+        /// The last one has timed out, so nobody waits for the next.
+        private(set) var isLate = false
+        /// Until then, answers to the page wait for it.
+        private(set) var awaitedUntil = Instant.never
+
+        private static let wait = Interval.milliseconds(800)
+
+        /// False if it runs already.
+        func begin() -> Bool {
+            guard !isRunning else { return false }
+            isRunning = true
+            if !isLate { awaitedUntil = Clock.now + Self.wait }
+            return true
+        }
+
+        func end(isLate: Bool) { (isRunning, self.isLate, awaitedUntil) = (false, isLate, .never) }
+    }
+
+    let endpoint: Endpoint
+    /// Where its HTTP pages are; nil for a unix socket.
+    let pages: TransportURL?
+    let channel: Channel
+    let (metricsPoll, readPoll, statusPoll) = (Poll(), Poll(), Poll())
+    var wasPolled = false
+    var reading: MemberReading?
+    /// Why there is no reading.
+    var failure = "no answer yet"
+    /// Something answers, but not with metrics: a member may serve only gRPC here.
+    var lacksMetrics = false
+    var statusDueAt = Instant.never
+    /// Whether the last linearizable read has succeeded; nil: none could be made.
+    var isConfirmed: Bool?
+
+    init(_ endpoint: Endpoint, pages: Endpoint, _ settings: ClusterDesk.Settings, _ main: Channel) {
+        self.endpoint = endpoint
+        if case .tcp = pages.place {
+            self.pages = try? TransportURL((settings.usesTLS(pages) ? "https://" : "http://") + pages.authority)
+        } else {
+            self.pages = nil
+        }
+        var configuration = main.configuration
+        configuration.endpoints = [endpoint]
+        channel = Channel(main.loop, configuration, login: main.login)
+    }
+
+    func forget() { (reading, isConfirmed, wasPolled) = (nil, nil, false) }
+}
+
+/// One attempt of a unary call with metadata of its own. `UnaryCall` takes the token from its channel, which all callers share here.
+final class SingleCall: GRPCClientCallHandler {
+    private let done: (Result<Bytes, GRPCStatus>) -> Void
+    private var response = Bytes()
+
+    static func start(
+        _ head: GRPCRequestHead, _ request: Bytes, on channel: Channel, deadline: Instant, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
+    ) {
+        let call = GRPCClientCall(head, deadline: deadline, SingleCall(done))
+        _ = call.send(request)
+        call.closeSend()
+        channel.start(call)
+    }
+
+    private init(_ done: @escaping (Result<Bytes, GRPCStatus>) -> Void) { self.done = done }
+
+    func received(_ message: Bytes, on call: GRPCClientCall) { response = message }
+    func ended(_ status: GRPCStatus, on call: GRPCClientCall) { done(status.isOK ? .success(response) : .failure(status)) }
+}
+
+extension Instant {
+    /// Before all other instants, for what has not happened yet.
+    static var never: Instant { Instant(nanoseconds: .min) }
+}

@@ -137,7 +137,7 @@ def test_the_entrance_leads_to_the_page_by_a_relative_address(console):
 def test_a_file_that_the_browser_has_is_not_sent_again(console):
     tag = ask(console, "GET", "/ui/").headers["ETag"]
     again = ask(console, "GET", "/ui/", headers={"If-None-Match": f'"other", {tag}'})
-    assert (again.status, again.headers["ETag"], again.body) == (304, tag, b"")
+    assert (again.status, again.headers["ETag"], again.headers["Content-Length"], again.body) == (304, tag, None, b"")
     assert ask(console, "GET", "/ui/app.js", headers={"If-None-Match": tag}).status == 200
 
 

@@ -92,6 +92,9 @@ def all_four_agree(engine, shell, compose):
     assert len(statuses) == 4 and len({(one["Status"]["header"]["cluster_id"], one["Status"]["header"]["revision"]) for one in statuses}) == 1
     published = re.findall(r"(\S+)->2379", engine.docker("ps", "--format", "{{.Ports}}"))
     assert sorted(published) == [f"127.0.0.1:{port}" for port in (12379, 22379, 2379, 32379, 42379)]
+    if scheme == "http":
+        for port in (2379, 12379):
+            assert "<!doctype html>" in engine.do("curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{port}/ui/").lower()
     return True
 
 

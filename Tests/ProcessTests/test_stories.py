@@ -11,6 +11,7 @@ import pytest
 
 import story
 from etcdtest import paths
+from etcdtest.pair import http
 from etcdtest.server import free_port
 from etcdtest.topology import choose, settings
 from etcdtest.waiting import until
@@ -76,6 +77,8 @@ def test_the_three_stories(cluster, tmp_path):
     up = cluster.verb("up")
     assert "without Docker" in up.stdout
     assert up.stdout.count("| started |") == 3, up.stdout
+    assert f"The console is at {cluster.url}/ui\n" in up.stdout
+    assert [http(f"{url}/ui/")[0] for url in (cluster.url, cluster.endpoint(0))] == [200, 200]
     story.run(cluster, tmp_path)
 
 

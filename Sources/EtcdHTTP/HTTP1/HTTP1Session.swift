@@ -314,7 +314,7 @@ final class HTTP1Session {
         if let lines = shared?.lines { control.append(lines.span) }
         for (name, value) in headers { append(name, value) }
         append("Date", server.date.text)
-        if let length, status != 204 { append("Content-Length", String(length)) }
+        if let length, status != 204, status != 304 { append("Content-Length", String(length)) }
         if isChunkedResponse { control.append("Transfer-Encoding: chunked\r\n") }
         if !request.keepAlive {
             control.append("Connection: close\r\n")

@@ -373,7 +373,7 @@ extension HTTPServer {
             let sendsBody = !isHEAD && !body.isEmpty
             stream.head.isGRPC = false
             if sendsBody { enqueue(stream, connection, Outgoing(head: body, shared: nil, prefixed: false)) }
-            let length = status == 204 ? nil : body.count
+            let length = status == 204 || status == 304 ? nil : body.count
             session.sendPlainHead(stream, status: status, headers: headers, shared: shared, length: length)
         case .http1(let session):
             session.beginResponse(stream, status: status, headers: headers, shared: shared, length: body.count)

@@ -82,9 +82,11 @@ async function confirmChange(context, member, change, { title, body, action, isD
   const foresee = () => tolerance(context.cluster, context.cluster.members.find(({ id }) => id === member.id), change);
   const [before, after] = [tolerance(context.cluster), foresee()];
   const isRisky = change !== 0 && after.mayFail < 1;
+  const unknown = context.cluster.unknown_voters > 0 && h("p.muted", "Voters whose health is unknown are counted as down.");
+  const effect = change === 0 ? h("p.muted", "It does not vote, so the quorum stays as it is.") : [comparison(before, after), unknown, warning(after)];
   const isDone = await dialog({
     title,
-    body: [body, change === 0 ? h("p.muted", "It does not vote, so the quorum stays as it is.") : [comparison(before, after), warning(after)]],
+    body: [body, effect],
     action,
     isDangerous: isDangerous || isRisky,
     mustType: isRisky ? action.toLowerCase() : undefined,

@@ -36,6 +36,7 @@ import { hexID } from "../../lib/format.js";
  * @property {boolean} has_quorum
  * @property {number} voters
  * @property {number} healthy_voters
+ * @property {number} unknown_voters those that the console's server cannot reach, although the cluster may
  * @property {number} quorum
  * @property {number} may_fail
  * @property {boolean} needs_login then members have no names and URLs

@@ -68,6 +68,10 @@ export function names(list) {
 /** @param {Cluster} cluster @returns {{tone: string, title: string, consequence: string}} */
 function judge(cluster) {
   if (!cluster.has_quorum) return { tone: "bad", title: "No quorum", consequence: "Writes and linearizable reads fail." };
+  if (cluster.unknown_voters > 0) {
+    const title = cluster.may_fail > 0 ? `At least ${plural(cluster.may_fail, "member")} may fail` : "It is not known whether a member may fail";
+    return { tone: "warn", title, consequence: `The health of ${count(cluster.unknown_voters)} cannot be seen from here.` };
+  }
   if (cluster.may_fail < 1) return { tone: "warn", title: "No member may fail", consequence: "The next failure stops all writes." };
   return { tone: cluster.healthy_voters < cluster.voters ? "warn" : "good", title: `${plural(cluster.may_fail, "member")} may fail`, consequence: "" };
 }

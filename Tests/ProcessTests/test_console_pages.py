@@ -1,0 +1,276 @@
+"""The console in a browser: the cluster page, and what all pages share."""
+
+import hashlib
+import json
+import re
+import shlex
+
+import pytest
+
+from etcdtest import paths, utl
+from etcdtest.browser import browser, chromium, expect  # noqa: F401
+from etcdtest.cluster import Member
+from etcdtest.rpc import Client
+from etcdtest.server import Server
+from etcdtest.waiting import until
+
+# ruff: noqa: F811
+
+UI = ["--enable-ui"]
+PAGES = {"c": "Cluster", "k": "Keys", "s": "Space and load", "l": "Leases and locks", "u": "Users and roles"}
+
+
+def region(page, name):
+    return page.get_by_role("region", name=name, exact=True)
+
+
+def row(page, name):
+    return region(page, "Members").get_by_role("row").filter(has=page.get_by_role("button", name=name, exact=True))
+
+
+def verdict(page):
+    return region(page, "Fault tolerance").get_by_role("heading")
+
+
+def confirm(page, action):
+    """Presses a dialog's button again as long as the cluster says that it is too early, as a user would."""
+    dialog = page.get_by_role("dialog")
+
+    def is_accepted():
+        dialog.get_by_role("button", name=action, exact=True).click()
+        expect(dialog.locator("[aria-busy=true]")).to_have_count(0)
+        refusal = "".join(dialog.get_by_role("alert").all_inner_texts())
+        assert not refusal or "Try again" in refusal, refusal
+        return not refusal
+    until(is_accepted, f"the cluster accepts '{action}'", pause=0.5)
+    expect(dialog).to_have_count(0)
+
+
+def numbers(page, when):
+    """Voters, healthy ones, quorum and those that may fail, as a dialog foretells them."""
+    return page.get_by_role("dialog").get_by_role("row", name=when).get_by_role("cell")
+
+
+@pytest.fixture
+def member(stopped):
+    stopped.flags += UI
+    return stopped.start()
+
+
+def test_a_learner_is_added_started_promoted_made_leader_and_removed_by_clicking(clusters, browser):
+    cluster = clusters("ours", "ours", "ours", flags=UI)
+    first = cluster.members[0]
+    first.put(b"before", b"1")
+    page = browser.open(first.endpoint + "/ui")
+    expect(verdict(page)).to_have_text("1 member may fail")
+    expect(row(page, "m2")).to_contain_text(f"{cluster.members[1].id:x}")
+    expect(row(page, "m2")).to_contain_text(re.compile(r"[\d.]+ m?s.*[\d.]+ m?s.*iB of [\d.]+ GiB"))
+
+    learner = Member(cluster, "ours", "m4")
+    cluster.members.append(learner)
+    page.get_by_role("button", name="Add learner").click()
+    expect(page.get_by_label("Name", exact=True)).to_have_value("m4")
+    page.get_by_label("Peer URL").fill("m4:2380")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("dialog")).to_contain_text('The peer URL "m4:2380" needs a scheme')
+    page.get_by_label("Peer URL").fill(learner.peer_url)
+    confirm(page, "Add learner")
+
+    card = region(page, "Learner m4")
+    expect(card.locator("[aria-current=step]")).to_contain_text("Start")
+    expect(card).to_contain_text("docker compose up --detach etcd3")
+    settings = dict(word.split("=", 1) for word in shlex.split(card.locator("pre").first.inner_text()))
+    assert (settings["ETCD_NAME"], settings["ETCD_INITIAL_ADVERTISE_PEER_URLS"]) == ("m4", learner.peer_url)
+    learner.initial_cluster, learner.state = settings["ETCD_INITIAL_CLUSTER"], settings["ETCD_INITIAL_CLUSTER_STATE"]
+    learner.start()
+    expect(card).to_contain_text("It has caught up.")
+
+    card.get_by_role("button", name="Promote").click()
+    expect(numbers(page, "Afterwards")).to_have_text(["Afterwards", "4", "4", "3", "1"])
+    confirm(page, "Promote")
+    expect(row(page, "m4")).to_contain_text("Follower")
+    assert learner.get(b"before") == b"1"
+
+    page.get_by_role("button", name="Make leader: m4").click()
+    confirm(page, "Make leader")
+    expect(row(page, "m4").get_by_text("Leader", exact=True)).to_be_visible()
+    assert cluster.leader() is learner
+
+    expect(region(page, "Activity").locator("figure").first.locator("path.line[d*=L]")).not_to_have_count(0)
+    page.get_by_role("button", name="Remove m2").click()
+    confirm(page, "Remove")
+    expect(row(page, "m2")).to_have_count(0)
+    assert sorted(one.name for one in first.call("MemberList").members) == ["m1", "m3", "m4"]
+
+
+def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_return(clusters, browser):
+    cluster = clusters("ours", "ours", "ours", flags=UI)
+    leader = cluster.leader()
+    serving, other = cluster.followers()
+    page = browser.open(serving.endpoint + "/ui/")
+    expect(verdict(page)).to_have_text("1 member may fail")
+    expect(region(page, "Doctor")).to_contain_text("Examined at")
+    focused = page.get_by_role("button", name=other.name, exact=True)
+    focused.focus()
+
+    leader.kill()
+    expect(verdict(page)).to_have_text("No member may fail")
+    expect(row(page, leader.name).get_by_role("img", name="unhealthy")).to_be_visible()
+    expect(row(page, cluster.leader().name).get_by_text("Leader", exact=True)).to_be_visible()
+    expect(focused).to_be_focused()
+    expect(region(page, "Doctor")).to_contain_text("The cluster has changed since")
+
+    page.get_by_role("button", name=f"Remove {other.name}").click()
+    expect(numbers(page, "Afterwards")).to_have_text(["Afterwards", "2", "1", "2", "0"])
+    expect(page.get_by_role("dialog")).to_contain_text("This costs the quorum.")
+    expect(page.get_by_role("dialog").get_by_role("button", name="Remove")).to_be_disabled()
+    page.keyboard.press("Escape")
+    page.get_by_role("button", name="Examine again").click()
+    expect(region(page, "Doctor").get_by_role("heading", name=f"no-tolerance {leader.name}")).to_be_visible()
+
+    other.kill()
+    page.reload()
+    expect(verdict(page)).to_have_text("No quorum")
+    expect(region(page, "What to do")).to_contain_text(f"No answer comes from {' and '.join(sorted([leader.name, other.name]))}.")
+    expect(page.get_by_role("button", name="Add learner")).to_have_count(0)
+
+    serving.kill()
+    expect(page.get_by_text(f"No connection to {serving.address}.")).to_be_visible()
+    for member in cluster.members:
+        member.spawn()
+    expect(verdict(page)).to_have_text("1 member may fail")
+    expect(page.get_by_text("No connection to")).to_have_count(0)
+    expect(region(page, "What to do")).to_have_count(0)
+
+
+def test_a_downloaded_snapshot_is_restored_by_the_official_etcdutl(member, client, browser, tmp_path):
+    values = {b"big/%d" % number: hashlib.shake_128(b"%d" % number).digest(1_000_000) for number in range(10)}
+    for key, value in values.items():
+        client.call("Put", key=key, value=value)
+    page = browser.open(member.endpoint + "/ui/")
+    page.get_by_role("button", name="Download snapshot").click()
+    with page.expect_download() as download:
+        page.get_by_role("dialog").get_by_role("button", name="Download").click()
+    download.value.save_as(tmp_path / "snapshot.db")
+    with Server(paths.REFERENCE) as restored:
+        utl.restore(paths.ETCDUTL, tmp_path / "snapshot.db", restored)
+        reader = Client(restored.start().address)
+        assert {key: reader.call("Range", key=key).kvs[0].value for key in values} == values
+        reader.close()
+
+
+@pytest.mark.parametrize("ending", ["", '{"result": {"bl', json.dumps({"error": {"code": 14, "message": "etcdserver: server stopped"}}) + "\n"])
+def test_a_snapshot_that_lacks_its_end_is_not_saved(member, browser, ending):
+    def without_checksum(route):
+        lines = route.fetch().text().splitlines(keepends=True)
+        route.fulfill(body="".join(lines[:-1]) + ending)
+    page = browser.open(member.endpoint + "/ui/")
+    downloads = []
+    page.on("download", lambda download: downloads.append(download))
+    page.route("**/maintenance/snapshot", without_checksum)
+    page.get_by_role("button", name="Download snapshot").click()
+    page.get_by_role("dialog").get_by_role("button", name="Download").click()
+    expect(page.get_by_role("dialog")).to_contain_text("The snapshot is incomplete, and nothing was saved")
+    assert downloads == []
+
+
+def test_a_members_name_is_only_text(browser):
+    with Server(paths.OURS, name="<b>m</b>\u202e'\"<script>alert(1)</script> ", flags=UI) as server:
+        page = browser.open(server.start().endpoint + "/ui/")
+        shown = "<b>m</b>\\u202e'\"<script>alert(1)</script>\\x20"
+        page.get_by_role("button", name=shown, exact=True).click()
+        expect(page.get_by_role("dialog").get_by_role("heading")).to_have_text(shown)
+        expect(page.locator("body b, body script")).to_have_count(0)
+
+
+def test_different_bytes_look_different_and_can_be_typed_and_bookmarked(member, browser):
+    cases = {
+        b"a b": "a b", b" a ": r"\x20a\x20", b"\xff": r"\xff", b"\\xff": r"\\xff", b"\0\n\x7f": r"\x00\n\x7f", "é日本😀".encode(): "é日本😀",
+        "\ufeffa\u200b\u00a0\u2066".encode(): r"\ufeffa\u200b\u00a0\u2066", b"\xc2\x85\x85": r"\u0085\x85", b"\xed\xa0\x80": r"\xed\xa0\x80",
+        b"\xc0\xaf\xe2\x82": r"\xc0\xaf\xe2\x82", "\U000e0041".encode(): r"\U000e0041", b"%41&=#?+": "%41&=#?+",
+    }
+    found = browser.open(member.endpoint + "/ui/").evaluate("""async (cases) => {
+        const { unescapeBytes, visible } = await import("./lib/visible.js");
+        const { href, Params } = await import("./lib/router.js");
+        return cases.map((numbers) => {
+            const key = Uint8Array.from(numbers);
+            const text = visible(key).textContent;
+            return [text, [...unescapeBytes(text)], [...new Params(href("keys", { key }).split("?")[1]).bytes("key")]];
+        });
+    }""", [list(key) for key in cases])
+    assert found == [[text, list(key), list(key)] for key, text in cases.items()]
+
+
+def test_all_pages_are_reached_by_keyboard_and_fit_800_pixels(member, client, browser):
+    long = "w" * 300
+    lease = client.call("LeaseGrant", TTL=3600).ID
+    client.call("Put", key=f"/{long}/{lease:x}".encode(), value=long.encode(), lease=lease)
+    client.call("RoleAdd", name=long)
+    client.call("UserAdd", name=long, options={"no_password": True})
+    client.call("UserGrantRole", user=long, role=long)
+    page = browser.open(member.endpoint + "/ui/", width=800)
+
+    def check_fits(title):
+        expect(page.get_by_role("heading", level=1)).to_have_text(title)
+        expect(page.get_by_role("status", name="Loading")).to_have_count(0)
+        assert page.evaluate("document.documentElement.scrollWidth") <= 800, page.url
+
+    expect(verdict(page)).to_have_text("No member may fail")
+    page.keyboard.press("Tab")
+    expect(page.get_by_role("button", name="Skip to the content")).to_be_focused()
+    for key in ("Enter", "Tab", "Enter"):
+        page.keyboard.press(key)
+    expect(page.get_by_role("dialog", name="Download a snapshot")).to_be_visible()
+    page.keyboard.press("Escape")
+    expect(page.get_by_role("button", name="Download snapshot")).to_be_focused()
+    page.keyboard.press("?")
+    expect(page.get_by_role("dialog", name="Keyboard shortcuts")).to_contain_text("Go to Users and roles")
+    page.keyboard.press("Escape")
+    for key, title in PAGES.items():
+        page.keyboard.type("g" + key)
+        check_fits(title)
+    for address, title in [("access?view=roles", "Users and roles"), ("leases?view=locks", "Leases and locks")]:
+        page.goto(f"{member.endpoint}/ui/#/{address}")
+        expect(page.get_by_role("columnheader", name=re.compile("Permissions" if "roles" in address else "Place"))).to_be_visible()
+        check_fits(title)
+
+
+def test_the_theme_follows_the_system_until_it_is_chosen_and_its_text_has_enough_contrast(member, browser):
+    page = browser.open(member.endpoint + "/ui/", theme="dark")
+    pairs = [(text, surface) for text in ("text", "muted", "accent", "good", "warn", "bad") for surface in ("canvas", "surface", "sunken", "hover")]
+    pairs += [(text, f"{tone}-tint") for tone in ("accent", "good", "warn", "bad") for text in (tone, "text", "muted")]
+
+    def luminance(name):
+        colour = page.evaluate("(name) => { document.head.style.color = `var(--${name})`; return getComputedStyle(document.head).color; }", name)
+        channels = [int(number) / 255 for number in re.findall(r"\d+", colour)]
+        linear = [value / 12.92 if value <= 0.04045 else ((value + 0.055) / 1.055) ** 2.4 for value in channels]
+        return 0.2126 * linear[0] + 0.7152 * linear[1] + 0.0722 * linear[2]
+
+    def check_contrast():
+        """WCAG 2.2, criterion 1.4.3."""
+        of = {name: luminance(name) + 0.05 for name in {name for pair in pairs for name in pair}}
+        assert [(a, b) for a, b in pairs if max(of[a], of[b]) / min(of[a], of[b]) < 4.5] == []
+
+    button = page.get_by_role("button", name="Theme: system")
+    expect(button).to_be_visible()
+    assert luminance("canvas") < 0.1
+    check_contrast()
+    button.click()
+    page.reload()
+    expect(page.get_by_role("button", name="Theme: light")).to_be_visible()
+    assert luminance("canvas") > 0.9
+    check_contrast()
+
+
+def test_a_read_only_console_offers_no_changes(stopped, browser):
+    stopped.flags += [*UI, "--ui-read-only"]
+    client = Client(stopped.start().address)
+    client.call("LeaseGrant", TTL=3600, ID=7)
+    client.call("UserAdd", name="alice", options={"no_password": True})
+    client.close()
+    page = browser.open(stopped.endpoint + "/ui/")
+    expect(page.get_by_text("Read-only", exact=True)).to_be_visible()
+    for title, sign in [("Cluster", "Examining|Examined"), ("Leases and locks", "0000000000000007"), ("Users and roles", "alice")]:
+        page.get_by_role("link", name=title).click()
+        expect(page.get_by_role("main")).to_contain_text(re.compile(sign))
+        expect(page.get_by_role("button", name=re.compile("Add|Remove|Revoke|Delete|Password"))).to_have_count(0)

@@ -2,7 +2,7 @@
 # reference etcd under .build) and says so.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long test-dist test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references library-docs check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long test-dist test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references screenshots library-docs check-generated clean setup
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
@@ -174,6 +174,9 @@ references: ## write the manual's pages of flags and metrics from the built prog
 	@.ci/setup.sh packages venv
 	@.ci/release.sh etcd-suite
 	$(PYTHON) Tests/Support/references.py
+
+screenshots: release ## take the screenshots of the console in docs/images again (three minutes)
+	$(PYTHON) Tests/Support/screenshots.py
 
 library-docs: ## make the DocC pages of the Swift library in .build/library-docs
 	@.ci/setup.sh packages

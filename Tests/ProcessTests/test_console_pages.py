@@ -13,6 +13,7 @@ from etcdtest.cluster import Member
 from etcdtest.rpc import Client
 from etcdtest.server import Server
 from etcdtest.waiting import until
+from test_console_ctl import Console
 
 # ruff: noqa: F811
 
@@ -159,25 +160,29 @@ def test_a_downloaded_snapshot_is_restored_by_the_official_etcdutl(member, clien
         reader.close()
 
 
-@pytest.mark.parametrize("ending", ["", '{"result": {"bl', json.dumps({"error": {"code": 14, "message": "etcdserver: server stopped"}}) + "\n"])
-def test_a_snapshot_that_lacks_its_end_is_not_saved(member, browser, ending):
-    def without_checksum(route):
-        lines = route.fetch().text().splitlines(keepends=True)
-        route.fulfill(body="".join(lines[:-1]) + ending)
+def test_a_snapshot_that_lacks_its_end_is_not_saved(member, browser):
+    endings = {
+        "it ended after": "",
+        "the connection broke": '{"result": {"bl',
+        "server stopped": json.dumps({"error": {"code": 14, "message": "etcdserver: server stopped"}}) + "\n",
+    }
     page = browser.open(member.endpoint + "/ui/")
     downloads = []
     page.on("download", lambda download: downloads.append(download))
-    page.route("**/maintenance/snapshot", without_checksum)
     page.get_by_role("button", name="Download snapshot").click()
-    page.get_by_role("dialog").get_by_role("button", name="Download").click()
-    expect(page.get_by_role("dialog")).to_contain_text("The snapshot is incomplete, and nothing was saved")
+    for reason, ending in endings.items():
+        def without_checksum(route, _, ending=ending):
+            route.fulfill(body="".join(route.fetch().text().splitlines(keepends=True)[:-1]) + ending)
+        page.route("**/maintenance/snapshot", without_checksum, times=1)
+        page.get_by_role("dialog").get_by_role("button", name="Download").click()
+        expect(page.get_by_role("dialog")).to_contain_text(f"The snapshot is incomplete, and nothing was saved: {reason}")
     assert downloads == []
 
 
 def test_a_members_name_is_only_text(browser):
-    with Server(paths.OURS, name="<b>m</b>\u202e'\"<script>alert(1)</script> ", flags=UI) as server:
+    with Server(paths.OURS, name="<b>m</b>\u202e'\"<script>alert(1)</script>", flags=UI) as server:
         page = browser.open(server.start().endpoint + "/ui/")
-        shown = "<b>m</b>\\u202e'\"<script>alert(1)</script>\\x20"
+        shown = "<b>m</b>\\u202e'\"<script>alert(1)</script>"
         page.get_by_role("button", name=shown, exact=True).click()
         expect(page.get_by_role("dialog").get_by_role("heading")).to_have_text(shown)
         expect(page.locator("body b, body script")).to_have_count(0)
@@ -274,3 +279,35 @@ def test_a_read_only_console_offers_no_changes(stopped, browser):
         page.get_by_role("link", name=title).click()
         expect(page.get_by_role("main")).to_contain_text(re.compile(sign))
         expect(page.get_by_role("button", name=re.compile("Add|Remove|Revoke|Delete|Password"))).to_have_count(0)
+
+
+def test_an_address_of_etcdctl_opens_a_cluster_of_the_official_etcd_once(browser):
+    with Server(paths.REFERENCE) as server, Console("--endpoints", server.start().endpoint) as console:
+        used = console.addresses()[0]
+        page = browser.open(used)
+        expect(verdict(page)).to_have_text("No member may fail")
+        expect(row(page, "default")).to_contain_text("3.5.16")
+        assert "secret" not in page.url
+        page.get_by_role("link", name="Users and roles").click()
+        page.reload()
+        page.get_by_label("Address or secret").fill(used)
+        page.keyboard.press("Enter")
+        expect(page.get_by_role("alert")).to_contain_text("This secret is wrong, or has been used.")
+        page.get_by_label("Address or secret").fill(until(lambda: console.addresses()[1:], console.text)[-1])
+        page.keyboard.press("Enter")
+        expect(page.get_by_text("Authentication is disabled.")).to_be_visible()
+
+
+def test_a_snapshot_file_shows_its_members_locks_and_users(member, client, browser, tmp_path):
+    client.call("LeaseGrant", TTL=3600, ID=7)
+    client.call("Lock", name=b"deploy", lease=7)
+    client.call("UserAdd", name="alice", options={"no_password": True})
+    with Console("--snapshot", utl.save(member, tmp_path / "backup.db")) as console:
+        page = browser.open(console.addresses()[0])
+        expect(region(page, "File")).to_contain_text("Revision2")
+        expect(region(page, "Members")).to_contain_text(member.peer_url)
+        page.get_by_role("link", name="Leases and locks").click()
+        page.get_by_role("link", name="Locks and elections").click()
+        expect(region(page, "Lock deploy").get_by_role("row", name="Holder")).to_contain_text("granted for 1 h")
+        page.get_by_role("link", name="Users and roles").click()
+        expect(page.get_by_role("cell")).to_have_text(["alice", "None"])

@@ -87,7 +87,9 @@ def load(cluster: Cluster) -> Iterator[None]:
     threads = [threading.Thread(target=work, args=pair) for pair in enumerate(cluster.members)]
     for thread in threads:
         thread.start()
-    observers = [member.client.observe(f"/elections/{name}".encode(), timeout=None) for n, member in enumerate(cluster.members) for name in SERVICES[n:]]
+    observers = [
+        member.client.observe(f"/elections/{service}".encode(), timeout=None)
+        for number, member in enumerate(cluster.members) for service in SERVICES[number:]]
     try:
         yield
     finally:
@@ -110,15 +112,19 @@ def main() -> None:
     parser.add_argument("--minutes", type=int, default=2, choices=range(1, 11), help="that the plots cover")
     options = parser.parse_args()
     options.folder.mkdir(parents=True, exist_ok=True)
-    with Shop(["ours"] * 3, flags=["--enable-ui"]) as cluster, launched() as chromium, contextlib.closing(Visitor(chromium)) as browser:
+    flags = ["--enable-ui", "--quota-backend-bytes", str(128 << 20)]
+    with Shop(["ours"] * 3, flags=flags) as cluster, launched() as chromium, contextlib.closing(Visitor(chromium)) as browser:
         fill(cluster.start().leader())
+        # The plots are not to begin with the burst of these writes.
+        cluster.stop()
+        cluster.start().wait_health()
         console = cluster.members[0].endpoint + "/ui/"
         with load(cluster):
-            page = browser.open(console, height=860)
+            page = browser.open(console, height=760)
             expect(page.get_by_text("Examined at")).to_be_visible()
             page.wait_for_timeout((options.minutes * 60 - 20) * 1000)
             save(page, options.folder / "console-cluster.png")
-            page = browser.open(f"{console}#/keys?key={SHOWN_KEY}", height=640, theme="dark")
+            page = browser.open(f"{console}#/keys?prefix=/&key={SHOWN_KEY}", height=640, theme="dark")
             expect(page.get_by_text("pool_size").first).to_be_visible()
             save(page, options.folder / "console-keys.png")
 

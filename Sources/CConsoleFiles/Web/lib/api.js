@@ -104,8 +104,8 @@ export async function send(path, init = {}) {
 
 /** @param {string} user @param {string} password @returns {Promise<void>} */
 export async function logIn(user, password) {
-  const init = { method: "POST", headers: { "Content-Type": "application/json", Authorization: null }, body: JSON.stringify({ name: user, password }) };
-  const { token } = await readJSON(await send("v3/auth/authenticate", init));
+  const [headers, body] = [{ "Content-Type": "application/json", Authorization: null }, JSON.stringify({ name: user, password })];
+  const { token } = await readJSON(await send("v3/auth/authenticate", { method: "POST", headers, body }));
   changeSession({ login: { user, password, token } });
 }
 

@@ -7,6 +7,8 @@ import { explain, notice } from "./widgets.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
+let dialogCount = 0;
+
 /**
  * Opens a dialog with a form. It stays open while `onSubmit` runs, and shows what that throws.
  * @template T
@@ -68,8 +70,6 @@ export function dialog({ title, body, action, onSubmit, isDangerous, mustType, i
     };
   });
 }
-
-let dialogCount = 0;
 
 /** Says briefly that something has happened. A failure stays until it is dismissed. @param {Child} message @param {"good" | "bad"} [tone] */
 export function toast(message, tone = "good") {

@@ -1,5 +1,5 @@
-// Shows bytes so that nothing in them is hidden: invalid UTF-8, control characters, characters that have no width or change the direction of the text,
-// unusual spaces, and spaces at either end become escapes such as \xff and \u202e.
+// Shows bytes so that nothing in them is hidden: invalid UTF-8, control characters, characters that have no width or change the direction of
+// the text, unusual spaces, and spaces at either end become escapes such as \xff and \u202e.
 
 import { concat, toBytes, toText } from "./bytes.js";
 import { h } from "./dom.js";
@@ -27,7 +27,7 @@ export function visible(data, { multiline = false, bytesMax = multiline ? Infini
   return element;
 }
 
-/** One line of plain text, for titles, labels and inputs. Different bytes give different texts. @param {Uint8Array | string} data @returns {string} */
+/** Plain text, for labels and inputs. Different bytes give different texts. @param {Uint8Array | string} data @returns {string} */
 export function escapeBytes(data) {
   return split(toBytes(data), HIDDEN_IN_NAME).map((piece) => piece.text).join("");
 }

@@ -41,7 +41,8 @@ export function table(columns, rows, key) {
 
 /** Links to the views of a page. @param {string} label @param {{title: Child, href: string, isCurrent: boolean}[]} links @returns {HTMLElement} */
 export function tabs(label, links) {
-  return h("nav.tabs", { "aria-label": label }, links.map((link) => h("a", { href: link.href, "aria-current": link.isCurrent && "true" }, link.title)));
+  const tab = ({ title, href, isCurrent }) => h("a", { href, "aria-current": isCurrent && "true" }, title);
+  return h("nav.tabs", { "aria-label": label }, links.map(tab));
 }
 
 /** @param {Tone} tone @param {...Child} content @returns {HTMLElement} */

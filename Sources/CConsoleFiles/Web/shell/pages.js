@@ -4,7 +4,6 @@ import { isAbort } from "../lib/api.js";
 import { dialog } from "../lib/dialog.js";
 import { fill, h } from "../lib/dom.js";
 import { currentRoute, href } from "../lib/router.js";
-import { session } from "../lib/session.js";
 import { emptyState, errorState, loadingState } from "../lib/widgets.js";
 import { ROUTES } from "./routes.js";
 
@@ -36,15 +35,15 @@ export async function showPage() {
   fill(main, root);
   scrollTo(0, 0);
   if (!route) return fill(root, emptyState("search", "There is no such page", null, h("a.button", { href: href("cluster") }, "Go to the cluster")));
+  const [module] = await Promise.all([import(`../pages/${name}/${name}.js`).catch(reportError), useStyleSheet(name)]);
+  if (page.signal.aborted) return;
+  // A browser does not try again to import a module that failed to load.
+  if (!module) return fill(root, errorState(new Error("The server did not send the files of this page."), () => location.reload()));
   try {
-    const [module] = await Promise.all([import(`../pages/${name}/${name}.js`), useStyleSheet(name)]);
-    page.signal.throwIfAborted();
-    page.params = currentRoute().params;
     fill(root);
     await module.show(page);
   } catch (error) {
-    // A browser does not try again to import a module that failed to load.
-    if (!isAbort(error)) fill(root, errorState(error, error instanceof TypeError && session.isOnline ? () => location.reload() : showPage));
+    if (!isAbort(error)) fill(root, errorState(error, showPage));
   }
 }
 
@@ -58,6 +57,8 @@ export async function mayLeave() {
 /** @returns {Promise<void>} */
 async function followAddress() {
   if (location.href === shown.address) return;
+  // A new address of etcdctl was opened in this tab.
+  if (location.hash.startsWith("#secret=")) return location.reload();
   if (!(await mayLeave())) return location.replace(shown.address);
   const { name, params } = currentRoute();
   if (name !== shown.name || !shown.page.onParams) return showPage();

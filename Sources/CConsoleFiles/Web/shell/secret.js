@@ -24,7 +24,9 @@ export async function openSession(root, secret) {
     try {
       return changeSession({ key: (await post("session", { secret }, { asksForLogin: false })).session });
     } catch (error) {
-      failure = error.code === Code.unavailable ? "etcdctl does not answer. Start it again." : "This secret is wrong, or has been used. Take the newest address.";
+      failure = error.code === Code.unavailable
+        ? "etcdctl does not answer. Start it again."
+        : "This secret is wrong, or has been used. Take the newest address.";
     }
   }
 }

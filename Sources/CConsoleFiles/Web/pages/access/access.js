@@ -1,4 +1,4 @@
-// The page of users and roles. An administrator sees and changes all; another user sees only his or her own roles.
+// The page of users and roles. An administrator sees and changes all; other users see only their own roles.
 
 import { isAbort, post } from "../../lib/api.js";
 import { h, patch } from "../../lib/dom.js";

@@ -17,7 +17,7 @@ const NAMED_USERS_MAX = 5;
 
 /** @param {Access} access @param {Role[]} roles @returns {HTMLElement} */
 export function rolesCard(access, roles) {
-  if (roles.length === 0) return h("div.card", emptyState("lock", "No roles", "A role allows its users to read or write a key, a prefix or a range."));
+  if (roles.length === 0) return h("div.card", emptyState("lock", "No roles", "A role lets its users read or write a key, a prefix or a range."));
   const { rows, footer } = paged(roles);
   const columns = [
     { title: "Role", class: "name", cell: (role) => h("strong", visible(role.name)) },
@@ -48,7 +48,8 @@ function permissions(access, role) {
   return role.permissions.map((permission) => {
     const words = h("span", describe(permission));
     const label = `Revoke from ${escapeBytes(role.name)}: ${words.textContent}`;
-    const button = h("button.small.quiet.danger", { "aria-label": label, title: "Revoke", onclick: () => revoke(access, role, permission) }, icon("close"));
+    const onclick = () => revoke(access, role, permission);
+    const button = h("button.small.quiet.danger", { "aria-label": label, title: "Revoke", onclick }, icon("close"));
     return h("div.permission", { "data-key": `${permission.key} ${permission.range_end}` }, words, access.mayChange && button);
   });
 }
@@ -106,7 +107,8 @@ function deleteRole(access, role) {
 /** @param {Access} access @param {Role} role @returns {HTMLElement} */
 function affected(access, role) {
   const users = usersOf(access, role);
-  return h("p.muted", users.length > 0 ? [`This applies at once to ${plural(users.length, "user")}: `, userNames(users), "."] : "No user has this role.");
+  if (users.length === 0) return h("p.muted", "No user has this role.");
+  return h("p.muted", `This applies at once to ${plural(users.length, "user")}: `, userNames(users), ".");
 }
 
 /** @param {Access} access @param {Role} role @returns {string[]} */

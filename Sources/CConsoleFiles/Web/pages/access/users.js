@@ -57,7 +57,11 @@ function actions(access, user) {
   const button = (tag, label, run, content) => h(tag, { "aria-label": label, onclick: () => run(access, user) }, content);
   const remove = button("button.small.quiet.danger", `Delete ${name}`, deleteUser, icon("trash"));
   if (isProtected(access, user)) Object.assign(remove, { disabled: true, title: "root cannot be deleted while authentication is enabled" });
-  return [button("button.small", `Roles of ${name}`, editRoles, "Roles"), button("button.small", `Password of ${name}`, setPassword, "Password"), remove];
+  return [
+    button("button.small", `Roles of ${name}`, editRoles, "Roles"),
+    button("button.small", `Password of ${name}`, setPassword, "Password"),
+    remove,
+  ];
 }
 
 /** @param {Access} access @param {User} user @returns {Promise<void>} */
@@ -142,7 +146,7 @@ function isSelf(access, user) {
   return access.isEnabled && user.name === userName();
 }
 
-/** The cluster keeps this user and its role, so that one administrator is always left. @param {Access} access @param {User} user @returns {boolean} */
+/** The cluster always keeps this administrator. @param {Access} access @param {User} user @returns {boolean} */
 function isProtected(access, user) {
   return access.isEnabled && user.name === "root";
 }

@@ -83,7 +83,9 @@ async function confirmChange(context, member, change, { title, body, action, isD
   const [before, after] = [tolerance(context.cluster), foresee()];
   const isRisky = change !== 0 && after.mayFail < 1;
   const unknown = context.cluster.unknown_voters > 0 && h("p.muted", "Voters whose health is unknown are counted as down.");
-  const effect = change === 0 ? h("p.muted", "It does not vote, so the quorum stays as it is.") : [comparison(before, after), unknown, warning(after)];
+  const effect = change === 0
+    ? h("p.muted", "It does not vote, so the quorum stays as it is.")
+    : [comparison(before, after), unknown, warning(after)];
   const isDone = await dialog({
     title,
     body: [body, effect],
@@ -92,7 +94,8 @@ async function confirmChange(context, member, change, { title, body, action, isD
     mustType: isRisky ? action.toLowerCase() : undefined,
     signal: context.signal,
     onSubmit: () => {
-      if (change !== 0 && foresee().mayFail < after.mayFail) throw new Error("The cluster has changed, and these numbers no longer hold. Start again.");
+      const isWorse = change !== 0 && foresee().mayFail < after.mayFail;
+      if (isWorse) throw new Error("The cluster has changed, and these numbers no longer hold. Start again.");
       return call();
     },
   });

@@ -13,7 +13,7 @@ import { downloadSnapshot } from "./download.js";
 import { showFile } from "./file.js";
 import { addLearner, learnerCards } from "./learner.js";
 import { membersCard } from "./members.js";
-import { nameOf } from "./model.js";
+import { interpret } from "./model.js";
 import { Plots } from "./plots.js";
 import { alarmNotices, recoveryCard, verdict } from "./verdict.js";
 
@@ -68,8 +68,7 @@ class ClusterPage {
   /** @returns {Promise<void>} */
   async #load() {
     const signal = AbortSignal.any([this.signal, AbortSignal.timeout(ANSWER_MILLISECONDS_MAX)]);
-    const cluster = await get(`cluster?since=${this.#plots.newestAt}`, { signal, asksForLogin: false });
-    cluster.members.sort((a, b) => !a.name - !b.name || nameOf(a).localeCompare(nameOf(b), "en", { numeric: true }));
+    const cluster = interpret(await get(`cluster?since=${this.#plots.newestAt}`, { signal, asksForLogin: false }));
     this.#plots.add(cluster.history ?? []);
     [this.cluster, this.#error] = [cluster, null];
     // A login needs a quorum, so without one the page shows what anyone may see.
@@ -95,24 +94,25 @@ class ClusterPage {
 
   draw() {
     const { cluster } = this;
-    if (!cluster) return patch(this.#root, pageHeader("Cluster"), h("div.card", this.#error ? errorState(this.#error, this.refresh) : loadingState(6)));
+    if (!cluster) {
+      return patch(this.#root, pageHeader("Cluster"), h("div.card", this.#error ? errorState(this.#error, this.refresh) : loadingState(6)));
+    }
+    const [plots, doctor] = [this.#plots.card(cluster), this.#doctor.card(cluster.needs_login || this.#isAdmin === false)];
     patch(this.#root,
       this.#header(),
       this.#error && notice("warn", h("strong", `This is the state of ${clock(cluster.at)}. `), explain(this.#error)),
       verdict(cluster, Boolean(this.#error)),
       cluster.needs_login && this.#loginNotice(),
       alarmNotices(cluster),
-      !cluster.has_quorum && recoveryCard(cluster),
-      learnerCards(this),
+      cluster.has_quorum ? learnerCards(this) : recoveryCard(cluster),
       membersCard(this),
-      this.#plots.card(cluster),
-      this.#doctor.card(cluster.needs_login || this.#isAdmin === false));
+      this.#doctor.hasFindings ? [doctor, plots] : [plots, doctor]);
   }
 
   /** @returns {HTMLElement} */
   #header() {
     const { cluster_id: id, needs_login: needsLogin } = this.cluster;
-    return pageHeader("Cluster", id && h("span.mono", hexID(id)),
+    return pageHeader("Cluster", id && ["ID ", h("span.mono", hexID(id))],
       !needsLogin && this.#isAdmin !== false && h("button", { onclick: () => downloadSnapshot(this) }, icon("download"), "Download snapshot"),
       this.mayChange && h("button.primary", { onclick: () => addLearner(this) }, icon("plus"), "Add learner"));
   }

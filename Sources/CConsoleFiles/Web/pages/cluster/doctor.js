@@ -6,7 +6,7 @@ import { clock } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
 import { visible } from "../../lib/visible.js";
 import { badge, card, commands, emptyState, errorState } from "../../lib/widgets.js";
-import { nameOf } from "./model.js";
+import { isHealthy, nameOf } from "./model.js";
 import { names } from "./verdict.js";
 
 /** @typedef {{id: string, name: string}} Named */
@@ -30,16 +30,22 @@ export class Doctor {
     this.#redraw = redraw;
   }
 
-  /** Gets the first report. The server may have one of the last minutes. */
+  /** @returns {boolean} */
+  get hasFindings() {
+    return this.#report?.findings?.length > 0;
+  }
+
+  /** Gets the first report. For a healthy cluster, one of the last minutes will do. */
   start() {
-    if (this.#examined == null) this.#run(false);
+    const { members, alarms = [] } = this.#context.cluster;
+    if (this.#examined == null) this.#run(alarms.length > 0 || !members.every(isHealthy));
   }
 
   /** @param {boolean} isForbidden @returns {HTMLElement} */
   card(isForbidden) {
     if (isForbidden) return card({ title: "Doctor" }, h("p.card-body.muted", "Only users with the role root can examine the cluster."));
     const isOutdated = this.#examined !== this.#state() && !this.#isRunning;
-    const note = this.#report && [`Examined at ${clock(this.#report.at)} `, isOutdated && badge("warn", "The cluster has changed since")];
+    const note = this.#report && h("span.row", `Examined at ${clock(this.#report.at)}`, isOutdated && badge("warn", "The cluster has changed since"));
     const actions = h("button.small", { "aria-busy": String(this.#isRunning), onclick: () => this.#run(true) }, "Examine again");
     return card({ title: "Doctor", note, actions }, this.#content());
   }
@@ -50,11 +56,11 @@ export class Doctor {
     if (!this.#report) return emptyState("search", "Examining the cluster", "This observes all members for about five seconds.");
     const { findings = [], not_checked: notChecked = [] } = this.#report;
     const skipped = ({ checks, members, reason }) =>
-      h("p.muted", `Not checked: ${checks.join(", ")}`, members?.length > 0 && [" on ", memberNames(members)], " (", visible(reason), ")");
+      h("p.muted", checks.join(", "), members?.length > 0 && [" on ", memberNames(members)], ": ", prose(reason));
     return [
       findings.length === 0 && h("p.card-body.row.good", h("span.toned.row", icon("check")), "Nothing was found."),
       findings.map(finding),
-      notChecked.length > 0 && h("footer", h("div", notChecked.map(skipped))),
+      notChecked.length > 0 && h("footer", h("details.grow", h("summary", "What was not checked"), notChecked.map(skipped))),
     ];
   }
 
@@ -64,7 +70,7 @@ export class Doctor {
     [this.#isRunning, this.#error, this.#examined] = [true, null, this.#state()];
     this.#redraw();
     try {
-      this.#report = await post("doctor", { fresh }, { signal: this.#context.signal, asksForLogin: fresh });
+      this.#report = await post("doctor", { fresh }, { signal: this.#context.signal });
     } catch (error) {
       if (isAbort(error)) return;
       this.#error = error;
@@ -82,14 +88,19 @@ export class Doctor {
 
 /** @param {Finding} found @returns {HTMLElement} */
 function finding({ name, severity, members = [], evidence, cure, commands: lines = [] }) {
-  const sentence = (text) => visible(text.replace(/[^.]$/, "$&."), { multiline: true });
   return h("article.finding",
     severity === "critical" ? badge("bad", "Critical") : badge("warn", "Warning"),
     h("div.grow",
       h("h3", name, h("span.muted", " ", memberNames(members))),
-      h("p", sentence(evidence)),
-      h("p.muted", sentence(cure)),
+      h("p", prose(evidence)),
+      h("p.muted", prose(cure)),
       lines.length > 0 && commands(lines.join("\n"))));
+}
+
+/** A text of the report as a sentence, with `commands` as code. @param {string} text @returns {import("../../lib/dom.js").Child} */
+function prose(text) {
+  const escaped = visible(text.replace(/[^.]$/, "$&."), { multiline: true }).textContent;
+  return h("span.bytes", escaped.split(/`([^`]+)`/).map((part, index) => (index % 2 ? h("code", part) : part)));
 }
 
 /** @param {Named[]} members @returns {import("../../lib/dom.js").Child} */

@@ -12,7 +12,8 @@ import { card, emptyState, facts, loadingState, notice, pageHeader, table } from
 export async function showFile({ root, signal }) {
   const header = pageHeader("Snapshot", visible(session.about.name), h("a.button.primary", { href: href("keys") }, "Browse the keys"));
   fill(root, header, h("div.card", loadingState()));
-  const [status, { members = [] }] = await Promise.all(["maintenance/status", "cluster/member/list"].map((path) => post(`v3/${path}`, {}, { signal })));
+  const status = await post("v3/maintenance/status", {}, { signal });
+  const { members = [] } = await post("v3/cluster/member/list", {}, { signal });
   const columns = [
     { title: "Member", cell: (member) => visible(member.name ?? "") },
     { title: "ID", class: "mono", cell: (member) => hexID(member.ID) },

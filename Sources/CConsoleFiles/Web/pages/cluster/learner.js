@@ -7,7 +7,7 @@ import { icon } from "../../lib/icons.js";
 import { escapeBytes, shellWord } from "../../lib/visible.js";
 import { card, commands, field, meter } from "../../lib/widgets.js";
 import { changeMembers, promote } from "./changes.js";
-import { isHealthy, isVoter, nameOf } from "./model.js";
+import { givenNames, isHealthy, isVoter, nameOf } from "./model.js";
 
 /** @typedef {import("./cluster.js").Context} Context */
 /** @typedef {import("./model.js").Cluster} Cluster */
@@ -16,13 +16,14 @@ import { isHealthy, isVoter, nameOf } from "./model.js";
 /** A busy cluster's learner is always a little behind. The leader decides whether it may be promoted. */
 const CAUGHT_UP_LAG_MAX = 100;
 
-/** The learners that this page has added or seen behind, by id, with their names. The cluster learns a name only when its member starts. */
-const followed = new Map();
+/** The ids of the learners that this page has added, or has seen behind. @type {Set<string>} */
+const followed = new Set();
 
 /** @param {Context} context @returns {Promise<void>} */
 export async function addLearner(context) {
   const suggested = suggestion(context.cluster);
-  const input = (tag, name, placeholder) => h(tag, { name, placeholder, value: suggested[name], required: true, autocomplete: "off", spellcheck: "false" });
+  const input = (tag, name, placeholder) =>
+    h(tag, { name, placeholder, value: suggested[name], required: true, autocomplete: "off", spellcheck: "false" });
   await dialog({
     title: "Add a learner",
     body: [
@@ -35,7 +36,9 @@ export async function addLearner(context) {
     onSubmit: async (values) => {
       const [name, urls] = [values.name.trim(), values.url.split(",").map((url) => url.trim())];
       check(context.cluster, name, urls);
-      followed.set((await changeMembers("add", { peerURLs: urls, isLearner: true })).member.ID, name);
+      const { member } = await changeMembers("add", { peerURLs: urls, isLearner: true });
+      givenNames.set(member.ID, name);
+      followed.add(member.ID);
     },
   });
   context.refresh();
@@ -45,7 +48,7 @@ export async function addLearner(context) {
 export function learnerCards(context) {
   const learners = context.cluster.needs_login ? [] : context.cluster.members.filter((member) => !isVoter(member));
   for (const member of learners) {
-    if (!followed.has(member.id) && (!member.started || member.lag > CAUGHT_UP_LAG_MAX)) followed.set(member.id, "");
+    if (!member.started || member.lag > CAUGHT_UP_LAG_MAX) followed.add(member.id);
   }
   return learners.filter((member) => followed.has(member.id)).map((member) => learnerCard(context, member));
 }
@@ -54,7 +57,8 @@ export function learnerCards(context) {
 function learnerCard(context, member) {
   const isCaughtUp = member.started && isHealthy(member) && member.lag != null && member.lag <= CAUGHT_UP_LAG_MAX;
   const current = isCaughtUp ? 3 : member.started ? 2 : 1;
-  const step = (title, index) => h("li", { "aria-current": index === current && "step" }, h("span", index < current ? icon("check") : index + 1), title);
+  const step = (title, index) =>
+    h("li", { "aria-current": index === current && "step" }, h("span", index < current ? icon("check") : index + 1), title);
   const steps = h("ol.steps", ["Add", "Start", "Catch up", "Promote"].map(step));
   const ready = () => h("div.row",
     h("p.grow", h("strong", "It has caught up. "), "Promote it to make it a voter, or keep it as a spare."),
@@ -82,8 +86,8 @@ function instructions(cluster, member) {
     ETCD_INITIAL_CLUSTER_STATE: "existing",
   };
   const onMachine = [
-    h("p", "On its machine, add these settings to ", h("code", "/etc/default/etcd"), ", beside its own listen and client URLs. Start it with an empty ",
-      "data directory: ", h("code", "systemctl start etcd"), "."),
+    h("p", "On its machine, add these settings to ", h("code", "/etc/default/etcd"), ", beside its own listen and client URLs. ",
+      "Start it with an empty data directory: ", h("code", "systemctl start etcd"), "."),
     commands(Object.entries(settings).map(([name, value]) => `${name}=${shellWord(value)}`).join("\n")),
   ];
   const withCompose = [
@@ -98,7 +102,7 @@ function instructions(cluster, member) {
 
 /** @param {Member} member @returns {string} */
 function intendedName(member) {
-  return member.name || followed.get(member.id) || hostOf(member) || nameOf(member);
+  return member.name || givenNames.get(member.id) || hostOf(member) || nameOf(member);
 }
 
 /** @param {Member} member @returns {string} */

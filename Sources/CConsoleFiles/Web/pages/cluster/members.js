@@ -15,7 +15,6 @@ import { isHealthy, isVoter, nameByID, nameOf, toneOf } from "./model.js";
 // The limits of `etcdctl doctor`.
 const SLOW_SYNC_SECONDS = 0.025;
 const SLOW_LINK_SECONDS = 0.1;
-const ROLES = { leader: ["accent", "Leader"], follower: ["neutral", "Follower"], learner: ["warn", "Learner"] };
 
 /** @param {import("./cluster.js").Context} context @returns {HTMLElement} */
 export function membersCard(context) {
@@ -23,12 +22,12 @@ export function membersCard(context) {
   const learners = cluster.members.length - cluster.members.filter(isVoter).length;
   const columns = [
     { title: "Member", cell: (member) => identity(cluster, member) },
-    { title: "Role", cell: (member) => badge(...(ROLES[member.role] ?? ["neutral", "Unknown"])) },
+    { title: "Role", cell: role },
     { title: "Version", class: "wide-only", cell: (member) => visible(member.version || UNKNOWN) },
     { title: "Lag", class: "number", cell: (member) => (member.lag == null ? UNKNOWN : count(member.lag)) },
     { title: "Disk sync", class: "number", cell: (member) => time(member.sync_seconds, SLOW_SYNC_SECONDS) },
     { title: "Slowest link", class: "number", cell: (member) => time(slowestLink(member), SLOW_LINK_SECONDS) },
-    { title: "Size of quota", class: "space", cell: space },
+    { title: "Size and quota", class: "space", cell: space },
     context.mayChange && { title: "Actions", class: "actions", cell: (member) => actions(context, member) },
   ];
   const note = [plural(cluster.voters, "voter"), learners > 0 && `, ${plural(learners, "learner")}`];
@@ -44,6 +43,12 @@ function identity(cluster, member) {
       h("button.link", { title: "Details", onclick: () => showDetails(cluster, member) }, visible(nameOf(member), { bytesMax: 80 })),
       member.is_self && h("small.muted", " serves this page"),
       problems ? h("small.problem.toned", visible(problems)) : h("div.mono.muted", hexID(member.id))));
+}
+
+/** @param {Member} member @returns {HTMLElement} */
+function role(member) {
+  if (member.role === "leader") return badge("accent", "Leader");
+  return isVoter(member) ? badge("neutral", isHealthy(member) ? "Follower" : "Voter") : badge("warn", "Learner");
 }
 
 /** @param {number | null} seconds @param {number} limit @returns {Child} */
@@ -72,7 +77,8 @@ function space({ db_size: bytes, quota }) {
 /** @param {import("./cluster.js").Context} context @param {Member} member @returns {Child} */
 function actions(context, member) {
   const name = escapeBytes(nameOf(member));
-  const button = (tag, label, change, content) => h(tag, { "aria-label": label, "data-key": change.name, onclick: () => change(context, member) }, content);
+  const button = (tag, label, change, content) =>
+    h(tag, { "aria-label": label, "data-key": change.name, onclick: () => change(context, member) }, content);
   const isLastVoter = isVoter(member) && context.cluster.voters === 1;
   return [
     member.role === "follower" && isHealthy(member) && button("button.small", `Make leader: ${name}`, moveLeader, "Make leader"),

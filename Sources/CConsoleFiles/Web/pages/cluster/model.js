@@ -13,6 +13,7 @@ import { hexID } from "../../lib/format.js";
  * @property {boolean} started
  * @property {boolean} is_self whether it serves this page
  * @property {"healthy" | "unhealthy" | "unknown"} health
+ * @property {boolean} connected whether another member has a connection to it
  * @property {string[]} [problems]
  * @property {string} [version]
  * @property {string} [raft_index]
@@ -47,9 +48,25 @@ import { hexID } from "../../lib/format.js";
 
 /** @typedef {{voters: number, healthy: number, quorum: number, mayFail: number}} Tolerance `mayFail` is negative without a quorum */
 
+/** The names that this page gave to learners, by id. The cluster learns a name only when its member starts. @type {Map<string, string>} */
+export const givenNames = new Map();
+
+/** Sorts the members by name, and counts one as down if neither the server nor its peers reach it. @param {Cluster} cluster @returns {Cluster} */
+export function interpret(cluster) {
+  const members = cluster.members
+    .map((member) => (member.health === "unknown" && member.connected === false ? { ...member, health: "unhealthy" } : member))
+    .sort((a, b) => !a.name - !b.name || nameOf(a).localeCompare(nameOf(b), "en", { numeric: true }));
+  return { ...cluster, members, unknown_voters: members.filter((member) => isVoter(member) && member.health === "unknown").length };
+}
+
 /** @param {Member} member @returns {string} */
 export function nameOf(member) {
-  return member.name || hexID(member.id);
+  return member.name || givenNames.get(member.id) || hexID(member.id);
+}
+
+/** @param {Member} member @returns {boolean} */
+export function answers(member) {
+  return member.raft_index != null;
 }
 
 /** @param {Cluster} cluster @param {string} id @returns {string} */

@@ -7,7 +7,14 @@ import { card, emptyState } from "../../lib/widgets.js";
 import { nameOf } from "./model.js";
 
 /** @typedef {import("./model.js").Sample} Sample */
-/** @typedef {{field: string, title: string, format: (value: number) => string, least: number, base?: number}} Measure `least`: the lowest scale */
+/**
+ * @typedef {object} Measure
+ * @property {string} field of a sample
+ * @property {string} title
+ * @property {(value: number) => string} format
+ * @property {number} least the scale reaches at least so far
+ * @property {number} [base] of the round numbers on the scale
+ */
 
 const MINUTE = 60_000;
 const KEPT_MILLISECONDS = 10 * MINUTE;
@@ -49,7 +56,8 @@ export class Plots {
   }
 
   /** @param {import("./model.js").Cluster} cluster @returns {HTMLElement} */
-  card({ members }) {
+  card(cluster) {
+    const members = cluster.members.filter((member) => member.started);
     if (this.#samples.length < 2) return card({ title: "Activity" }, emptyState("clock", "Collecting samples", "The plots begin in a few seconds."));
     const span = Math.ceil((this.newestAt - this.#samples[0].at) / MINUTE) * MINUTE;
     const pointed = this.#samples.find((sample) => sample.at === this.#pointedAt);
@@ -64,7 +72,8 @@ export class Plots {
   /** @param {Measure} measure @param {import("./model.js").Member[]} members @param {number} span @param {Sample} [pointed] @returns {HTMLElement} */
   #plot(measure, members, span, pointed) {
     const valueIn = (sample, member) => sample.members[member.id]?.[measure.field];
-    const series = members.map((member) => this.#samples.map((sample) => [sample.at, valueIn(sample, member)]).filter(([, value]) => value != null));
+    const series = members.map((member) =>
+      this.#samples.map((sample) => [sample.at, valueIn(sample, member)]).filter(([, value]) => value != null));
     const top = roundUp(Math.max(measure.least, ...series.flat().map(([, value]) => value)), measure.base);
     const x = (at) => (100 - ((this.newestAt - at) / span) * 100).toFixed(2);
     const y = (value) => (100 - (value / top) * 100).toFixed(1);
@@ -80,11 +89,12 @@ export class Plots {
       const at = this.newestAt - ((right - clientX) / width) * span;
       this.#point(this.#samples.reduce((best, sample) => (Math.abs(sample.at - at) < Math.abs(best.at - at) ? sample : best)).at);
     };
+    const onpointerleave = () => this.#point(null);
     return h("figure",
       h("figcaption", measure.title),
       h("div.plot",
         h("div.scale", { "aria-hidden": "true" }, h("span", measure.format(top)), h("span", "0")),
-        svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", "aria-hidden": "true", onpointermove, onpointerleave: () => this.#point(null) },
+        svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", "aria-hidden": "true", onpointermove, onpointerleave },
           svg("path.grid", { d: "M0 0H100M0 50H100M0 100H100" }),
           series.map((points, index) => svg("path.line", { d: path(points), style: colour(index) })),
           pointed && svg("path.cursor", { d: `M${x(pointed.at)} 0V100` }))),

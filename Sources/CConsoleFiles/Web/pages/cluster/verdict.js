@@ -5,7 +5,7 @@ import { count, plural, UNKNOWN } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { card, commands, facts, notice } from "../../lib/widgets.js";
-import { isHealthy, isVoter, nameByID, nameOf, toneOf } from "./model.js";
+import { answers, isVoter, nameByID, nameOf, toneOf } from "./model.js";
 
 /** @typedef {import("./model.js").Cluster} Cluster */
 
@@ -20,7 +20,9 @@ export function verdict(cluster, isStale) {
   const leader = cluster.members.find((member) => member.role === "leader");
   const known = (value) => (value && value !== "0" ? count(value) : UNKNOWN);
   const pip = (member) => h("span", { class: toneOf(member), title: `${escapeBytes(nameOf(member))}: ${member.health}` });
-  const healthy = `${cluster.healthy_voters} of ${plural(cluster.voters, "voter")} ${cluster.healthy_voters === 1 ? "is" : "are"} healthy`;
+  // Without a quorum no member is healthy, so it says more how many are left.
+  const working = cluster.has_quorum ? cluster.healthy_voters : cluster.members.filter(isVoter).filter(answers).length;
+  const healthy = `${working} of ${plural(cluster.voters, "voter")} ${working === 1 ? "is" : "are"} ${cluster.has_quorum ? "healthy" : "reachable"}`;
   return h("section.verdict.card", { class: isStale ? "neutral" : tone, "aria-label": "Fault tolerance" },
     h("span.verdict-icon", icon(isStale ? "clock" : tone === "good" ? "check" : "alert")),
     h("div.grow", { role: "status" }, h("h2", title), h("p.muted", `${healthy}, and a quorum needs ${cluster.quorum}. ${consequence}`)),
@@ -40,15 +42,18 @@ export function alarmNotices(cluster) {
 
 /** The steps of docs/recovery.md, "No leader" and "Force a new cluster". @param {Cluster} cluster @returns {HTMLElement} */
 export function recoveryCard(cluster) {
-  const missing = cluster.members.filter((member) => isVoter(member) && !isHealthy(member) && member.raft_index == null);
+  const missing = cluster.members.filter((member) => isVoter(member) && !answers(member));
+  const raftIndex = (member, index) => [index > 0 && ", ", `${count(member.raft_index)} on `, visible(nameOf(member))];
   const step = (title, ...content) => h("li", h("div.stack", h("p", h("strong", title), " ", content[0]), content.slice(1)));
   return card({ title: "What to do", note: "An election takes a few seconds. If this stays:" }, h("ol.recovery.card-body",
     step("Start the missing members with their data.",
       [missing.length > 0 && ["No answer comes from ", names(missing.map(nameOf)), ". "], "No acknowledged write is lost this way."],
       commands("systemctl start etcd    # with Compose: docker compose up --detach")),
-    step("If they run, check the network between them:", "the peer port, their certificates, and NO_PROXY. This member may be the one that is cut off."),
+    step("If they run, check the network between them:",
+      "the peer port, their certificates, and NO_PROXY. The members that you see here may be the ones that are cut off."),
     step("Only if a majority can never come back, force a new cluster.",
       "Writes that had not reached the survivor are lost, so take the one with the highest Raft index. Keep all other members stopped.",
+      h("p.muted", "Raft index: ", cluster.members.filter(answers).map(raftIndex)),
       h("details", h("summary", "Commands for the survivor"), commands([
         "systemctl stop etcd",
         ". /etc/default/etcd",
@@ -73,5 +78,6 @@ function judge(cluster) {
     return { tone: "warn", title, consequence: `The health of ${count(cluster.unknown_voters)} cannot be seen from here.` };
   }
   if (cluster.may_fail < 1) return { tone: "warn", title: "No member may fail", consequence: "The next failure stops all writes." };
-  return { tone: cluster.healthy_voters < cluster.voters ? "warn" : "good", title: `${plural(cluster.may_fail, "member")} may fail`, consequence: "" };
+  const tone = cluster.healthy_voters < cluster.voters ? "warn" : "good";
+  return { tone, title: `${plural(cluster.may_fail, "member")} may fail`, consequence: "" };
 }

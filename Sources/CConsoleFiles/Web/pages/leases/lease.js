@@ -60,7 +60,9 @@ export function keyLink(key) {
 export function timeLeft({ secondsLeft, secondsGranted }) {
   if (isSnapshot()) return h("span.muted", `granted for ${duration(secondsGranted)}`);
   const fraction = Number(secondsLeft) / Number(secondsGranted);
-  return h("div.time-left", duration(secondsLeft), h("span.muted", ` of ${duration(secondsGranted)}`), meter(fraction, fraction < 0.2 ? "warn" : "accent"));
+  return h("div.time-left.row",
+    meter(fraction, fraction < 0.2 ? "warn" : "good"),
+    h("span", duration(secondsLeft), h("span.muted", ` of ${duration(secondsGranted)}`)));
 }
 
 /** @param {import("./leases.js").Context} context @param {string} id @returns {HTMLElement | false} */

@@ -38,7 +38,10 @@ export class ListView {
       this.#ids = this.#hidden.size > 0 ? this.#search.ids.filter((id) => !this.#hidden.has(id)) : this.#search.ids;
       const shown = [...paged(this.#ids).rows];
       const missing = shown.filter((id) => !loaded.has(id));
-      if (missing.length === 0) return void (this.#leases = shown.map((id) => loaded.get(id)));
+      if (missing.length === 0) {
+        this.#leases = shown.map((id) => loaded.get(id));
+        return;
+      }
       await mapConcurrently(missing, async (id) => {
         loaded.set(id, await loadLease(id, this.#context.signal, earlier.get(id)));
         if (!loaded.get(id)) this.#hidden.add(id);

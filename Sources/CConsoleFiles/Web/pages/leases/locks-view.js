@@ -8,7 +8,7 @@ import { icon } from "../../lib/icons.js";
 import { paged } from "../../lib/paging.js";
 import { mapConcurrently } from "../../lib/poll.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
-import { badge, card, commands, emptyState, table } from "../../lib/widgets.js";
+import { badge, card, emptyState, table } from "../../lib/widgets.js";
 import { keyLink, leaseLink, loadLease, lockName, revokeButton, timeLeft } from "./lease.js";
 import { LeaseSearch } from "./search.js";
 
@@ -26,8 +26,9 @@ export class LocksView {
   #names = [];
   /** Those of the present page. @type {Lock[]} */
   #locks = [];
-  /** The leases that were asked for in this refresh, and their answers in the one before. @type {Map<string, Promise<Lease | null>>} */
+  /** The leases that were asked for in this refresh. @type {Map<string, Promise<Lease | null>>} */
   #leases = new Map();
+  /** The same of the refresh before. @type {Map<string, Promise<Lease | null>>} */
   #earlier = new Map();
   #context;
   #search;
@@ -40,7 +41,7 @@ export class LocksView {
 
   /** @returns {Promise<void>} */
   async load() {
-    this.#leases.clear();
+    [this.#earlier, this.#leases] = [this.#leases, new Map()];
     await this.#search.load();
     const keys = this.#search.keys ?? (await mapConcurrently([...this.#search.ids], (id) => this.#keysOf(String(id)))).flat();
     const names = keys.map(({ key, lease }) => lockName(key, lease)).filter(Boolean);
@@ -51,7 +52,7 @@ export class LocksView {
   /** @returns {HTMLElement} */
   content() {
     const empty = this.#search.isComplete
-      ? emptyState("lock", "No locks are held", "Locks and elections appear here with their holders and waiters. Try one:", commands("etcdctl lock demo"))
+      ? emptyState("lock", "No locks are held", "Locks and elections appear here with their holders and waiters.")
       : emptyState("search", "No locks so far", "Search further, or give a prefix.");
     return card({ title: "Locks and elections", note: plural(this.#names.length, "name"), actions: this.#search.controls() },
       this.#locks.length > 0 ? this.#locks.map((lock) => this.#lock(lock)) : empty,
@@ -59,11 +60,10 @@ export class LocksView {
   }
 
   /** @param {string} id @returns {Promise<Lease | null>} */
-  async #lease(id) {
-    if (!this.#leases.has(id)) this.#leases.set(id, loadLease(id, this.#context.signal, this.#earlier.get(id)));
-    const lease = await this.#leases.get(id);
-    if (lease) this.#earlier.set(id, lease);
-    return lease;
+  #lease(id) {
+    const load = async () => loadLease(id, this.#context.signal, await this.#earlier.get(id)?.catch(() => null));
+    if (!this.#leases.has(id)) this.#leases.set(id, load());
+    return this.#leases.get(id);
   }
 
   /** @param {string} id @returns {Promise<{key: Uint8Array, lease: string}[]>} */
@@ -97,7 +97,7 @@ export class LocksView {
       { title: "Lease", cell: ({ key, lease }) => (lease ? leaseLink(lease.id) : keyLink(key)) },
       { title: "Time left", cell: ({ lease }) => (lease ? timeLeft(lease) : UNKNOWN) },
       { title: "Value", class: "fills", cell: ({ value }) => h("div.clip.mono", value.length > 0 ? visible(value, { bytesMax: 200 }) : UNKNOWN) },
-      { title: "Since revision", class: "number", cell: ({ revision }) => count(revision) },
+      { title: "Since revision", class: "number wide-only", cell: ({ revision }) => count(revision) },
       { title: "Actions", class: "actions", cell: ({ lease }) => lease && revokeButton(this.#context, lease.id) },
     ];
     return h("section.lock", { "data-key": toBase64(name), "aria-label": `Lock ${escapeBytes(name)}` },

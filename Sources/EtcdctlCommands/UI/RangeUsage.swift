@@ -50,6 +50,10 @@ final class RangeUsage: TurnHandler {
         private let userName: String?
         private let timeout: Double?
 
+        /// The size that the pages of the last search have reached. A Go member counts all the remaining keys for each page, so the next part must
+        /// not begin with short pages again.
+        private static let pageKeys = Atomic(1)
+
         init(_ method: ServedMethod, _ request: Bytes, _ configuration: ClientConfiguration, userName: String?, timeout: Double?) {
             self.method = method
             self.request = request
@@ -84,6 +88,8 @@ final class RangeUsage: TurnHandler {
             var request = try Usagepb.SearchRequest(decoding: self.request)
             try ClientError.refuse(namespace: request.namespace)
             let (limit, end) = (request.limit, Clock.now + .milliseconds(500))
+            if !request.start.isEmpty { source.pageKeys = Self.pageKeys.load(ordering: .relaxed) }
+            defer { Self.pageKeys.store(source.pageKeys, ordering: .relaxed) }
             var response = try source.search(request)
             while !response.next.isEmpty, limit == 0 || response.matches.count < limit, response.encodedSize < 1 << 20, Clock.now < end {
                 (request.start, request.revision) = (response.next, response.revision)

@@ -20,7 +20,7 @@ final class UsageSource {
     /// For ranges. Nil until it is needed.
     private var readable: KeyIntervals?
     /// Keys in the next range. It follows the size of the values.
-    private var pageKeys = 32
+    var pageKeys = 32
     private var progress: ProgressBar
     private let began = Clock.now
 

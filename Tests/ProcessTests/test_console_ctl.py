@@ -16,6 +16,7 @@ import grpc
 import pytest
 
 from etcdtest import paths
+from etcdtest.browser import browser, chromium, expect  # noqa: F401
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import Cluster
 from etcdtest.ctl import environment
@@ -264,8 +265,9 @@ def test_endpoints_that_cannot_be_reached_are_named(official, authority):
     assert "--cert" in refusal("--endpoints", official.endpoint, "--command-timeout=500ms", f"--cacert={authority.certificate}", status=2)
 
 
-def test_it_starts_without_a_quorum():
-    with Cluster(["ours", "ours"]) as cluster:
+@pytest.mark.parametrize("kind", ["ours", "3.5.16"])
+def test_it_starts_without_a_quorum(kind):
+    with Cluster([kind, kind]) as cluster:
         left, stopped = cluster.start().members
         stopped.kill()
         until(lambda: left.call("Status").leader == 0, "the loss of the leader")
@@ -469,6 +471,19 @@ def test_a_stopped_member_with_users_is_shown_without_a_login(kind):
             assert console.children("/registry/") == {b"/registry/nodes/": 300, b"/registry/pods/": 300}
 
 
+def test_an_encrypted_backup_leaves_no_plain_copy(ours, tmp_path):
+    plain, identity, backup = saved(ours, tmp_path), tmp_path / "identity", tmp_path / "backup"
+    for command in (["age-keygen", "-o", identity], ["age", "-e", "-i", identity, "-o", backup, plain]):
+        subprocess.run(command, check=True, capture_output=True, timeout=PATIENCE)
+    plain.unlink()
+    assert "--identity" in refusal("--snapshot", backup, status=1)
+    with Console("--snapshot", backup, "--identity", identity, variables={"TMPDIR": str(tmp_path)}) as console:
+        assert console.call("kv/range", key=b64("/registry/pods/000"))["kvs"][0]["value"] == b64("changed")
+        assert sorted(tmp_path.iterdir()) == [backup, identity]
+        console.process.send_signal(signal.SIGINT)
+        assert console.process.wait(PATIENCE) == 0
+
+
 def test_files_that_are_no_whole_snapshots_are_refused(ours, tmp_path):
     whole = saved(ours, tmp_path).read_bytes()
     for name, content, reason in [
@@ -483,3 +498,40 @@ def test_files_that_are_no_whole_snapshots_are_refused(ours, tmp_path):
     assert "--endpoints" in refusal("--snapshot", tmp_path / "ours.db", "--endpoints", ours.endpoint, status=128)
     assert "--snapshot" in refusal("--snapshot=", "--endpoints", ours.endpoint, status=128)
     assert "--snapshot" in refusal("--identity=key.txt", "--endpoints", ours.endpoint, status=128)
+
+
+# In a browser
+
+
+def test_a_cluster_of_go_members_in_a_browser(browser, authority):  # noqa: F811
+    client = authority.issue("browser")
+    with filled_member("3.5.16", secure=lambda name: Security(authority, authority.issue(name, file="for-browser"), client)) as member:
+        with console_of(member) as console:
+            page = browser.open(console.addresses()[0])
+            expect(page.get_by_text("No member may fail").first).to_be_visible()
+            assert "secret" not in page.url
+            page.goto(console.url + "/ui/#/keys?prefix=/registry/")
+            expect(page.get_by_role("treeitem", name="pods/ 300")).to_be_visible()
+            member.put(b"/registry/services/new")
+            expect(page.get_by_text("services/").first).to_be_visible()
+            page.goto(console.url + "/ui/#/load?tab=traffic")
+            expect(page.get_by_text("do not count their traffic")).to_be_visible()
+            page.reload()
+            page.get_by_label("Address or secret").fill(console.addresses()[-1])
+            page.keyboard.press("Enter")
+            expect(page.get_by_text("do not count their traffic")).to_be_visible()
+
+
+def test_a_snapshot_in_a_browser(browser, ours, tmp_path):  # noqa: F811
+    with Console("--snapshot", saved(ours, tmp_path)) as console:
+        page = browser.open(console.addresses()[0])
+        expect(page.get_by_text("This is a file, not a running cluster")).to_be_visible()
+        page.goto(console.url + "/ui/#/keys?prefix=/registry/pods/&key=/registry/pods/000&tab=history")
+        expect(page.get_by_text("From revision 3 to 8")).to_be_visible()
+        expect(page.get_by_role("button", name="Edit")).to_have_count(0)
+        page.goto(console.url + "/ui/#/keys?api=v2&prefix=/old/")
+        expect(page.get_by_role("treeitem", name="color")).to_be_visible()
+        page.goto(console.url + "/ui/#/leases")
+        expect(page.get_by_role("row", name=f"{LEASE:x}")).to_contain_text("/lock/a")
+        page.goto(console.url + "/ui/#/access")
+        expect(page.get_by_role("row", name="alice")).to_contain_text("reader")

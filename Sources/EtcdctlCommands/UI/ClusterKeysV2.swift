@@ -31,9 +31,9 @@ final class ClusterKeysV2: HTTPService {
     }
 
     /// Whether the members serve the API, to this caller or to another. Waits for the answer.
-    func isServed() -> Bool {
+    func isServed(within time: Interval) -> Bool {
         var request = HTTP1ClientRequest("GET", "/v2/keys/_console")
-        request.deadline = .seconds(2)
+        request.deadline = time
         var answer: PlainAnswer?
         let exchange = Exchange(request, urls, context) { answer = $0 }
         exchange.start()

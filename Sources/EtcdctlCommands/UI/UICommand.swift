@@ -86,7 +86,7 @@ enum UICommand {
         settings.cluster = ClusterDesk(cluster)
         let (calls, keysV2) = (ClusterCalls(client, ownName: client.userName), ClusterKeysV2(client, dialer: dialer))
         defer { calls.close() }
-        (settings.hasV2, settings.bodyLimitV2) = (keysV2.isServed(), KeysRequest.bodyLimit)
+        (settings.hasV2, settings.bodyLimitV2) = (keysV2.isServed(within: context.invocation.duration("command-timeout")), KeysRequest.bodyLimit)
         try serve(settings, on: listener, until: stop, calls, keysV2) { (calls.server, keysV2.server) = ($0, $0) }
     }
 

@@ -43,6 +43,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (5, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem", "CYAML"]),
     (5, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
     (5, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
+    (5, "Doctor", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore"]),
     (5, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
     (
         6, "Confd",
@@ -65,15 +66,26 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         ]
     ),
     (
+        6, "Console",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore", "Gateway", "Service", "Doctor",
+            "CConsoleFiles", "CEtcdOpenSSL", "CEtcdSystem",
+        ]
+    ),
+    (
         7, "Member",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
-            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "CEtcdSystem",
+            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "Console",
+            "EtcdClientCore", "CEtcdSystem",
         ]
     ),
     (
         7, "Proxy",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "CEtcdSystem"]
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Console",
+            "CEtcdSystem",
+        ]
     ),
     (
         7, "BackupService",
@@ -94,6 +106,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "EtcdClientCore", "MemberFlags",
             "MVCC", "Auth", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
+            "Cluster", "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console",
         ]
     ),
     (
@@ -151,7 +164,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
     ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
     ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "BackupService", "TestSupport"]),
-    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdctlCommands"]),
+    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "Doctor", "EtcdctlCommands"]),
     (
         "MemberTests",
         [
@@ -194,12 +207,16 @@ let excluded = [
 // `.ci/fuzz.sh` makes a program of FuzzTests, for which libFuzzer has the `main`.
 let isFuzzing = Context.environment["LIBFUZZER"] != nil
 
+// The console's web files, which a C file embeds. SwiftPM's resources would need Foundation, and files beside the program.
+let consoleFiles = Target.target(name: "CConsoleFiles", exclude: ["Web"])
+
 let package = Package(
     name: "etcd",
     // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
     products: [.library(name: "Etcd", targets: ["Etcd"])],
     targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CPCRE2", "CZstd", "CEtcdSystem"]
         .map { .systemLibrary(name: $0) }
+        + [consoleFiles]
         + modules.map { module in
             .target(
                 name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },

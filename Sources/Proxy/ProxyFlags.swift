@@ -3,10 +3,10 @@ import CommandLine
 /// The flags of the proxy's commands. `grpc` and `gateway` have those of `etcd grpc-proxy start` and `etcd gateway start`, with their names
 /// and defaults (flags-etcd.tsv).
 enum ProxyFlags {
-    static let grpc = listening + members + connecting + securityOfListeners + calls + sharing + logging
+    static let grpc = listening + members + connecting + securityOfListeners + calls + sharing + web + logging
 
     static let http =
-        listening + members + connecting + securityOfListeners + calls + logging + [
+        listening + members + connecting + securityOfListeners + calls + web + logging + [
             CommandFlag("readonly", nil, .bool, "false", "let only reads pass")
         ]
 
@@ -15,6 +15,8 @@ enum ProxyFlags {
             listenAddress,
             CommandFlag("trusted-ca-file", nil, .string, "", "authorities that may sign the certificates of members found by --discovery-srv"),
             CommandFlag("retry-delay", nil, .duration, "1m0s", "how long a member that cannot be reached is left out"),
+            CommandFlag("enable-ui", nil, .bool, "false", "refused: this mode does not look into connections", isHidden: true),
+            CommandFlag("ui-read-only", nil, .bool, "false", "refused: this mode does not look into connections", isHidden: true),
         ]
 
     private static let listenAddress = CommandFlag("listen-addr", nil, .string, "127.0.0.1:23790", "host and port at which to serve clients")
@@ -80,6 +82,26 @@ enum ProxyFlags {
         CommandFlag(
             "experimental-serializable-ordering", nil, .bool, "false", "rather fail a serializable read than go back behind what its client has seen"),
     ]
+
+    private static let web = [
+        CommandFlag("enable-ui", nil, .bool, "false", "serve the console for browsers at /ui; also ETCD_PROXY_ENABLE_UI"),
+        CommandFlag(
+            "ui-read-only", nil, .bool, "false", "refuse all changes made in the console; the API is not affected; also ETCD_PROXY_UI_READ_ONLY"),
+        CommandFlag(
+            "host-whitelist", nil, .strings, "*",
+            "host names for HTTP requests without TLS (*: all, except for the console); also ETCD_PROXY_HOST_WHITELIST"),
+    ]
+
+    /// `given`, with the flags of the console that only the environment sets. A Compose file uses the variables, which an earlier build ignores.
+    static func completed(_ given: CommandFlags, _ environment: [(name: String, value: String)]) throws(UsageError) -> CommandFlags {
+        var flags = given
+        for flag in web {
+            let variable = "ETCD_PROXY_" + flag.name.replacing("-", with: "_").uppercased()
+            guard let value = environment.first(where: { $0.name == variable })?.value, !value.isEmpty else { continue }
+            if let fault = flags.supply(flag.name, value) { throw UsageError("\(variable) is \"\(value)\": \(fault)") }
+        }
+        return flags
+    }
 
     private static let logging = [
         CommandFlag("debug", nil, .bool, "false", "log more"),

@@ -1,0 +1,104 @@
+// The answer of /ui/api/cluster, and the arithmetic of quorums.
+
+import { hexID } from "../../lib/format.js";
+
+/**
+ * A value that is not known is null or missing.
+ * @typedef {object} Member
+ * @property {string} id
+ * @property {string} [name]
+ * @property {string[]} [peer_urls]
+ * @property {string[]} [client_urls]
+ * @property {"leader" | "follower" | "learner"} role
+ * @property {boolean} started
+ * @property {boolean} is_self whether it serves this page
+ * @property {"healthy" | "unhealthy" | "unknown"} health
+ * @property {boolean} connected whether another member has a connection to it
+ * @property {string[]} [problems]
+ * @property {string} [version]
+ * @property {string} [raft_index]
+ * @property {string} [applied_index]
+ * @property {number} [lag] entries behind the leader
+ * @property {string} [db_size]
+ * @property {string} [db_size_in_use]
+ * @property {string} [quota]
+ * @property {number} [sync_seconds]
+ * @property {{to: string, round_trip_seconds: number}[]} [links]
+ */
+
+/** @typedef {{at: number, members: Record<string, Record<string, number>>}} Sample */
+
+/**
+ * @typedef {object} Cluster
+ * @property {number} at
+ * @property {string} cluster_id
+ * @property {string} term
+ * @property {string} revision
+ * @property {boolean} has_quorum
+ * @property {number} voters
+ * @property {number} healthy_voters
+ * @property {number} unknown_voters those that the console's server cannot reach, although the cluster may
+ * @property {number} quorum
+ * @property {number} may_fail
+ * @property {boolean} needs_login then members have no names and URLs
+ * @property {{member: string, alarm: string}[]} alarms
+ * @property {Member[]} members
+ * @property {Sample[]} history
+ */
+
+/** @typedef {{voters: number, healthy: number, quorum: number, mayFail: number}} Tolerance `mayFail` is negative without a quorum */
+
+/** The names that this page gave to learners, by id. The cluster learns a name only when its member starts. @type {Map<string, string>} */
+export const givenNames = new Map();
+
+/** Sorts the members by name, and counts one as down if neither the server nor its peers reach it. @param {Cluster} cluster @returns {Cluster} */
+export function interpret(cluster) {
+  const members = cluster.members
+    .map((member) => (member.health === "unknown" && member.connected === false ? { ...member, health: "unhealthy" } : member))
+    .sort((a, b) => !a.name - !b.name || nameOf(a).localeCompare(nameOf(b), "en", { numeric: true }));
+  return { ...cluster, members, unknown_voters: members.filter((member) => isVoter(member) && member.health === "unknown").length };
+}
+
+/** @param {Member} member @returns {string} */
+export function nameOf(member) {
+  return member.name || givenNames.get(member.id) || hexID(member.id);
+}
+
+/** @param {Member} member @returns {boolean} */
+export function answers(member) {
+  return member.raft_index != null;
+}
+
+/** @param {Cluster} cluster @param {string} id @returns {string} */
+export function nameByID(cluster, id) {
+  return nameOf(cluster.members.find((member) => member.id === id) ?? { id });
+}
+
+/** @param {Member} member @returns {boolean} */
+export function isHealthy(member) {
+  return member.health === "healthy";
+}
+
+/** @param {Member} member @returns {boolean} */
+export function isVoter(member) {
+  return member.role !== "learner";
+}
+
+/** @param {Member} member @returns {import("../../lib/widgets.js").Tone} */
+export function toneOf(member) {
+  if (isHealthy(member)) return "good";
+  return member.health === "unhealthy" && (member.started || isVoter(member)) ? "bad" : "neutral";
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {Member} [member]
+ * @param {-1 | 0 | 1} [change] whether `member` stops being a voter, or becomes one
+ * @returns {Tolerance}
+ */
+export function tolerance(cluster, member, change = 0) {
+  const voters = cluster.voters + change;
+  const healthy = cluster.healthy_voters + (member && isHealthy(member) ? change : 0);
+  const quorum = Math.floor(voters / 2) + 1;
+  return { voters, healthy, quorum, mayFail: healthy - quorum };
+}

@@ -336,7 +336,7 @@ int main(int count, char **words) {
     prepare(PUT, given.fill, 32, 0);
     for (int key = 0; key < given.keys; key++)
         if (revisions[key] > filled_revision) filled_revision = revisions[key];
-    prepare(GRANT, given.leases, 1000, 0);
+    prepare(GRANT, given.leases, 300, 0);
     prepare(WATCH, given.watches, 32, -1);
     run();
     report();

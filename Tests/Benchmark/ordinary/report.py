@@ -90,8 +90,8 @@ def explanation(rounds: int, probes: dict[Setting, list[dict]]) -> list[str]:
     return [
         f"Three members on {os.cpu_count()} processors and one disk, beside the load generator. Medians of {rounds} round(s); CPU is that of all "
         "members. Arrivals are a seeded Poisson",
-        "process, and latency counts from the intended time; a failed or lost request counts as the slowest. A lone request follows the answer "
-        "to the last.",
+        "process, and latency counts from the intended time; a failed or lost request counts with the whole time until the generator gave up.",
+        "A lone request follows the answer to the last.",
         "",
         "- Ordinary day: 100 puts of 4 kB and 200 linearizable reads a second over all members, and a watcher at each. TLS is mutual, also "
         "between members.",

@@ -31,6 +31,7 @@ from etcdtest import paths  # noqa: E402
 from etcdtest.waiting import until  # noqa: E402
 
 NO_ROW = 3
+GRANT_STEP, GRANT_SECONDS_MAX = 10_000, 50
 # Java compiles what it runs often. Without this, ZooKeeper's figures would be those of its interpreter and its compiler.
 ZOOKEEPER_WARM_UP = "fill=100 watches=3 put concurrent=200 get concurrent=200"
 FAILURES = (tools.Failed, AssertionError, OSError, grpc.RpcError)
@@ -39,6 +40,17 @@ FAILURES = (tools.Failed, AssertionError, OSError, grpc.RpcError)
 def measure_load(running: Running, load: Load, given: argparse.Namespace) -> dict:
     by_thread = given.threads and running.protocol != "zookeeper"
     return generator.measure(running, f"seed={given.seed} {load.words}", given.seconds * load.length, by_thread, load.metric)
+
+
+def grant_leases(running: Running, wanted: int) -> str:
+    """Returns what is missing. The official etcd may need many minutes for them all, and is then measured with fewer."""
+    generator.measure(running, "fill=100", 0)
+    granted, began = 0, time.monotonic()
+    while granted < wanted and time.monotonic() - began < GRANT_SECONDS_MAX:
+        count = min(wanted - granted, GRANT_STEP)
+        generator.measure(running, f"leases={count}", 0)
+        granted += count
+    return f"only {granted:,} standing leases were granted in {time.monotonic() - began:.0f} s" if granted < wanted else ""
 
 
 def measure_scenario(system: System, scenario: Scenario, rounds: int, given: argparse.Namespace, results: dict[str, list[dict]]) -> None:
@@ -50,15 +62,14 @@ def measure_scenario(system: System, scenario: Scenario, rounds: int, given: arg
         with systems.start(system, scenario.setting) as running:
             if system.protocol == "zookeeper":
                 generator.measure(running, ZOOKEEPER_WARM_UP, 3 * given.seconds)
-            if scenario.preparation and system.protocol == "etcd":
-                generator.measure(running, scenario.preparation, 0)
+            shortfall = grant_leases(running, scenario.standing_leases) if scenario.standing_leases and running.leader else ""
             while waiting:
                 if running.leader:
                     # The last load may have left a backlog.
                     until(lambda: running.leader.put(b"settled"), "the leader to take a put")
                     running.leader.drop_client()
-                results[waiting[0].name].append(measure_load(running, waiting[0], given))
-                waiting.popleft()
+                figures = measure_load(running, waiting[0], given)
+                results[waiting.popleft().name].append(figures | {"error": "; ".join(filter(None, (shortfall, figures["error"])))})
     except FAILURES as failure:
         for load in waiting:
             results[load.name].append({"error": f"not measured: {failure}"})
@@ -66,7 +77,7 @@ def measure_scenario(system: System, scenario: Scenario, rounds: int, given: arg
 
 def measure_slow_member(system: System, given: argparse.Namespace) -> list[dict]:
     try:
-        return slow_member.measure(system.program, max(30, round(200 * given.scale)), given.rounds)
+        return slow_member.measure(system.program, max(30, round(100 * given.scale)), given.rounds)
     except FAILURES as failure:
         return [{"error": f"not measured: {failure}"}]
 
@@ -83,7 +94,7 @@ def measure(programs: dict[str, System], wanted: set[str], given: argparse.Names
                 probes[setting].append({"sync_ms": tools.sync_ms(setting.sync_ms), "round_trip_ms": tools.round_trip_ms(setting.round_trip_ms)})
             for label, system in programs.items():
                 # What is slow to prepare has all its rounds in one turn.
-                is_kept = scenario.preparation or system.protocol == "zookeeper"
+                is_kept = scenario.standing_leases or system.protocol == "zookeeper"
                 measure_scenario(system, scenario, (0 if number else given.rounds) if is_kept else 1, given, results[label])
     for label, system in programs.items():
         if scenarios.SLOW_MEMBER in wanted and system.protocol == "etcd":
@@ -106,7 +117,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--quick", action="store_true", help="one short round, with a tenth of the keys and leases")
     parser.add_argument("--only", default="", metavar="TEXT", help="measure only the rows that have this text in their titles")
     parser.add_argument("--rounds", type=positive(int), help="how often each load runs (3)")
-    parser.add_argument("--seconds", type=positive(float), help="how long a load runs in a round; some take 0.4 to 2 times as long (2)")
+    parser.add_argument("--seconds", type=positive(float), help="how long a load runs in a round; some take 0.3 to 2 times as long (2)")
     parser.add_argument("--scale", type=positive(float), help="multiplies the numbers of keys and leases, and the size of the database (1)")
     parser.add_argument("--seed", type=positive(int), default=1, help="of the arrivals, which are the same for every program and round (1)")
     parser.add_argument("--threads", action="store_true", help="also show CPU, context switches and system calls by thread, and peer traffic")

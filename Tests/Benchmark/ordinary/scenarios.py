@@ -30,8 +30,8 @@ class Scenario:
 
     setting: Setting
     loads: list[Load]
-    # Arguments of load.c for a preparation so long that the cluster is kept for all rounds.
-    preparation: str = ""
+    # They take so long to grant that the cluster is kept for all rounds.
+    standing_leases: int = 0
 
 
 class Known(typing.NamedTuple):
@@ -66,25 +66,25 @@ def scenarios(scale: float) -> list[Scenario]:
         f"warm=1 connections=10 keys={keys} fill={3 * keys} groups=100 bytes=1024 bytes_max=8192 watches=300 previous=1 leases=100 "
         "txn rate=100 get rate=100 renew rate=50 list rate=1 compact")
     ranges = "warm=0.3 keys=1000 fill=1000 bytes=5000 watches=1 range concurrent=10 member=0 put rate=200 member=1"
-    lone_put, busy = "warm=0.1 put concurrent=1 member=0", "warm=0.5 tick=0.0002 connections=4 groups=4"
+    lone_put, busy = "warm=0.1 put concurrent=1 member=0", "warm=0.5 patience=2 tick=0.0002 connections=4 groups=4"
     leases = (
-        f"warm={LEASE_SECONDS + 1} tick=0.0002 connections=2 grant rate={LEASE_RATE} ttl={LEASE_SECONDS} connection=1 "
+        f"warm={LEASE_SECONDS + 0.5} patience=2 tick=0.0002 connections=2 grant rate={LEASE_RATE} ttl={LEASE_SECONDS} connection=1 "
         "put rate=100 connection=0 get rate=200 connection=0")
     return [
-        Scenario(CLEAR, [Load("idle cluster", "warm=1", 1.5), Load("ordinary day", day, 1.5), Load("watch beside ranges", ranges, 1, ETCD)]),
+        Scenario(CLEAR, [Load("idle cluster", "warm=0.5", 1.5), Load("ordinary day", day, 1.5), Load("watch beside ranges", ranges, 1, ETCD)]),
         Scenario(TLS, [Load("ordinary day, TLS", day, 1.5)]),
         Scenario(TLS, [Load("Kubernetes mix", kubernetes, 2, WITH_FLOOR)]),
         *(Scenario(Setting(sync_ms=delay), [
-            Load(f"sync of {delay} ms, lone put", lone_put, 0.4),
-            Load(f"sync of {delay} ms, 10,000/s", f"{busy} fill=100 put rate=5000 get rate=5000")]) for delay in (2, 10)),
+            Load(f"sync of {delay} ms, lone put", lone_put, 0.3),
+            Load(f"sync of {delay} ms, 10,000/s", f"{busy} fill=100 put rate=5000 get rate=5000", 0.75)]) for delay in (2, 10)),
         Scenario(FAR, [
-            Load("30 ms apart, lone put", lone_put, 0.4),
-            Load("30 ms apart, lone read at a follower", "warm=0.1 keys=1 fill=1 get concurrent=1 member=1", 0.4),
-            Load("30 ms apart, 200 reads/s at a follower", "warm=0.1 keys=1 fill=1 get rate=200 member=1", 0.4),
-            Load("30 ms apart, 20,000 puts/s", f"{busy} put rate=20000 member=0")]),
+            Load("30 ms apart, lone put", lone_put, 0.3),
+            Load("30 ms apart, lone read at a follower", "warm=0.1 keys=1 fill=1 get concurrent=1 member=1", 0.3),
+            Load("30 ms apart, 200 reads/s at a follower", "warm=0.1 keys=1 fill=1 get rate=200 member=1", 0.3),
+            Load("30 ms apart, 20,000 puts/s", f"{busy} put rate=20000 member=0", 0.75)]),
         Scenario(
             CLEAR, [Load(f"{LEASES * scale:,.0f} leases", leases, 1.5, WITH_FLOOR, "etcd_debugging_lease_revoked_total")],
-            preparation=f"fill=100 leases={LEASES * scale:.0f}"),
+            standing_leases=round(LEASES * scale)),
     ]
 
 

@@ -5,6 +5,8 @@ import hashlib
 import os
 import threading
 
+import pytest
+
 from etcdtest.cluster import SHORT_LOG
 from etcdtest.relay import Links
 from etcdtest.rpc import Client
@@ -39,6 +41,8 @@ def is_whole(parts) -> bool:
     return hashlib.sha256(data[:-32]).digest() == data[-32:]
 
 
+# The leader gives a transfer up after 30 s without progress.
+@pytest.mark.timed
 def test_a_stalled_transfer_to_a_member_holds_up_no_compaction_hash_or_snapshot(clusters):
     cluster = clusters("ours", "ours", "ours", flags=SHORT_LOG, election=3000, start=False)
     with contextlib.closing(Links(cluster.members)) as links:

@@ -169,6 +169,18 @@ import Testing
         #expect(isSame)
     }
 
+    @Test func `a slice of a compaction keeps only some megabytes for an export`() throws {
+        let fixture = try BackendFixture(.memory)
+        var backend = try fixture.open()
+        let rows = (2...41 as ClosedRange<Int64>).map {
+            BackendModel.Row(revision: Revision(main: $0, sub: 0), isTombstone: false, key: "key", bytes: [UInt8](repeating: 7, count: 1 << 20))
+        }
+        try commit(rows[...], &backend)
+        var job = BackendCompaction(revision: 41, previous: -1, dropped: rows.map(\.revision), keepsNothing: false)
+        let progress = try job.step(backend.makeWriter(), keepingFor: [CompactedRows(in: Spill())])
+        #expect(progress == .more && job.deletedRows == 8)
+    }
+
     @Test func `a row that a failed slice of a compaction has kept and not deleted is exported once`() throws {
         let fixture = try BackendFixture(.memory)
         let backend = try numbered(fixture)

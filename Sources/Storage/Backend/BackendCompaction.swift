@@ -52,6 +52,8 @@ package struct BackendCompaction: Sendable {
             guard slice.visit(row, isTombstone, bytes) else { return true }
             doomed.append(EngineDeletion(revision: row, isTombstone: isTombstone))
             for export in exports { export.add(row, isTombstone, bytes) }
+            // Commits wait while these are written to a file, so a long row counts as many.
+            rest -= exports.count * (bytes.byteCount / 8192)
             return true
         }
         if !doomed.isEmpty || isLast { try writer.write(deleting: doomed, finished: isLast ? revision : nil) }

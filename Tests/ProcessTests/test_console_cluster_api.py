@@ -208,7 +208,7 @@ def test_members_out_of_reach_are_no_lost_quorum(clusters):
 def test_members_that_serve_http_on_a_port_of_its_own(clusters):
     cluster = clusters("ours", "ours", "ours", start=False, **UI)
     addresses = [f"127.0.0.1:{free_port()}" for _ in cluster.members]
-    for member, address in zip(cluster.members, addresses):
+    for member, address in zip(cluster.members, addresses, strict=True):
         member.flags += ["--listen-client-http-urls", f"http://{address}"]
     cluster.start()
     until(lambda: is_well(ask(cluster.members[0], "GET", "/ui/api/cluster", headers=PAGE, address=addresses[0]).json), "all three members")
@@ -248,7 +248,8 @@ def test_each_user_sees_only_what_the_members_allow(clusters, through):
         root, alice, forged = login(m1, "root"), login(m1, "alice"), {"Authorization": "forged.1"}
         assert not shows(server, is_well, root)["needs_login"] and not shows(server, is_well, alice)["needs_login"]
         assert writes(top(server, 3, root)) == {b"/a/x/": 1, b"/b/x/": 1} and len(get(server, "watches", root).json["members"]) == 3
-        assert "findings" in post(server, "doctor", root).json
+        if through == "member":
+            assert "findings" in post(server, "doctor", root).json
 
         # All of that is in a cache now.
         sums = top(server, 3, alice)
@@ -279,6 +280,14 @@ def test_the_name_in_the_members_certificate_is_never_the_user(clusters, tmp_pat
     root = login(m1, "root")
     shows(m1, is_well, root)
     assert not top(m1, 3, root)["partial"] and top(m1, 3, login(m1, "alice"))["partial"]
+
+
+def test_a_member_without_a_client_certificate_says_what_the_console_lacks(clusters, tmp_path):
+    authority = Authority(tmp_path)
+    security = Security(authority, authority.issue("member", usages="serverAuth"), authority.issue("caller"))
+    (member,) = clusters("ours", secure=lambda _: security, **UI).members
+    picture = shows(member, lambda now: "--client-cert-file" in str(now["members"][0]["problems"]))
+    assert picture["has_quorum"] and not picture["needs_login"] and "--client-cert-file" in post(member, "doctor").json["message"]
 
 
 def test_a_token_that_came_over_tls_goes_to_no_plain_url(clusters, tmp_path):

@@ -60,6 +60,11 @@ package final class ClusterHistory: Sendable {
         }
     }
 
+    /// The times of the first and the last sample that `write` would give.
+    func extent(since: Int64) -> [Int64] {
+        state.withLock { state in state.samples.first { $0.at > since }.map { [$0.at, state.samples.last?.at ?? 0] } ?? [] }
+    }
+
     func write(since: Int64, _ json: inout JSONWriter) {
         let since = max(since, Clock.wallMilliseconds - Self.span.milliseconds)
         json.list("history", state.withLock { $0.samples.filter { $0.at > since } }) { sample, json in

@@ -16,12 +16,17 @@ extension ClusterObserver {
         fileprivate(set) var isAdmitted = false
         /// Why it is not admitted, if a member has said so.
         fileprivate(set) var refusal: GRPCStatus?
+        /// Why the last check has had no result.
+        fileprivate(set) var failure: GRPCStatus?
         fileprivate var checkDueAt = Instant.never
         fileprivate var isBeingChecked = false
         fileprivate var isRootUntil = Instant.never
         var lastTop: (request: Usagepb.TopRequest, answer: PlainAnswer, until: Instant)?
 
         fileprivate init(_ token: String) { self.token = token }
+
+        /// It has been admitted or refused, and that still holds.
+        var isDecided: Bool { (isAdmitted || refusal != nil) && !isBeingChecked && Clock.now < checkDueAt }
 
         func expire() { (checkDueAt, isRootUntil, lastTop) = (.never, .never, nil) }
     }
@@ -63,7 +68,7 @@ extension ClusterObserver {
                 isDecided = failure?.refusesLogin ?? true
                 if isDecided { (caller.isAdmitted, caller.refusal) = (failure == nil, failure) }
                 guard isDecided || open == 0 else { return }
-                caller.isBeingChecked = false
+                (caller.isBeingChecked, caller.failure) = (false, isDecided ? nil : failure)
                 // Only our members' metrics show each change of the member list.
                 let isQuiet = isDecided && address.reading?.metrics?.isOurs == true
                 let pause = isQuiet ? Self.checkPause : address.reading?.isOfficial == true ? Self.pollPauseMin : Self.statusPause
@@ -73,6 +78,11 @@ extension ClusterObserver {
     }
 
     private func list(at address: MemberAddress, as caller: Caller, _ done: @escaping (GRPCStatus?) -> Void) {
+        // The call would wait for the next attempt to connect.
+        if let error = address.channel.connectionError {
+            let ofMember = "the console cannot call its own member (\(error)): if clients need certificates, give it one with --client-cert-file"
+            return done(GRPCStatus(code: GRPCCode.unavailable, message: settings.member == nil ? "no member can be reached" : ofMember))
+        }
         let status = Etcdserverpb.StatusRequest().encoded()
         // The serving member has its own list. A learner would refuse the call for it, and answers this one to the same users.
         guard settings.member == nil else { return call(.status, status, at: address, as: caller) { done($0.failure) } }
@@ -99,6 +109,7 @@ extension ClusterObserver {
         if let refusal = caller.refusal { return refuse(refusal) }
         if mayRemember, Clock.now < caller.isRootUntil { return then() }
         guard let address = informants.first else { return done(Self.noMember) }
+        if settings.member != nil, let failure = caller.failure { return done(failure.answer) }
         // Our members answer that page without a quorum. The call is for all others, and tells the reason of a refusal.
         readWatches(at: address, as: caller) { [self] result in
             if (try? result.get())?.status == 200 { return then() }

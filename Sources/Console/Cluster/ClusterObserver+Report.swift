@@ -9,6 +9,16 @@ import Gateway
 
 /// The answer to `GET cluster`. `ClusterHealth` judges the members. A caller that is not admitted gets only what `/metrics` tells anyone.
 extension ClusterObserver {
+    struct SharedReport {
+        let isForAdmitted: Bool
+        /// Of its history.
+        let extent: [Int64]
+        let answer: PlainAnswer
+        let until: Instant
+    }
+
+    private static let sharedReportsMax = 8
+
     static var noMember: PlainAnswer { Failure.answer(GRPCCode.unavailable, "no member answers: check the endpoints, and whether the members run") }
 
     /// Zero if there is none, or if it is not known.
@@ -32,7 +42,23 @@ extension ClusterObserver {
         }
     }
 
-    func report(since: Int64, for caller: Caller) -> PlainAnswer {
+    /// Nil if the report has to be made anew. So a further tab costs next to nothing.
+    func sharedReport(since: Int64, for caller: Caller) -> PlainAnswer? {
+        guard caller.isDecided, Clock.now < polledAt + Self.pollPauseMin else { return nil }
+        if let own = settings.member?.view(), own != listed { return nil }
+        let extent = history.extent(since: since)
+        return sharedReports.last { $0.isForAdmitted == caller.isAdmitted && $0.extent == extent && Clock.now < $0.until }?.answer
+    }
+
+    func share(since: Int64, for caller: Caller) -> PlainAnswer {
+        let (extent, answer) = (history.extent(since: since), report(since: since, for: caller))
+        guard caller.isDecided else { return answer }
+        let made = SharedReport(isForAdmitted: caller.isAdmitted, extent: extent, answer: answer, until: Clock.now + .milliseconds(500))
+        sharedReports = sharedReports.suffix(Self.sharedReportsMax - 1) + [made]
+        return answer
+    }
+
+    private func report(since: Int64, for caller: Caller) -> PlainAnswer {
         var (answers, readings) = (ClusterAnswers(), [UInt64: MemberReading]())
         answers.members = knownMembers
         if !caller.isAdmitted { answers.members.sort { $0.id < $1.id } }
@@ -75,7 +101,7 @@ extension ClusterObserver {
                 json.field("alarm", always: alarm.kind)
             }
             json.list("members", Array(zip(answers.members, health.members))) { both, json in
-                write(both.0, both.1, showsNames: caller.isAdmitted, &json)
+                write(both.0, both.1, for: caller, &json)
                 json.field("connected", always: connected.contains(both.0.id))
                 Self.write(readings[both.0.id], committed: committed, &json)
             }
@@ -93,7 +119,8 @@ extension ClusterObserver {
         return reasons.isEmpty ? "its address is not known" : reasons.joined(separator: ", ")
     }
 
-    private func write(_ member: Etcdserverpb.Member, _ judged: ClusterHealth.Member, showsNames: Bool, _ json: inout JSONWriter) {
+    private func write(_ member: Etcdserverpb.Member, _ judged: ClusterHealth.Member, for caller: Caller, _ json: inout JSONWriter) {
+        let showsNames = caller.isAdmitted
         json.field("id", always: member.id)
         json.field("name", always: showsNames ? member.name : "")
         json.list("peer_urls", texts: showsNames ? member.peerURLs : [])
@@ -102,7 +129,8 @@ extension ClusterObserver {
         json.field("started", always: judged.isReachable || !member.name.isEmpty || !member.clientURLs.isEmpty)
         json.field("is_self", always: member.id == settings.member?.id)
         json.field("health", always: judged.health.rawValue)
-        json.list("problems", texts: judged.problems)
+        let ofConsole = member.id == settings.member?.id && !showsNames ? caller.failure.map { [$0.message] } : nil
+        json.list("problems", texts: judged.problems + (ofConsole ?? []))
     }
 
     private static func write(_ reading: MemberReading?, committed: UInt64, _ json: inout JSONWriter) {

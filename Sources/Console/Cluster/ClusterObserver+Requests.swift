@@ -10,9 +10,9 @@ import Gateway
 extension ClusterObserver {
     private static let transferPatience = Interval.seconds(10)
     /// For this long a caller gets the same sums, since each Top call is audited.
-    private static let topPause = Interval.seconds(5)
+    private static let topPause = Interval.seconds(8)
 
-    private func refusal(of caller: Caller) -> PlainAnswer? { caller.isAdmitted ? nil : caller.refusal?.answer ?? Self.noMember }
+    private func refusal(of caller: Caller) -> PlainAnswer? { caller.isAdmitted ? nil : (caller.refusal ?? caller.failure)?.answer ?? Self.noMember }
 
     func moveLeader(to target: UInt64, as caller: Caller, _ done: @escaping ClusterDesk.Done) {
         if let refusal = refusal(of: caller) { return done(refusal) }

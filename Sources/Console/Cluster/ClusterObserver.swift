@@ -41,6 +41,7 @@ final class ClusterObserver {
     /// By token.
     var callers: [String: Caller] = [:]
     var doctor = DoctorState()
+    var sharedReports: [SharedReport] = []
 
     private var askedAt = Instant.never
     var polledAt = Instant.never
@@ -124,9 +125,10 @@ final class ClusterObserver {
         askedAt = Clock.now
         // The leader may have changed a moment ago.
         if case .leader = question { polledAt = .never }
+        if case .cluster(let since) = question, let shared = sharedReport(since: since, for: caller) { return done(shared) }
         look(as: caller) { [self] in
             switch question {
-            case .cluster(let since): done(report(since: since, for: caller))
+            case .cluster(let since): done(share(since: since, for: caller))
             case .doctor(let isFresh): requireRoot(caller, mayRemember: false, done) { [self] in diagnose(as: caller, isFresh: isFresh, done) }
             case .leader(let target): moveLeader(to: target, as: caller, done)
             case .top(let request): top(request, as: caller, done)
@@ -218,7 +220,10 @@ final class ClusterObserver {
     private func noteChanges() {
         let readings = addresses.compactMap(\.reading)
         let now = readings.map(\.outline).sorted { $0[0] < $1[0] } + [[UInt64(accessStatus)]]
-        if now != outline { for caller in callers.values { caller.expire() } }
+        if now != outline {
+            for caller in callers.values { caller.expire() }
+            sharedReports = []
+        }
         outline = now
         let members = listed.members.isEmpty ? readings : listed.members.compactMap { route(to: $0.id)?.reading }
         let committed = members.map(\.status.raftIndex).max() ?? 0

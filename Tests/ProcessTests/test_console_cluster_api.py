@@ -7,13 +7,13 @@ import time
 
 import pytest
 
+from console_ctl import console_of
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import patiently
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import authpb, watch
 from etcdtest.server import free_port
 from etcdtest.waiting import until
-from test_console_ctl import console_of
 from test_console_server import PAGE, ask, get, post
 
 UI = {"kind_flags": {"ours": ["--enable-ui"]}, "flags": ["--strict-reconfig-check=false"]}

@@ -214,6 +214,9 @@ static const struct console_file files[] = {
     {"pages/load/load.js", (const unsigned char[]){
 #embed "Web/pages/load/load.js" suffix(, 0)
     }},
+    {"pages/load/refresh.js", (const unsigned char[]){
+#embed "Web/pages/load/refresh.js" suffix(, 0)
+    }},
     {"pages/load/space.js", (const unsigned char[]){
 #embed "Web/pages/load/space.js" suffix(, 0)
     }},

@@ -34,7 +34,8 @@ export async function deletePrefix({ store, prefix, separator }, onWrite, signal
   let preview = await store.preview(prefix, separator, signal);
   if (preview.isPartial) throw new Error("You may read only some keys with this prefix, so you cannot delete it.");
   const summary = h("div.stack", describe(store, prefix, preview));
-  const force = h("label.row", { hidden: true }, h("input", { type: "checkbox", name: "force" }), "Also delete keys that are written after this preview");
+  const force = h("label.row", { hidden: true }, h("input", { type: "checkbox", name: "force" }),
+    "Also delete keys that are written after this preview");
   const onSubmit = async (values) => {
     const result = await store.deletePrefix(prefix, values.force ? null : preview).catch(async (error) => {
       if (!isUncertain(error)) throw error;

@@ -1,9 +1,10 @@
 // Edits a value as text or hex, and saves it unless somebody else was first. Then it shows their change, and keeps the edit.
 
-import { equal } from "../../lib/bytes.js";
+import { concat, equal } from "../../lib/bytes.js";
 import { toastError } from "../../lib/dialog.js";
 import { fill, h, patch } from "../../lib/dom.js";
-import { count, hexID } from "../../lib/format.js";
+import { count, hexID, size } from "../../lib/format.js";
+import { icon } from "../../lib/icons.js";
 import { escapeBytes, unescapeBytes } from "../../lib/visible.js";
 import { explain, field, notice } from "../../lib/widgets.js";
 import { NO_BYTES } from "./prefix.js";
@@ -16,7 +17,14 @@ import { asText, fromEditable, toEditable } from "./values/text.js";
 
 /** @typedef {import("./store.js").Entry} Entry */
 
+/** A text area takes seconds to lay out the digits of a megabyte, so they are edited in parts. */
+const HEX_PART_BYTES = 64 << 10;
+/** Far more than a member accepts by default. */
+const FILE_BYTES_MAX = 10 << 20;
+
 export class Editor {
+  /** The bytes before and after the part that the text area has as hex. */
+  #around = [NO_BYTES, NO_BYTES];
   /** The text with which the text area was last filled; null while it has hex. @type {string | null} */
   #source = null;
   #isSaving = false;
@@ -67,7 +75,8 @@ export class Editor {
 
   /** @returns {Uint8Array} @throws {SyntaxError} */
   #value() {
-    return this.#source === null ? fromHex(this.#area.value) : fromEditable(this.#area.value, this.#source);
+    if (this.#source !== null) return fromEditable(this.#area.value, this.#source);
+    return concat(this.#around[0], fromHex(this.#area.value), this.#around[1]);
   }
 
   #key() {
@@ -78,20 +87,25 @@ export class Editor {
     return this.#contested !== null && equal(this.#contested, this.#key());
   }
 
-  #setValue(value, asHex = false) {
+  /** @param {Uint8Array} value @param {boolean} [asHex] @param {number} [start] of the part, for hex */
+  #setValue(value, asHex = false, start = 0) {
     this.#source = asHex ? null : asText(value);
-    this.#area.value = this.#source === null ? toHex(value) : toEditable(this.#source);
+    const end = start + HEX_PART_BYTES;
+    this.#around = [value.subarray(0, start), value.subarray(end)];
+    this.#area.value = this.#source === null ? toHex(value.subarray(start, end)) : toEditable(this.#source);
     this.#drawBars();
   }
 
   #drawBars() {
     const isHex = this.#source === null;
-    const mode = (title, asHex) => h("button", { type: "button", "aria-pressed": String(isHex === asHex), onclick: () => this.#switch(asHex) }, title);
+    const mode = (title, asHex) =>
+      h("button", { type: "button", "aria-pressed": String(isHex === asHex), onclick: () => this.#switch(asHex) }, title);
     const isBroken = !isHex && this.wasJSON && jsonError(this.#area.value);
     const { lease, ttl } = this.base ?? {};
     patch(this.#tools,
       h("div.segments", { role: "group", "aria-label": "Edit as" }, mode("Text", false), mode("Hex", true)),
       h("span.grow.clip.toned.warn", { title: isBroken }, isBroken && "This is no longer valid JSON."),
+      isHex && this.#partButtons(),
       !isHex && this.wasJSON && h("button.small", { type: "button", disabled: Boolean(isBroken), onclick: () => this.#format() }, "Format"),
       h("button.small", { type: "button", "data-key": "file", onclick: () => this.#chooseFile() }, "From a file…"));
     patch(this.#foot,
@@ -101,11 +115,26 @@ export class Editor {
         this.#isContested() ? (this.base ? "Save over their change" : "Create it again") : this.entry ? "Save" : "Create"));
   }
 
-  #switch(asHex) {
+  #partButtons() {
+    const [before, after] = this.#around;
+    if (before.length + after.length === 0) return null;
+    const button = (name, label, rest, start) => {
+      const onclick = () => this.#switch(true, start);
+      return h("button.quiet.small", { type: "button", "aria-label": label, "data-key": name, disabled: rest.length === 0, onclick }, icon(name));
+    };
+    return [
+      button("left", "Previous part", before, () => Math.max(0, before.length - HEX_PART_BYTES)),
+      h("small.muted", `Part from byte ${count(before.length)}`),
+      button("right", "Next part", after, (value) => value.length - after.length),
+    ];
+  }
+
+  /** @param {boolean} asHex @param {(value: Uint8Array) => number} [start] of the part */
+  #switch(asHex, start = () => 0) {
     try {
       const value = this.#value();
       if (!asHex && asText(value) === null) throw new Error("These bytes are not plain text, so they can only be edited as hex.");
-      this.#setValue(value, asHex);
+      this.#setValue(value, asHex, start(value));
     } catch (error) {
       toastError(error);
     }
@@ -117,10 +146,14 @@ export class Editor {
   }
 
   #chooseFile() {
-    const onchange = ({ target }) => target.files[0]?.arrayBuffer().then((data) => this.#setValue(new Uint8Array(data)), toastError);
-    h("input", { type: "file", onchange }).click();
+    const load = async ([file]) => {
+      if (file.size > FILE_BYTES_MAX) throw new Error(`The file has ${size(file.size)}. The console takes at most ${size(FILE_BYTES_MAX)}.`);
+      this.#setValue(new Uint8Array(await file.arrayBuffer()));
+    };
+    h("input", { type: "file", onchange: ({ target }) => load(target.files).catch(toastError) }).click();
   }
 
+  /** @param {KeyboardEvent} event */
   #onKey(event) {
     if ((event.ctrlKey || event.metaKey) && ["Enter", "s"].includes(event.key)) this.element.requestSubmit();
     else if (event.key === "Escape" && !this.isChanged) this.onClose(null);
@@ -146,6 +179,7 @@ export class Editor {
     this.#setSaving(false);
   }
 
+  /** @param {boolean} isSaving */
   #setSaving(isSaving) {
     this.#isSaving = this.#area.readOnly = isSaving;
     this.#drawBars();
@@ -153,15 +187,18 @@ export class Editor {
 
   /** @param {Uint8Array} key @param {Entry | null} base @param {Entry | null} current @param {Uint8Array} value */
   async #conflict(key, base, current, value) {
-    if (!current) return notice("warn", h("strong", "Somebody has deleted this key, or it has expired. "), "Nothing was saved. Your edit is below.");
+    if (!current) {
+      const expiry = base?.lease || base?.ttl ? " If you create it again, it will never expire." : "";
+      return notice("warn", h("strong", "Somebody has deleted this key, or it has expired. "), `Nothing was saved, and your edit is below.${expiry}`);
+    }
     const read = (bytes) => readValue(key, bytes, { showsSecrets: Boolean(this.entry), signal: this.signal });
     const [before, theirs, yours] = await Promise.all([base?.value ?? NO_BYTES, current.value, value].map(read));
     const what = base ? "Somebody else has changed this key. " : "This key exists already. ";
     const when = `${this.store.isV2 ? "index" : "revision"} ${count(current.revision)}`;
     return [
       notice("warn", h("strong", what), `It was written at ${when}. Nothing was saved, and your edit is below.`),
-      base && h("details", { open: true }, h("summary", "What they changed"), diffListing(before, theirs)),
-      h("details", { open: !base }, h("summary", "What saving over it would change"), diffListing(theirs, yours)),
+      base && h("details", { open: true }, h("summary", "What they changed"), diffListing(before, theirs, 1)),
+      h("details", { open: !base }, h("summary", "What saving over it would change"), diffListing(theirs, yours, 1)),
     ];
   }
 }

@@ -36,6 +36,7 @@ export function drawFolderPanel(element, { place, tree, live, onDelete }) {
     h("div.panel-body.changes", changes(place, live)));
 }
 
+/** @param {import("./place.js").Place} place @param {import("./live.js").Live} live */
 function changes(place, live) {
   if (live.mode === "off" || place.store.isV2) return emptyState("key", "Choose a key", "Its value appears here.");
   if (live.mode === "polling") return emptyState("refresh", "Refreshed from time to time", `${live.reason} A larger folder is read less often.`);

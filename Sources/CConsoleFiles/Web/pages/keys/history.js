@@ -14,6 +14,7 @@ import { diffListing, valueListing } from "./values/listing.js";
 import { Versions } from "./versions.js";
 
 /** @typedef {import("./store.js").Entry} Entry */
+/** @typedef {import("./versions.js").Version} Version */
 
 const VERSIONS_AT_ONCE = 20;
 /** After so long without a deletion the list no longer says that it is looking. One that comes later is still added. */
@@ -70,7 +71,8 @@ export class History {
     const { versions } = this.#found;
     const revision = this.place.revision ?? versions.find(({ version }) => version)?.revision;
     const selected = versions.find((version) => version.revision === revision) ?? (revision && { revision, version: 1n, readAt: revision });
-    patch(this.#list, versions.map((version) => this.#link(version, version === selected)), h("div.versions-end", this.#end()));
+    const links = versions.map((version) => this.#link(version, version === selected));
+    patch(this.#list, h("h3.muted", "Revision"), links, h("div.versions-end", this.#end()));
     const comparison = Object.hasOwn(COMPARISONS, this.place.get("view")) ? this.place.get("view") : "previous";
     const shown = [revision, comparison, this.panel.entry?.revision, this.panel.showsSecrets, !selected && this.#search].join();
     if (shown === this.#shown) return;
@@ -81,11 +83,12 @@ export class History {
     fill(this.#detail, detail);
   }
 
+  /** @param {Version} version @param {boolean} isSelected */
   #link({ revision, version }, isSelected) {
     const isPresent = revision === this.panel.entry?.revision;
-    const label = isPresent ? badge("accent", "Now") : !version ? badge("bad", "Deleted") : h("span.muted", version === 1n ? "Created" : `v${version}`);
+    const earlier = version ? h("span.muted", version === 1n ? "Created" : `Version ${count(version)}`) : badge("bad", "Deleted");
     const attributes = { href: this.place.href({ revision }), "data-key": revision, "aria-current": isSelected && "true" };
-    return h("a", attributes, h("span.grow.clip", h("span.unseen", "Revision "), count(revision), " "), label);
+    return h("a", attributes, h("span.grow", h("span.unseen", "Revision "), count(revision), " "), isPresent ? badge("accent", "Now") : earlier);
   }
 
   #end() {
@@ -106,7 +109,11 @@ export class History {
     return compactedAt ? `Revisions before ${count(compactedAt)} are compacted.` : "Nothing older was found.";
   }
 
-  /** @returns {Promise<[bar: import("../../lib/dom.js").Child, detail: HTMLElement]>} */
+  /**
+   * @param {Version | undefined} selected
+   * @param {string} comparison
+   * @returns {Promise<[bar: import("../../lib/dom.js").Child, detail: HTMLElement]>}
+   */
   async #describe(selected, comparison) {
     if (!selected && this.#search === "running") return [null, loadingState()];
     if (!selected) return [null, emptyState("clock", "No earlier value", "None was found. After a compaction, only a backup has it.")];
@@ -121,7 +128,7 @@ export class History {
     const [reading, otherReading] = await Promise.all([this.panel.read(entry.value), other && this.panel.read(other.value)]);
     const link = ([name, title]) => h("a", { href: this.place.href({ view: name }), "aria-current": name === comparison && "true" }, title);
     const bar = [
-      h("nav.segments", { "aria-label": "Show" }, Object.entries(COMPARISONS).map(link)),
+      h("nav.segments", { "aria-label": "Show" }, Object.entries(COMPARISONS).filter(([name]) => present || name !== "present").map(link)),
       h("span.grow"),
       this.panel.secretButton(otherReading?.object?.is_secret ? otherReading : reading),
       canWrite() && entry.revision !== present?.revision &&

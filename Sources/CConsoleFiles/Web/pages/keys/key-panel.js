@@ -26,6 +26,7 @@ export class KeyPanel {
   /** @type {{view: History, controller: AbortController} | null} */
   #history = null;
   #loads = 0;
+  #firstLoad;
   #head = h("header.panel-head");
   #bar = h("div.value-bar");
   #value = h("div.value-body");
@@ -43,7 +44,7 @@ export class KeyPanel {
   constructor({ place, live, onWrite, signal }) {
     Object.assign(this, { place, live, onWrite, signal, key: place.key, store: place.store });
     this.#drawHead();
-    this.#load();
+    this.#firstLoad = this.#load();
   }
 
   /** @param {Uint8Array} value @returns {Promise<import("./values/readings.js").Reading>} */
@@ -53,6 +54,7 @@ export class KeyPanel {
 
   /** Loads the value again only if the key has changed. A failure leaves what is shown. */
   async check() {
+    await this.#firstLoad;
     if (this.entry === undefined) return;
     const now = await this.store.read(this.key, { keysOnly: true, signal: this.signal }).catch(() => this.entry);
     if (now?.revision !== this.entry?.revision) await this.#load();
@@ -92,6 +94,7 @@ export class KeyPanel {
     this.#setBody(this.entry ? this.#drawValue() : this.#missing());
   }
 
+  /** @param {HTMLElement} element */
   #setBody(element) {
     if (element.parentNode === this.#body) return;
     const hadFocus = this.#body.contains(document.activeElement);
@@ -112,7 +115,7 @@ export class KeyPanel {
         mayChange && h("button", { "data-key": "edit", onclick: () => this.edit() }, icon("edit"), "Edit"),
         mayChange && h("button.danger", { "aria-label": "Delete the key", title: "Delete the key", onclick: () => this.delete() }, icon("trash")),
         h("a.button.quiet", { href: place.keyHref(null), "aria-label": "Close the key", title: "Close" }, icon("close"))),
-      entry && this.#facts(entry),
+      entry && !editor && this.#facts(entry),
       editor && editor.base?.revision !== entry?.revision && entry?.revision !== editor.entry.revision &&
         notice("accent", "The key has changed since you began. Saving will show how."),
       !editor && !this.store.isV2 && tabs("Views of the key", [
@@ -121,6 +124,7 @@ export class KeyPanel {
       ]));
   }
 
+  /** @param {import("./store.js").Entry} entry */
   #facts({ value, revision, created, version, lease, ttl }) {
     const unit = this.store.isV2 ? "index" : "revision";
     return facts([
@@ -145,7 +149,9 @@ export class KeyPanel {
       !isMasked && view.text && copyButton(view.text(), "Copy the value as it is shown"),
       !isMasked && h("button.quiet.small", { "aria-label": "Download the value", title: "Download", onclick: () => download(this.key, value) },
         icon("download")));
+    const scrolled = this.#value.firstChild?.scrollTop ?? 0;
     fill(this.#value, valueListing(reading, view));
+    this.#value.firstChild.scrollTop = scrolled;
     return this.#valueView;
   }
 

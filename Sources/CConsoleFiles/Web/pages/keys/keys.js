@@ -68,7 +68,13 @@ class KeysPage {
     if (hadFocus && !this.page.root.contains(document.activeElement)) (this.search ?? this.treeView).focus();
   }
 
-  /** Ends a part and starts it anew, unless its identity is the same. @returns {boolean} whether it did */
+  /**
+   * Ends a part and starts it anew, unless its identity is the same.
+   * @param {string} name
+   * @param {string} identity
+   * @param {Function} start
+   * @returns {boolean} whether it did
+   */
   #renew(name, identity, start) {
     if (this.#parts.get(name)?.identity === identity) return false;
     this.#parts.get(name)?.controller.abort();
@@ -78,6 +84,7 @@ class KeysPage {
     return true;
   }
 
+  /** @param {AbortSignal} signal */
   async #startTree(signal) {
     const { store, key, separator } = this.place;
     const check = (keys) => (!keys || keys.some((changed) => this.panel && equal(changed, this.panel.key))) && this.panel?.check();
@@ -95,6 +102,7 @@ class KeysPage {
     live.start();
   }
 
+  /** @param {boolean} isNew @param {AbortSignal} signal */
   #startPanel(isNew, signal) {
     const { place, live } = this;
     const onClose = (saved) => {

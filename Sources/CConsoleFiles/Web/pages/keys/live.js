@@ -77,11 +77,13 @@ export class Live {
     (this.#borrower ? this.#borrower(signal) : this.#watchForever(signal)).catch((error) => signal.aborted || reportError(error));
   }
 
+  /** @param {Live["mode"]} mode @param {string} [reason] */
   #setMode(mode, reason = "") {
     Object.assign(this, { mode, reason });
     this.listener.draw();
   }
 
+  /** @param {AbortSignal} signal */
   async #watchForever(signal) {
     for (;;) {
       const end = await this.#watch(signal).catch(() => "broken");
@@ -91,7 +93,7 @@ export class Live {
     }
   }
 
-  /** @returns {Promise<"busy" | "refused" | "broken">} why it has ended */
+  /** @param {AbortSignal} signal @returns {Promise<"busy" | "refused" | "broken">} why it has ended */
   async #watch(signal) {
     // In fragments, a huge deletion can be left after its first one. A Go member needs minutes to cut them.
     const request = { ...prefixRange(this.tree.root.prefix), fragment: session.about.served_by === "member" };
@@ -113,6 +115,7 @@ export class Live {
     return "broken";
   }
 
+  /** @param {object} event */
   #note({ type, kv }) {
     const kind = type === "DELETE" ? "deleted" : kv.version === "1" ? "created" : "changed";
     const change = { key: fromBase64(kv.key), revision: BigInt(kv.mod_revision), kind, at: Date.now() };

@@ -24,7 +24,7 @@ export class RowList {
     this.options = options;
     this.element = h("div.rows", {
       role: options.role, "aria-label": options.label, tabindex: 0, style: { "--row-height": `${options.rowHeight}px` },
-      onscroll: () => this.draw(), onkeydown: (event) => this.#onKey(event), onmousedown: (event) => this.#onPress(event),
+      onscroll: () => this.draw(), onkeydown: (event) => this.#onKey(event), onfocusin: (event) => this.#onFocus(event),
     }, this.#body);
     new ResizeObserver(() => this.draw()).observe(this.element);
   }
@@ -65,15 +65,16 @@ export class RowList {
     element.setAttribute("aria-activedescendant", `${role}-row-${this.#active}`);
   }
 
-  #onPress(event) {
+  /** A row that was clicked hands the focus to the list, since the row's element goes when it is scrolled out of view. @param {FocusEvent} event */
+  #onFocus(event) {
     const row = event.target.closest("[data-index]");
     if (!row) return;
-    event.preventDefault();
     this.#active = Number(row.dataset.index);
     this.element.focus({ preventScroll: true });
     this.draw();
   }
 
+  /** @param {KeyboardEvent} event */
   #onKey(event) {
     if (event.ctrlKey || event.metaKey || event.altKey || this.rows.length === 0) return;
     const page = Math.floor(this.element.clientHeight / this.options.rowHeight);

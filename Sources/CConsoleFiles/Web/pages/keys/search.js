@@ -51,6 +51,7 @@ export class Search {
     this.draw();
   }
 
+  /** @param {number} limit @param {AbortSignal} signal */
   async #nextPart(limit, signal) {
     const { text, target, matchesCase } = this.query;
     const { start, revision, searched } = this.#progress;
@@ -99,21 +100,24 @@ export class Search {
     if (this.#running) return loadingState(6);
     if (!this.#progress.isComplete) return emptyState("search", "The search was cancelled", "Nothing was found up to there.");
     const where = { both: "No key or value", keys: "No key", values: "No value" }[this.query.target];
-    return emptyState("search", "Nothing found", [where, this.prefix.length ? " under this prefix" : "", " has “", visible(this.query.text), "”."]);
+    const scope = this.prefix.length ? " under this prefix" : "";
+    return emptyState("search", "Nothing found", [`${where}${scope} has “`, visible(this.query.text), "”."]);
   }
 
+  /** @param {object} match */
   #row(match) {
     const key = fromBase64(match.key);
     const isSelected = Boolean(this.place.key && equal(key, this.place.key));
     // An excerpt is not decoded, so one of a Kubernetes secret could not be masked.
     const isSecret = /^\/[^/]+\/secrets\//.test(toText(key) ?? "");
     const excerpt = !match.in_value ? "In the key" : isSecret ? "In the value of a secret" : this.#marked(fromBase64(match.excerpt), LEAD_BYTES);
-    return h("a.match", { role: "option", href: this.place.keyHref(key), "aria-selected": String(isSelected), title: escapeBytes(key.subarray(0, 300)) },
+    const title = escapeBytes(key.subarray(0, 300));
+    return h("a.match", { role: "option", href: this.place.keyHref(key), "aria-selected": String(isSelected), title },
       h("div.clip.mono", this.#marked(key.subarray(0, 1024), Infinity)),
       h("div.clip.muted", { class: match.in_value && !isSecret && "mono" }, excerpt));
   }
 
-  /** Marks the first place at which the text is, and cuts what is more than `lead` bytes before it. */
+  /** Marks the first place at which the text is, and cuts what is more than `lead` bytes before it. @param {Uint8Array} bytes @param {number} lead */
   #marked(bytes, lead) {
     const { text, matchesCase } = this.query;
     const fold = (byte) => (!matchesCase && byte >= 0x41 && byte <= 0x5a ? byte + 0x20 : byte);

@@ -78,7 +78,7 @@ function toChild({ key, dir, value }) {
   return dir ? { name: toBytes(`${key}/`), isFolder: true } : { name: toBytes(key), isFolder: false, size: toBytes(key + value).length };
 }
 
-/** @returns {Promise<object | null>} */
+/** @param {Uint8Array} key @param {object} query @param {AbortSignal} [signal] @returns {Promise<object | null>} */
 async function readNode(key, query, signal) {
   try {
     return (await call("GET", key, query, { signal })).node;
@@ -88,11 +88,18 @@ async function readNode(key, query, signal) {
   }
 }
 
-/** @throws {ApiError} whose `refusal` is the v2 API's own code */
+/**
+ * @param {string} method
+ * @param {Uint8Array} key
+ * @param {object} query
+ * @param {{form?: object, signal?: AbortSignal}} [options]
+ * @throws {ApiError} whose `refusal` is the v2 API's own code
+ */
 async function call(method, key, query, { form, signal } = {}) {
   const login = ownLogin?.beside === session.login ? ownLogin : session.login;
   const headers = { Authorization: login && `Basic ${toBase64(`${login.user}:${login.password}`)}` };
-  const response = await send(`v2/keys/${path(key)}?${new URLSearchParams(query)}`, { method, headers, body: form && new URLSearchParams(form), signal });
+  const body = form && new URLSearchParams(form);
+  const response = await send(`v2/keys/${path(key)}?${new URLSearchParams(query)}`, { method, headers, body, signal });
   const answer = await response.text().then(parseExactly).catch(() => null);
   signal?.throwIfAborted();
   if (!answer) throw new ApiError(Code.unknown, `the server answered with status ${response.status}`);
@@ -109,7 +116,7 @@ function path(key) {
   return names.map(encodeURIComponent).join("/") + (names.length && toText(key).endsWith("/") ? "/" : "");
 }
 
-/** Indexes are 64-bit JSON numbers. Inside a string the quotes would be escaped, so no value matches. */
+/** Indexes are 64-bit JSON numbers. Inside a string the quotes would be escaped, so no value matches. @param {string} text */
 function parseExactly(text) {
   return JSON.parse(text.replace(/([{,]"(?:modified|created)Index":)(\d+)/g, '$1"$2"'));
 }

@@ -16,7 +16,7 @@ export class Toolbar {
   #path = h("div.row.path-bar");
   #query = "";
   input = h("input", { type: "search", "aria-label": "Search", spellcheck: "false", oninput: () => this.input.value || this.#search() });
-  searchForm = h("form.search", { role: "search", onsubmit: (event) => this.#search(event) }, icon("search"), this.input, h("kbd", "/"));
+  searchForm = h("form.search-field", { role: "search", onsubmit: (event) => this.#search(event) }, icon("search"), this.input, h("kbd", "/"));
   elements = [this.#head, this.#path];
 
   /** @param {import("./place.js").Place} place @param {() => void} onRefresh */
@@ -44,6 +44,7 @@ export class Toolbar {
     if (query !== this.#query) this.input.value = this.#query = query;
   }
 
+  /** @param {SubmitEvent} [event] */
   #search(event) {
     event?.preventDefault();
     location.assign(this.place.href({ q: this.input.value ? unescapeBytes(this.input.value) : null }));

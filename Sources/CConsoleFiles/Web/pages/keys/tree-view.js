@@ -56,11 +56,14 @@ export class TreeView {
     patch(this.#head, this.#sortLink("name", "Name"), !this.place.store.isV2 && this.#sortLink("keys", "Keys"), this.#sortLink("size", "Size"));
     fill(this.#state, !hasRows && this.#stateOf(root));
     this.#list.setRows(hasRows ? this.#tree.rows() : []);
+    const totals = listing && (listing.keys ? `${plural(listing.keys, "key")} · ${size(listing.size)}` : plural(listing.count, "entry", "entries"));
     patch(this.#foot,
-      h("span.grow.clip", listing && (listing.keys ? `${plural(listing.keys, "key")} · ${size(listing.size)}` : plural(listing.count, "entry", "entries"))),
+      h("span.grow.clip", totals),
+      hasRows && root.error && h("span", { title: root.error.message }, badge("bad", "Out of date")),
       listing?.isPartial && badge("warn", "Only what you may read"));
   }
 
+  /** @param {import("./tree.js").Folder} root */
   #stateOf(root) {
     const retry = () => this.#tree.loadMore(root);
     if (root.error && needsV2Login(root.error)) {
@@ -73,11 +76,13 @@ export class TreeView {
     return emptyState("key", "No keys yet", root.listing.isPartial ? "There are none that you may read." : "Keys appear here as they are written.");
   }
 
+  /** @param {string} order @param {string} title */
   #sortLink(order, title) {
     const attributes = { href: this.place.href({ sort: order === "name" ? null : order }), title: `Sort by ${order}` };
     return h("a", { ...attributes, class: `column-${order}`, "aria-current": this.place.order === order && "true" }, title, icon("down"));
   }
 
+  /** @param {Row} row */
   #isSelected({ child }) {
     return Boolean(child && !child.isFolder && this.place.key && equal(child.name, this.place.key));
   }
@@ -111,6 +116,7 @@ export class TreeView {
     return h("div.tree-row", attributes, h("span.twisty"), content);
   }
 
+  /** @param {string} key @param {Row} row */
   #onKey(key, row) {
     const index = (matches) => this.#list.rows.findIndex(matches);
     if (key === "ArrowRight") {

@@ -90,17 +90,19 @@ export class Tree {
     }
   }
 
+  /** @param {Folder} parent @param {Uint8Array} prefix */
   #open(parent, prefix) {
     if (!parent.open.has(toBase64(prefix))) parent.open.set(toBase64(prefix), newFolder(prefix));
     return parent.open.get(toBase64(prefix));
   }
 
+  /** @param {Folder} [folder] */
   *#folders(folder = this.root) {
     yield folder;
     for (const child of folder.open.values()) yield* this.#folders(child);
   }
 
-  /** Continues after `kept` until the folder has `wanted` children or no more. */
+  /** Continues after `kept` until the folder has `wanted` children or no more. @param {Folder} folder @param {Child[]} kept @param {number} wanted */
   #load(folder, kept, wanted) {
     const load = async () => {
       let [children, listing] = [kept, null];

@@ -43,6 +43,7 @@ export class Versions {
     return { versions, end: "more" };
   }
 
+  /** @param {bigint} at */
   async #read(at) {
     if (!this.#known.has(at)) this.#known.set(at, await storeV3.read(this.key, { at, keysOnly: true, signal: this.signal }));
     return this.#known.get(at);

@@ -84,11 +84,12 @@ function shares(view, listing, measure) {
   const name = (row) => h("div.row",
     h("span.swatch", { "data-colour": row.colour }),
     row.name ? h("a.mono.clip", { href: target(view, row) }, visible(row.name, { bytesMax: 200 })) : h("span.muted", `${count(row.count)} others`));
+  const browse = (row) => row.isFolder && h("a.button.quiet.small", { href: view.keysAddress(row.name, true) }, "Browse");
   return table([
     { title: "Prefix or key", class: "name", cell: name },
     { title: "Share", class: "share", cell: (row) => h("div.row", meter(share(row)), h("span.number", percent(share(row)))) },
     { title: "Size", class: "number", cell: (row) => size(row.size) },
     { title: "Keys", class: "number", cell: (row) => count(row.keys) },
-    { title: "Browse", class: "actions", cell: (row) => row.isFolder && h("a.button.quiet.small", { href: view.keysAddress(row.name, true) }, "Browse") },
+    { title: "Browse", class: "actions", cell: browse },
   ], rest.count > 0 ? [...rows, rest] : rows, () => "");
 }

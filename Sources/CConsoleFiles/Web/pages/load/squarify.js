@@ -29,7 +29,7 @@ export function squarify(weights, box) {
   return boxes;
 }
 
-/** Takes areas as long as that improves the row's worst aspect ratio. */
+/** Takes areas as long as that improves the row's worst aspect ratio. @param {number[]} areas @param {number} side */
 function nextRow(areas, side) {
   let [sum, best] = [0, Infinity];
   for (const [index, area] of areas.entries()) {

@@ -2,14 +2,13 @@
 
 import { Code, post } from "../../lib/api.js";
 import { fromBase64, toBase64 } from "../../lib/bytes.js";
-import { fill, h, patch } from "../../lib/dom.js";
+import { fill, h } from "../../lib/dom.js";
 import { duration, plural, short, size } from "../../lib/format.js";
-import { poll } from "../../lib/poll.js";
 import { visible } from "../../lib/visible.js";
-import { card, emptyState, errorState, loadingState, meter, notice, table } from "../../lib/widgets.js";
+import { card, emptyState, meter, notice, table } from "../../lib/widgets.js";
 import { foldersOf, pathLinks } from "../keys/prefix.js";
+import { keepFresh } from "./refresh.js";
 
-const REFRESH_MILLISECONDS = 5000;
 const ROWS_MAX = 15;
 const WINDOWS = [{ seconds: 10, title: "10 s" }, { seconds: 60, title: "1 min" }, { seconds: 300, title: "5 min" }];
 
@@ -18,7 +17,7 @@ export function showTraffic(view) {
   const { root, params, prefix, separator, address, signal } = view;
   const chosen = WINDOWS.find(({ seconds }) => String(seconds) === params.get("seconds")) ?? WINDOWS[1];
   const link = (window) => h("a", { href: address({ seconds: window.seconds }), "aria-current": window === chosen && "true" }, window.title);
-  const body = h("div.load-view", h("div.card", loadingState(8)));
+  const body = h("div.load-view");
   fill(root,
     h("div.row.path-bar",
       pathLinks(prefix, separator, (step) => address({ prefix: step.length ? step : null })), h("span.grow"),
@@ -26,19 +25,11 @@ export function showTraffic(view) {
     body);
 
   const request = { prefix: toBase64(prefix), separator: toBase64(separator), seconds: chosen.seconds, limit: ROWS_MAX };
-  // The user is asked to log in once, and not at every refresh.
-  let asksForLogin = true;
-  const load = async () => patch(body, lists(view, await post("top", request, { signal, asksForLogin })));
   const onError = (error) => {
-    asksForLogin = false;
-    const retry = () => {
-      asksForLogin = true;
-      again();
-    };
-    const uncounted = emptyState("load", "These members do not count their traffic", "The official etcd keeps no such numbers.");
-    patch(body, h("div.card", error.code === Code.unimplemented ? uncounted : errorState(error, retry)));
+    if (error.code !== Code.unimplemented) throw error;
+    return h("div.card", emptyState("load", "These members do not count their traffic", "The official etcd keeps no such numbers."));
   };
-  const again = poll(load, { milliseconds: REFRESH_MILLISECONDS, signal, onError });
+  keepFresh(body, (options) => post("top", request, options).then((top) => lists(view, top), onError), signal);
 }
 
 /** @param {import("./load.js").View} view @param {object} top a TopResponse */
@@ -60,7 +51,7 @@ function lists(view, top) {
   ];
 }
 
-/** A folder leads to the traffic below it, and anything else to the keys. */
+/** A folder leads to the traffic below it, and anything else to the keys. @param {import("./load.js").View} view @param {object} row */
 function prefixLink({ prefix, separator, address, keysAddress }, row) {
   const name = fromBase64(row.name);
   const isFolder = foldersOf(name, separator).at(-1)?.length === name.length;
@@ -68,11 +59,12 @@ function prefixLink({ prefix, separator, address, keysAddress }, row) {
   return h("a.mono", { href }, visible(name, { bytesMax: 200 }), row.is_prefix && !isFolder && "*");
 }
 
+/** @param {object[]} rows @param {string} title @param {Function} name @param {number} seconds */
 function rates(rows, title, name, seconds) {
   const operations = (row) => Number(row.reads ?? 0) + Number(row.writes ?? 0);
   const most = Math.max(...rows.map(operations));
   const rate = (column, field, format) =>
-    ({ title: column, class: "number rate", cell: (row) => (Number(row[field] ?? 0) ? format(Number(row[field]) / seconds) : h("span.muted", "–")) });
+    ({ title: column, class: "number", cell: (row) => (Number(row[field] ?? 0) ? format(Number(row[field]) / seconds) : h("span.muted", "–")) });
   const bytes = (value) => `${value < 1 ? "<1 B" : size(value)}/s`;
   const often = (value) => (value < 0.01 ? "<0.01" : short(value));
   return table([

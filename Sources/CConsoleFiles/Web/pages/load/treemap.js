@@ -4,6 +4,8 @@ import { fill, h } from "../../lib/dom.js";
 import { visible } from "../../lib/visible.js";
 import { squarify } from "./squarify.js";
 
+/** @typedef {import("./squarify.js").Box} Box */
+
 /**
  * @typedef {object} Tile
  * @property {number} weight
@@ -49,7 +51,7 @@ export class Treemap {
   }
 }
 
-/** Parts too small to see are left out; their room stays empty. */
+/** Parts too small to see are left out; their room stays empty. @param {Tile} tile @param {Box} box */
 function parts(tile, { width, height }) {
   const room = { x: GAP, y: HEAD_HEIGHT, width: width - 2 * GAP + 1, height: height - HEAD_HEIGHT - GAP + 1 };
   if (room.width < LABEL_WIDTH_MIN || room.height < HEAD_HEIGHT) return null;
@@ -60,6 +62,7 @@ function parts(tile, { width, height }) {
   return shown.map((part, index) => face("tile-part", part, boxes[index], position(boxes[index])));
 }
 
+/** @param {string} className @param {Tile} tile @param {Box} box @param {object} [style] */
 function face(className, { label, amount, title, href }, { width, height }, style) {
   const hasLabel = width >= LABEL_WIDTH_MIN && height >= HEAD_HEIGHT;
   return h("a", { class: className, href, title, style, tabindex: -1 },

@@ -1,41 +1,29 @@
 // Who has watches open, on each member.
 
 import { get } from "../../lib/api.js";
-import { fill, h, patch } from "../../lib/dom.js";
+import { h } from "../../lib/dom.js";
 import { count, hexID, plural } from "../../lib/format.js";
-import { poll } from "../../lib/poll.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
-import { badge, card, errorState, loadingState, table } from "../../lib/widgets.js";
+import { badge, card, table } from "../../lib/widgets.js";
+import { keepFresh } from "./refresh.js";
 
-const REFRESH_MILLISECONDS = 5000;
 const ROWS_MAX = 50;
 
 const COLUMNS = [
   { title: "Address", class: "name", cell: (row) => h("div.clip", visible(row.client)) },
   { title: "User", class: "name", cell: (row) => h("div.clip", row.user ? visible(row.user) : h("span.muted", "Without a login")) },
-  { title: "Streams", class: "number rate", cell: (row) => count(row.streams) },
-  { title: "Watches", class: "number rate", cell: (row) => count(row.watches) },
-  { title: "Behind", class: "number rate", cell: (row) => (Number(row.slow_watches) ? badge("warn", count(row.slow_watches)) : "0") },
-  { title: "Unsent events", class: "number rate", cell: (row) => count(row.pending_events) },
+  { title: "Streams", class: "number", cell: (row) => count(row.streams) },
+  { title: "Watches", class: "number", cell: (row) => count(row.watches) },
+  { title: "Behind", class: "number", cell: (row) => (Number(row.slow_watches) ? badge("warn", count(row.slow_watches)) : "0") },
+  { title: "Unsent events", class: "number", cell: (row) => count(row.pending_events) },
 ];
 
 /** @param {import("./load.js").View} view */
 export function showWatches({ root, signal }) {
-  fill(root, h("div.card", loadingState()));
-  // The user is asked to log in once, and not at every refresh.
-  let asksForLogin = true;
-  const load = async () => patch(root, (await get("watches", { signal, asksForLogin })).members.map(memberCard));
-  const onError = (error) => {
-    asksForLogin = false;
-    const retry = () => {
-      asksForLogin = true;
-      again();
-    };
-    patch(root, h("div.card", errorState(error, retry)));
-  };
-  const again = poll(load, { milliseconds: REFRESH_MILLISECONDS, signal, onError });
+  keepFresh(root, async (options) => (await get("watches", options)).members.map(memberCard), signal);
 }
 
+/** @param {object} member */
 function memberCard({ id, name, clients, watchers, error }) {
   const total = clients?.watches ?? watchers;
   const rows = clients?.busiest.slice(0, ROWS_MAX) ?? [];

@@ -35,7 +35,7 @@ export function diffLines(before, after) {
   return lines;
 }
 
-/** @returns {[number, number][]} the positions of a longest common subsequence */
+/** @param {string[]} before @param {string[]} after @returns {[number, number][]} the positions of a longest common subsequence */
 function commonLines(before, after) {
   // rounds[d][d + k] is how far into `before` a path with d edits gets on the diagonal k = x - y.
   const rounds = [];
@@ -64,9 +64,10 @@ function commonLines(before, after) {
 /**
  * Replaces each run of unchanged lines that are further than `context` from a change by its length.
  * @param {Line[]} lines
+ * @param {number} context
  * @returns {(Line|number)[]}
  */
-export function withContext(lines, context = 3) {
+export function withContext(lines, context) {
   const isNear = new Uint8Array(lines.length);
   lines.forEach((line, index) => line.kind !== "same" && isNear.fill(1, Math.max(0, index - context), index + context + 1));
   const shown = [];

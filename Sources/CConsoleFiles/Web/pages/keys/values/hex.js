@@ -36,7 +36,8 @@ export function fromHex(text) {
   let count = 0;
   for (const { 0: pair, index } of text.matchAll(/\S\S?/g)) {
     if (!/^[0-9a-f]{2}$/i.test(pair)) {
-      throw new SyntaxError(`“${pair}” in line ${text.slice(0, index).split("\n").length} is not a byte. Write each byte as two digits, 00 to ff.`);
+      const line = text.slice(0, index).split("\n").length;
+      throw new SyntaxError(`“${pair}” in line ${line} is not a byte. Write each byte as two digits, 00 to ff.`);
     }
     bytes[count++] = parseInt(pair, 16);
   }

@@ -26,7 +26,7 @@ export function yamlPieces(line) {
   return [["", indent], ["name", name], ["", colon + space], [kind, value], ["comment", comment]].filter(([, text]) => text);
 }
 
-/** A guess, from the first lines: at least two of them have a name, and most have a name or a dash. */
+/** A guess, from the first lines: at least two of them have a name, and most have a name or a dash. @param {string} text */
 export function looksLikeYAML(text) {
   const lines = text.slice(0, LINE_MAX).split(/\r?\n/).filter((line) => /^\s*[^\s#]/.test(line));
   const named = lines.filter((line) => YAML_NAME.test(line)).length;

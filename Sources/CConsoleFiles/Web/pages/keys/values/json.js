@@ -29,7 +29,7 @@ export function parseJSON(text) {
   return root.items[0].value;
 }
 
-/** @returns {string} why the text is not JSON; empty if it is */
+/** @param {string} text @returns {string} why the text is not JSON; empty if it is */
 export function jsonError(text) {
   try {
     JSON.parse(text);
@@ -67,7 +67,7 @@ export function formatYAML(tree, indent = "") {
   return items.join(`\n${indent}`);
 }
 
-/** A string loses its quotes only if no version of YAML could take it for something else. JSON's escapes are also YAML's. */
+/** A string loses its quotes only if no version of YAML could take it for something else. JSON's escapes are also YAML's. @param {string} token */
 function yamlScalar(token) {
   const isPlain = /^"[A-Za-z_/][\w ./@-]*"$/.test(token) && !/ "$|^"(y|n|yes|no|on|off|true|false|null)"$/i.test(token);
   return isPlain ? token.slice(1, -1) : token;

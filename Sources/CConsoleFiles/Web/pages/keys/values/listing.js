@@ -9,6 +9,7 @@ import { hexRow, ROW_BYTES, toHex } from "./hex.js";
 import { plainPieces } from "./highlight.js";
 
 /** @typedef {import("./readings.js").Reading} Reading */
+/** @typedef {(line: string) => import("./highlight.js").Piece[]} Pieces */
 
 const PART = { rows: 500, characters: 40_000 };
 /** A longer line continues in the next row. */
@@ -25,16 +26,18 @@ export function valueListing({ value }, view) {
  * Compares in the best view that both have and in which they differ.
  * @param {Reading} before
  * @param {Reading} after
+ * @param {number} [context] unchanged lines around a change
  * @returns {HTMLElement}
  */
-export function diffListing(before, after) {
+export function diffListing(before, after, context = 3) {
   if (equal(before.value, after.value)) return h("p.listing-note", "The values are the same.");
   for (const view of before.views) {
     const other = after.views.find(({ name }) => name === view.name);
     if (!other) continue;
     const texts = view.text ? [view.text(), other.text()] : [toHex(before.value), toHex(after.value)];
     if (texts[0] === texts[1]) continue;
-    return inParts(diffRows(diffLines(...texts.map((text) => text.split("\n"))), view.pieces ?? plainPieces), "Differences");
+    const lines = diffLines(...texts.map((text) => text.split("\n")));
+    return inParts(diffRows(withContext(lines, context), view.pieces ?? plainPieces), "Differences");
   }
   return h("p.listing-note", "The differences are in data that is masked.");
 }
@@ -58,10 +61,12 @@ function inParts(rows, label) {
   return element;
 }
 
+/** @param {string} text @param {Pieces} pieces */
 function* textRows(text, pieces) {
   for (const [index, line] of text.split("\n").entries()) yield* lineRows(line, pieces, count(index + 1));
 }
 
+/** @param {Uint8Array} bytes */
 function* hexRows(bytes) {
   for (let index = 0; index * ROW_BYTES < bytes.length; index++) {
     const { offset, digits, letters } = hexRow(bytes, index);
@@ -69,14 +74,21 @@ function* hexRows(bytes) {
   }
 }
 
+/** @param {(import("./diff.js").Line | number)[]} lines @param {Pieces} pieces */
 function* diffRows(lines, pieces) {
-  for (const line of withContext(lines)) {
+  for (const line of lines) {
     if (typeof line === "number") yield h("div.line.skipped", plural(line, "unchanged line"));
     else yield* lineRows(line.text, pieces, `${count((line.kind === "removed" ? line.before : line.after) + 1)} ${SIGNS[line.kind]}`, line.kind);
   }
 }
 
-/** The number is drawn by the style sheet, so that it is not copied with the text. */
+/**
+ * The number is drawn by the style sheet, so that it is not copied with the text.
+ * @param {string} line
+ * @param {Pieces} pieces
+ * @param {string} number
+ * @param {string} [kind]
+ */
 function* lineRows(line, pieces, number, kind) {
   const parts = line.match(ROW_TEXT) ?? [""];
   for (const [index, part] of parts.entries()) {
@@ -89,7 +101,7 @@ function* lineRows(line, pieces, number, kind) {
   }
 }
 
-/** Indentation and the spaces between pieces are not marked; a space at the end of a line is. */
+/** Indentation and the spaces between pieces are not marked; a space at the end of a line is. @param {string} text @param {boolean} endsLine */
 function showText(text, endsLine) {
   if (/^[ -~\t]*$/.test(text) && !(endsLine && text.endsWith(" "))) return text;
   const [, before, core, after] = (endsLine ? /^( *?)( $|[^ ].*)()$/s : /^( *)(.*?)( *)$/s).exec(text);

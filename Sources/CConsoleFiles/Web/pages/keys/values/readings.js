@@ -50,7 +50,15 @@ export async function readValue(key, value, { showsSecrets, signal }) {
   return { value, views: views.filter(Boolean), object, isMasked };
 }
 
-/** Only what may be an object is sent to the server. @returns {Promise<object | null>} */
+/**
+ * Only what may be an object is sent to the server.
+ * @param {Uint8Array} key
+ * @param {Uint8Array} value
+ * @param {string | null} text
+ * @param {boolean} showsSecrets
+ * @param {AbortSignal} signal
+ * @returns {Promise<object | null>}
+ */
 async function decode(key, value, text, showsSecrets, signal) {
   const mayBeObject = KUBERNETES_STARTS.some((start) => startsWith(value, start)) || (/^\s*\{/.test(text) && text.includes('"apiVersion"'));
   if (!mayBeObject) return null;

@@ -1,13 +1,14 @@
 """The console in a browser: the login, users and roles, and the leases and locks that a user may see."""
 
 import concurrent.futures
+import contextlib
 import re
 
 import grpc
 import pytest
 
 from etcdtest.browser import browser, chromium, expect  # noqa: F401
-from etcdtest.rpc import kv
+from etcdtest.rpc import Client, kv
 from etcdtest.users import READ, READWRITE, permission
 from etcdtest.waiting import until
 
@@ -194,6 +195,21 @@ def test_a_login_that_has_ended_is_asked_for_again_and_the_form_is_kept(member, 
     expect(page.get_by_role("dialog", name="Log in again").get_by_label("Password")).to_be_focused()
     log_in(page, "admin", "changed")
     expect(page.get_by_role("cell", name="typed-before", exact=True)).to_be_visible()
+
+
+def test_a_signed_token_that_a_change_of_roles_outdates_is_renewed_without_asking(stopped, browser, tmp_path):
+    (tmp_path / "key").write_bytes(b"k" * 64)
+    stopped.flags += ["--enable-ui", "--bcrypt-cost", "4", "--auth-token", f"jwt,priv-key={tmp_path / 'key'},sign-method=HS256"]
+    with contextlib.closing(Client(stopped.start().address)) as client:
+        enable(client)
+        page = browser.open(stopped.endpoint + "/ui/#/access")
+        log_in(page, "root")
+        expect(page.get_by_role("cell", name="alice", exact=True)).to_be_visible()
+        client.call("RoleAdd", name="other", metadata=token(client, "root"))
+        page.get_by_role("link", name="Leases and locks").click()
+        page.get_by_label("Key prefix or lease ID").fill("/a/")
+        page.keyboard.press("Enter")
+        expect(page.get_by_text("No key with this prefix has a lease")).to_be_visible()
 
 
 def test_names_of_users_roles_and_locks_are_only_text(member, client, browser):

@@ -34,22 +34,29 @@ def verdict(page):
 
 
 def confirm(page, action):
-    """Presses a dialog's button again as long as the cluster says that it is too early, as a user would."""
+    """Presses a dialog's button again as long as the change is refused, as it is for some seconds after a member has started."""
     dialog = page.get_by_role("dialog")
 
     def is_accepted():
         dialog.get_by_role("button", name=action, exact=True).click()
         expect(dialog.locator("[aria-busy=true]")).to_have_count(0)
         refusal = "".join(dialog.get_by_role("alert").all_inner_texts())
-        assert not refusal or "Try again" in refusal, refusal
-        return not refusal
+        assert not refusal, refusal
+        return True
     until(is_accepted, f"the cluster accepts '{action}'", pause=0.5)
     expect(dialog).to_have_count(0)
 
 
-def numbers(page, when):
-    """Voters, healthy ones, quorum and those that may fail, as a dialog foretells them."""
-    return page.get_by_role("dialog").get_by_role("row", name=when).get_by_role("cell")
+def open_change(page, button, *, voters, healthy, quorum, may_fail):
+    """Opens a dialog that foretells these numbers. On a busy machine a member can look unhealthy for a moment, so it may take several attempts."""
+    def foretells():
+        page.keyboard.press("Escape")
+        expect(page.get_by_role("dialog")).to_have_count(0)
+        button.click()
+        cells = page.get_by_role("dialog").get_by_role("row", name="Afterwards").get_by_role("cell")
+        assert cells.all_inner_texts() == ["Afterwards", *map(str, (voters, healthy, quorum, may_fail))]
+        return True
+    until(foretells, "the dialog's numbers", pause=0.5)
 
 
 @pytest.fixture
@@ -86,8 +93,7 @@ def test_a_learner_is_added_started_promoted_made_leader_and_removed_by_clicking
     learner.start()
     expect(card).to_contain_text("It has caught up.")
 
-    card.get_by_role("button", name="Promote").click()
-    expect(numbers(page, "Afterwards")).to_have_text(["Afterwards", "4", "4", "3", "1"])
+    open_change(page, card.get_by_role("button", name="Promote"), voters=4, healthy=4, quorum=3, may_fail=1)
     confirm(page, "Promote")
     expect(row(page, "m4")).to_contain_text("Follower")
     assert learner.get(b"before") == b"1"
@@ -98,7 +104,7 @@ def test_a_learner_is_added_started_promoted_made_leader_and_removed_by_clicking
     assert cluster.leader() is learner
 
     expect(region(page, "Activity").locator("figure").first.locator("path.line[d*=L]")).not_to_have_count(0)
-    page.get_by_role("button", name="Remove m2").click()
+    open_change(page, page.get_by_role("button", name="Remove m2"), voters=3, healthy=3, quorum=2, may_fail=1)
     confirm(page, "Remove")
     expect(row(page, "m2")).to_have_count(0)
     assert sorted(one.name for one in first.call("MemberList").members) == ["m1", "m3", "m4"]
@@ -121,8 +127,7 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
     expect(focused).to_be_focused()
     expect(region(page, "Doctor")).to_contain_text("The cluster has changed since")
 
-    page.get_by_role("button", name=f"Remove {other.name}").click()
-    expect(numbers(page, "Afterwards")).to_have_text(["Afterwards", "2", "1", "2", "0"])
+    open_change(page, page.get_by_role("button", name=f"Remove {other.name}"), voters=2, healthy=1, quorum=2, may_fail=0)
     expect(page.get_by_role("dialog")).to_contain_text("This costs the quorum.")
     expect(page.get_by_role("dialog").get_by_role("button", name="Remove")).to_be_disabled()
     page.keyboard.press("Escape")
@@ -137,6 +142,7 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
 
     serving.kill()
     expect(page.get_by_text(f"No connection to {serving.address}.")).to_be_visible()
+    expect(verdict(page)).to_contain_text("Last seen at")
     for member in cluster.members:
         member.spawn()
     expect(verdict(page)).to_have_text("1 member may fail")
@@ -267,13 +273,15 @@ def test_the_theme_follows_the_system_until_it_is_chosen_and_its_text_has_enough
     check_contrast()
 
 
-def test_a_read_only_console_offers_no_changes(stopped, browser):
+def test_a_read_only_console_shows_an_alarm_and_offers_no_changes(stopped, browser):
     stopped.flags += [*UI, "--ui-read-only"]
     client = Client(stopped.start().address)
     client.call("LeaseGrant", TTL=3600, ID=7)
     client.call("UserAdd", name="alice", options={"no_password": True})
+    client.call("Alarm", action="ACTIVATE", alarm="NOSPACE", memberID=client.call("Status").header.member_id)
     client.close()
     page = browser.open(stopped.endpoint + "/ui/")
+    expect(page.get_by_text("Alarm NOSPACE on default.")).to_be_visible()
     expect(page.get_by_text("Read-only", exact=True)).to_be_visible()
     for title, sign in [("Cluster", "Examining|Examined"), ("Leases and locks", "0000000000000007"), ("Users and roles", "alice")]:
         page.get_by_role("link", name=title).click()

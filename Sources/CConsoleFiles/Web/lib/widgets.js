@@ -105,6 +105,7 @@ export function errorState(error, retry) {
 /** An error as sentences for the user. @param {Error} error @returns {Child} */
 export function explain(error) {
   if (error.needsLogin) return "This needs a login.";
+  if (error.message === "rpc not supported for learner") return "A learner does not serve this. Open the console of a voting member.";
   const user = userName() ? `The user ${escapeBytes(userName())}` : "This user";
   const advice = {
     "permission denied": `${user} has no role that allows this.`,

@@ -70,7 +70,7 @@ function footer(nextTheme) {
 /** @returns {HTMLElement} */
 function offlineNotice() {
   const advice = {
-    member: "The cluster may be well: the other members serve the console too.",
+    member: "The cluster may be well: try another member's address.",
     proxy: "The cluster may be well: check the proxy.",
   }[session.about.served_by] ?? "If etcdctl has ended, start it again and open its new address.";
   return notice("warn", h("strong", `No connection to ${location.host}. `), `What you see may be out of date. Trying again. ${advice}`);

@@ -38,13 +38,14 @@ function secretIn(text) {
 
 /** @param {HTMLElement} root @param {string | null} failure @returns {Promise<string | null>} */
 function askForSecret(root, failure) {
+  const asking = new AbortController();
   return new Promise((resolve) => {
     const input = h("input.mono", { required: true, autocomplete: "off", spellcheck: "false", placeholder: `${location.origin}/ui/#secret=…` });
     const onsubmit = (event) => {
       event.preventDefault();
       resolve(secretIn(input.value) ?? input.value.trim());
     };
-    addEventListener("hashchange", () => resolve(takeSecret()), { once: true });
+    addEventListener("hashchange", () => resolve(takeSecret()), { signal: asking.signal });
     fill(root, h("main.gate", h("form.card.stack", { onsubmit },
       h("img", { src: "icon.svg", alt: "", width: 32, height: 32 }),
       h("h1", "Open the address from your terminal"),
@@ -53,5 +54,5 @@ function askForSecret(root, failure) {
       failure && h("div", { role: "alert" }, notice("bad", failure)),
       h("button.primary", "Open the console"))));
     input.focus();
-  });
+  }).finally(() => asking.abort());
 }

@@ -26,7 +26,7 @@ export function describe(permission) {
 /** The inputs for `permissionFrom`, with a line that says what they mean. @returns {HTMLElement} */
 export function permissionFields() {
   const select = (name, options) => h("select", { name }, Object.entries(options).map(([value, title]) => h("option", { value }, title)));
-  const input = (name) => h("input.mono", { name, autocomplete: "off", spellcheck: "false" });
+  const input = (name) => h("input.mono", { name, autocomplete: "off", spellcheck: "false", autofocus: name === "key" });
   const [type, scope, key, end] = [select("type", TYPES), select("scope", SCOPES), input("key"), input("end")];
   const keyField = field("Key or prefix", key, "Write other bytes as \\xff, and a backslash as \\\\.");
   const endField = field("End of the range", end, "The first key that is not in it.");

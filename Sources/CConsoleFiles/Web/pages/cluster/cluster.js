@@ -2,7 +2,7 @@
 
 import { get } from "../../lib/api.js";
 import { h, patch } from "../../lib/dom.js";
-import { clock, hexID } from "../../lib/format.js";
+import { hexID } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
 import { poll } from "../../lib/poll.js";
 import { authStatus } from "../../lib/rights.js";
@@ -98,9 +98,10 @@ class ClusterPage {
       return patch(this.#root, pageHeader("Cluster"), h("div.card", this.#error ? errorState(this.#error, this.refresh) : loadingState(6)));
     }
     const [plots, doctor] = [this.#plots.card(cluster), this.#doctor.card(cluster.needs_login || this.#isAdmin === false)];
+    this.#root.classList.toggle("stale", Boolean(this.#error));
     patch(this.#root,
       this.#header(),
-      this.#error && notice("warn", h("strong", `This is the state of ${clock(cluster.at)}. `), explain(this.#error)),
+      this.#error && session.isOnline && notice("warn", h("strong", "This is out of date. "), explain(this.#error)),
       verdict(cluster, Boolean(this.#error)),
       cluster.needs_login && this.#loginNotice(),
       alarmNotices(cluster),

@@ -1,7 +1,7 @@
 // The top of the cluster page: how many members may still fail, the alarms, and what to do without a quorum.
 
 import { h } from "../../lib/dom.js";
-import { count, plural, UNKNOWN } from "../../lib/format.js";
+import { clock, count, plural, UNKNOWN } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { card, commands, facts, notice } from "../../lib/widgets.js";
@@ -23,9 +23,10 @@ export function verdict(cluster, isStale) {
   // Without a quorum no member is healthy, so it says more how many are left.
   const working = cluster.has_quorum ? cluster.healthy_voters : cluster.members.filter(isVoter).filter(answers).length;
   const healthy = `${working} of ${plural(cluster.voters, "voter")} ${working === 1 ? "is" : "are"} ${cluster.has_quorum ? "healthy" : "reachable"}`;
-  return h("section.verdict.card", { class: isStale ? "neutral" : tone, "aria-label": "Fault tolerance" },
+  const heading = isStale ? `Last seen at ${clock(cluster.at)}: ${title}` : title;
+  return h("section.verdict.card", { class: tone, "aria-label": "Fault tolerance" },
     h("span.verdict-icon", icon(isStale ? "clock" : tone === "good" ? "check" : "alert")),
-    h("div.grow", { role: "status" }, h("h2", title), h("p.muted", `${healthy}, and a quorum needs ${cluster.quorum}. ${consequence}`)),
+    h("div.grow", { role: "status" }, h("h2", heading), h("p.muted", `${healthy}, and a quorum needs ${cluster.quorum}. ${consequence}`)),
     facts([
       ["Voters", h("span.pips", { role: "img", "aria-label": healthy }, cluster.members.filter(isVoter).map(pip))],
       ["Leader", leader ? h("div.clip", visible(nameOf(leader))) : "None"],

@@ -100,6 +100,6 @@ function preview({ id, keys }) {
     h("p", `This deletes ${plural(keys.length, "key")} at once, and its client can no longer renew it.`),
     h("ul.doomed.mono", keys.slice(0, PREVIEWED_KEYS_MAX).map((key) => h("li", visible(key))), more > 0 && h("li.muted", `and ${count(more)} more`)),
     keys.some((key) => lockName(key, id)) &&
-      notice("warn", "It holds or waits for a lock. The next waiter gets a lock at once, even if the present holder is still at work."),
+      notice("warn", "It holds or waits for a lock. A lock that it holds goes to the next waiter, even if the holder is still at work."),
   ];
 }

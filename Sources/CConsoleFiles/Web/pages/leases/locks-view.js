@@ -54,7 +54,8 @@ export class LocksView {
     const empty = this.#search.isComplete
       ? emptyState("lock", "No locks are held", "Locks and elections appear here with their holders and waiters.")
       : emptyState("search", "No locks so far", "Search further, or give a prefix.");
-    return card({ title: "Locks and elections", note: plural(this.#names.length, "name"), actions: this.#search.controls() },
+    const note = this.#names.length > 0 && `${count(this.#names.length)} held`;
+    return card({ title: "Locks and elections", note, actions: this.#search.controls() },
       this.#locks.length > 0 ? this.#locks.map((lock) => this.#lock(lock)) : empty,
       paged(this.#names).footer);
   }

@@ -65,7 +65,7 @@ struct ProxyServer {
             let delegate = LoggingDelegate(loop, logger)
             let ordinary = ProxyGate(settings.gateway)
             let gate: any RequestGate = settings.console.map { ConsoleGate($0, gateway: ordinary.gateway, next: ordinary) } ?? ordinary
-            let console = consoleSettings(channel.configuration, dialer).map { ConsolePages($0, loop: loop, next: pages) }
+            let console = consoleSettings(channel.configuration, directory, dialer).map { ConsolePages($0, loop: loop, next: pages) }
             let server = HTTPServer(loop: loop, limits: limits, group: group, grpc: relay, http: console ?? pages, gate: gate, delegate: delegate)
             console?.server = server
             relay.server = server
@@ -100,12 +100,14 @@ struct ProxyServer {
         } catch { throw StartError("\(error)") }
     }
 
-    private func consoleSettings(_ members: ClientConfiguration, _ httpDialer: Dialer) -> ConsoleSettings? {
+    private func consoleSettings(_ members: ClientConfiguration, _ directory: MemberDirectory, _ httpDialer: Dialer) -> ConsoleSettings? {
         guard var console = settings.console else { return nil }
         var cluster = ClusterDesk.Settings(members, httpDialer: httpDialer)
         if settings.listenURLs.contains(where: \.isTLS) { cluster.requiresTLS = true }
         cluster.namespace = Array(settings.relay.namespace.utf8)
-        console.cluster = ClusterDesk(cluster)
+        let desk = ClusterDesk(cluster)
+        directory.onChange = desk.setEndpoints
+        console.cluster = desk
         return console
     }
 

@@ -8,6 +8,7 @@ import time
 import pytest
 
 from console_ctl import console_of
+from etcdtest import paths
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import patiently
 from etcdtest.proxy import Proxy
@@ -318,6 +319,23 @@ def test_a_proxy_keeps_to_its_namespace_and_outlives_its_endpoint(clusters):
         assert writes(sums) == {b"/x/": 1} and sums["partial"]
         m1.kill()
         assert shows(proxy, lambda now: health(now) == WELL | {"m1": "unknown"} and now["history"])["has_quorum"]
+
+
+def test_a_proxy_that_finds_its_members_after_its_start_shows_them(clusters):
+    (member,) = clusters("ours").members
+    proxy = Proxy("http", [])
+    flags = ["--name", "p", "--data-dir", str(proxy.data), "--proxy", "on", "--listen-client-urls", proxy.endpoint, "--enable-ui",
+             "--initial-cluster", f"{member.name}={member.peer_url}"]
+    proxy.arguments = lambda: [str(paths.OURS), *flags]
+    with proxy.start():
+        shows(proxy, lambda now: health(now) == {"m1": "healthy"})
+
+
+def test_a_member_reads_its_own_pages_although_its_address_is_not_on_the_whitelist(clusters):
+    (member,) = clusters("ours", flags=["--enable-ui", "--host-whitelist", "etcd.example.com"]).members
+    named = {"Host": "etcd.example.com"}
+    shows(member, lambda now: health(now) == {"m1": "healthy"}, named)
+    until(lambda: get(member, "watches", named).json["members"][0]["clients"], lambda: f"its watches: {get(member, 'watches', named).json}")
 
 
 def test_etcdctl_shows_official_members_as_its_own_user(clusters):

@@ -28,7 +28,13 @@ package final class ClusterDesk: Sendable {
         package init(_ client: ClientConfiguration, httpDialer: Dialer) {
             self.client = client
             self.httpDialer = httpDialer
-            requiresTLS = client.endpoints.contains { $0.isTLS || $0.isIndifferentToTLS && client.security.isDefault }
+            requiresTLS = false
+            setEndpoints(client.endpoints)
+        }
+
+        mutating func setEndpoints(_ endpoints: [Endpoint]) {
+            client.endpoints = endpoints
+            if endpoints.contains(where: usesTLS) { requiresTLS = true }
         }
 
         func usesTLS(_ endpoint: Endpoint) -> Bool { endpoint.isTLS || endpoint.isIndifferentToTLS && client.security.isDefault }
@@ -50,6 +56,8 @@ package final class ClusterDesk: Sendable {
         let clusterID: UInt64
         /// Its listener for plain HTTP, which may be another than that for gRPC.
         let pages: Endpoint
+        /// The field Host for that listener, if it takes only certain names.
+        package var pagesHost: String?
         let view: @Sendable () -> View
         let metrics: @Sendable () -> String
 
@@ -74,13 +82,21 @@ package final class ClusterDesk: Sendable {
     typealias Done = @Sendable (PlainAnswer) -> Void
 
     package let history = ClusterHistory()
-    private let settings: Settings
+    private let settings: Mutex<Settings>
     private let inbox = Mutex<Mailbox<ClusterObserver.Work>?>(nil)
     private let unanswered = Atomic(0)
 
     private static let unansweredMax = 256
 
-    package init(_ settings: Settings) { self.settings = settings }
+    package init(_ settings: Settings) { self.settings = Mutex(settings) }
+
+    /// For a server that finds its members after its start, or follows their changes.
+    package func setEndpoints(_ endpoints: [Endpoint]) {
+        inbox.withLock { inbox in
+            settings.withLock { $0.setEndpoints(endpoints) }
+            inbox?.post(.endpoints(endpoints))
+        }
+    }
 
     /// `done` is called once, on any thread. `ConsoleGate` has limited the body.
     func ask(_ route: ConsoleRoute, _ request: HTTPRequest, _ done: @escaping Done) {
@@ -103,7 +119,7 @@ package final class ClusterDesk: Sendable {
 
         return inbox.withLock { inbox in
             guard inbox == nil, let loop = try? EventLoop() else { return inbox }
-            let handover = Handover(observer: ClusterObserver(settings, history, loop))
+            let handover = Handover(observer: ClusterObserver(settings.withLock { $0 }, history, loop))
             let made = handover.observer.inbox
             guard let thread = try? Thread.start(name: "console", { handover.observer.run() }) else { return nil }
             thread.detach()

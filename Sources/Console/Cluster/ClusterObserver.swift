@@ -14,6 +14,7 @@ final class ClusterObserver {
     enum Work: Sendable {
         case question(ClusterDesk.Question, token: String, ClusterDesk.Done)
         case diagnosed(PlainAnswer)
+        case endpoints([Endpoint])
     }
 
     private struct Wait {
@@ -22,7 +23,7 @@ final class ClusterObserver {
         let then: () -> Void
     }
 
-    let settings: ClusterDesk.Settings
+    private(set) var settings: ClusterDesk.Settings
     let history: ClusterHistory
     let inbox: Mailbox<Work>
     private let loop: EventLoop
@@ -81,6 +82,7 @@ final class ClusterObserver {
                 switch work {
                 case .question(let question, let token, let done): answer(question, for: caller(token), done)
                 case .diagnosed(let report): diagnosed(report)
+                case .endpoints(let endpoints): settings.setEndpoints(endpoints)
                 }
             }
             batch.removeAll()
@@ -283,6 +285,7 @@ final class ClusterObserver {
     func send(_ request: HTTP1ClientRequest, to address: MemberAddress, with client: PooledHTTPClient, _ done: @escaping PooledHTTPClient.Done) {
         guard let url = address.pages else { return done(.failure(HTTP1ClientFailure(.malformed, "it is not a TCP address"))) }
         var request = request
+        if address === addresses.first { request.host = settings.member?.pagesHost }
         (request.deadline, request.lookupTimeout) = (Self.patience, Self.patience)
         client.send(request, to: [url], bodyBytesMax: 8 << 20, done: done)
     }

@@ -43,6 +43,9 @@ final class MemberConsole: TimerHandler {
         settings.member = .init(
             id: metrics.memberID.rawValue, clusterID: clusterID.rawValue, pages: pages.endpoint, view: { Self.view(status.value) },
             metrics: { metrics.registry.exposition() })
+        if !pages.endpoint.isTLS, let name = flags.hostWhitelist.first(where: { !$0.isEmpty }), let port = pages.address.port {
+            settings.member?.pagesHost = HostAndPort(name, port).urlText
+        }
         desk = ClusterDesk(settings)
         timerFired(0, now: Clock.now)
     }

@@ -31,6 +31,8 @@ final class MemberDirectory: TimerHandler {
     }
 
     private(set) var members: [(endpoint: Endpoint, state: State)] = []
+    /// Is called with the endpoints of all members when they have changed.
+    var onChange: (([Endpoint]) -> Void)?
 
     /// Where the members are, as the cluster or DNS says; empty before that is known.
     private var listed: [Endpoint] = []
@@ -217,6 +219,7 @@ final class MemberDirectory: TimerHandler {
     private func replace(_ endpoints: [Endpoint]) {
         members = endpoints.map { endpoint in members.first { $0.endpoint == endpoint } ?? (endpoint, .unknown) }
         channel.setEndpoints(endpoints)
+        onChange?(endpoints)
         count()
     }
 

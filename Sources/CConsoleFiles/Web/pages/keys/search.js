@@ -78,7 +78,7 @@ export class Search {
     fill(this.#state, this.#matches.length === 0 && this.#emptyState());
     this.#list.setRows(this.#matches);
     patch(this.#foot,
-      h("span.grow.clip", { role: "status" }, this.#error && this.#matches.length ? explain(this.#error)
+      h("span.grow", { role: "status" }, this.#error && this.#matches.length ? explain(this.#error)
         : isComplete ? `${found} in ${plural(searched, "key")}` : `${found} in ${count(searched)} of ${plural(searched + remaining, "key")}`),
       isPartial && badge("warn", "Only what you may read"),
       !isComplete && [meter(searched / (searched + remaining)), h("button.small", { onclick }, this.#running ? "Cancel" : "Continue")]);

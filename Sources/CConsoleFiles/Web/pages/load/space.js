@@ -16,7 +16,8 @@ import { Treemap } from "./treemap.js";
 
 const CHILDREN_MAX = 50;
 const GRANDCHILDREN_MAX = 300;
-const COLOURS = 7;
+/** The largest children have colours of their own. All further ones share the last. */
+const LAST_COLOUR = 6;
 
 /** @param {View} view */
 export function showSpace(view) {
@@ -69,7 +70,7 @@ function tiles(view, listing, grandchildren, measure) {
     title: `${escapeBytes(child.name.subarray(0, 300))}\n${size(child.size)} in ${plural(child.keys, "key")}`,
   });
   const listed = listing.children.map((child, index) => ({
-    ...tile(child, view.prefix), colour: index % COLOURS,
+    ...tile(child, view.prefix), colour: Math.min(index, LAST_COLOUR),
     parts: grandchildren.filter(({ name }) => child.isFolder && startsWith(name, child.name)).map((part) => tile(part, child.name)),
   }));
   const rest = others(listing);
@@ -79,7 +80,7 @@ function tiles(view, listing, grandchildren, measure) {
 /** @param {View} view @param {Listing} listing @returns {HTMLElement} */
 function shares(view, listing, measure) {
   const rest = others(listing);
-  const rows = listing.children.map((child, index) => ({ ...child, colour: index % COLOURS }));
+  const rows = listing.children.map((child, index) => ({ ...child, colour: Math.min(index, LAST_COLOUR) }));
   const share = (row) => Number(row[measure]) / Number(listing[measure]);
   const name = (row) => h("div.row",
     h("span.swatch", { "data-colour": row.colour }),

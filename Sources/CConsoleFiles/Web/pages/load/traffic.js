@@ -36,17 +36,17 @@ export function showTraffic(view) {
 function lists(view, top) {
   const seconds = Math.max(1, Number(top.milliseconds ?? 0) / 1000);
   const note = `Last ${duration(seconds)}${top.estimated ? ", estimated from samples" : ""}`;
-  const list = (title, column, rows, name, listNote) =>
-    card({ title, note: listNote }, rows?.length ? rates(rows, column, name, seconds) : h("p.card-body.muted", "No reads or writes in this period."));
-  const plain = (none) => (row) => (row.name ? [visible(fromBase64(row.name), { bytesMax: 200 }), row.is_prefix && "*"] : h("span.muted", none));
+  const list = (title, column, rows, name, listNote, nothing = "No reads or writes in this period.") =>
+    card({ title, note: listNote }, rows?.length ? rates(rows, column, name, seconds) : h("p.card-body.muted", nothing));
+  const plain = (row) => [visible(fromBase64(row.name), { bytesMax: 200 }), row.is_prefix && "*"];
   const scope = view.prefix.length > 0 && "Of all keys";
   return [
     top.members_answered < top.members &&
       notice("warn", `Only ${top.members_answered} of ${plural(top.members, "member")} answered. The clients of the others are missing here.`),
     list("Busiest prefixes", "Prefix or key", top.prefixes, (row) => prefixLink(view, row), note),
     top.partial ? notice("neutral", "This covers only the keys that you may read. Users and addresses are shown to root alone.") : [
-      list("Busiest users", "User", top.users, plain("Without a login"), scope),
-      list("Busiest addresses", "Address", top.addresses, plain("Unknown"), scope),
+      list("Busiest users", "User", top.users, plain, scope, "No client with a login has read or written in this period."),
+      list("Busiest addresses", "Address", top.addresses, plain, scope),
     ],
   ];
 }

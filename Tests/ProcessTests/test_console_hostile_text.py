@@ -54,6 +54,7 @@ def test_hostile_keys_and_values_are_only_text(member, client, browser):
     expect_only_text(page, page.locator(".editor-problem"), rf"</textarea>{MARKUP}\u202e\u200b")
     button(page, "Cancel").click()
     link(page, "History").click()
+    expect(page.get_by_role("navigation", name="Versions").get_by_role("link")).to_have_count(3)
     page.get_by_role("link", name="Created").click()
     expect_only_text(page, page.locator(".listing"), "apiVersion: v1")
     button(page, "Go back to this…").click()

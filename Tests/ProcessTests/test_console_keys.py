@@ -132,8 +132,10 @@ def test_a_search_covers_keys_that_are_not_loaded_and_can_be_cancelled_and_conti
     page.goto(address(member, q="hay"))
     status = page.locator(".list > footer")
     expect(status).to_contain_text("500 matches in 500 of 602 keys")
-    page.route("**/usage/search", lambda route: None, times=1)
+    held = []
+    page.route("**/usage/search", lambda route: held.append(route), times=1)
     button(page, "Continue").click()
+    until(lambda: page.title() and held, "the next part is asked for")
     button(page, "Cancel").click()
     # The search's revision is gone, so it goes on at the present one.
     client.call("Compact", revision=put(client, b"/z/more", b"hay"))

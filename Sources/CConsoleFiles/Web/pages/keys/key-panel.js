@@ -177,9 +177,11 @@ export class KeyPanel {
     const body = h("p", "The editor shows the secret's data unmasked.");
     if (this.#reading.isMasked && !(await dialog({ title: "Edit a secret?", body, action: "Reveal and edit", signal: this.signal }))) return;
     const onClose = (saved) => {
-      if (saved) toast("Saved.");
-      if (saved) this.onWrite();
-      if (this.editor === editor) this.follow();
+      if (this.editor === editor) this.editor = null;
+      if (!saved) return this.#draw();
+      toast("Saved.");
+      // The form stays until the new value is there, so that the old one is never shown or edited again.
+      this.#load().then(this.onWrite);
     };
     const editor = (this.editor = new Editor({ place: this.place, entry: this.entry, key: this.key, onClose, signal: this.signal }));
     this.#draw();

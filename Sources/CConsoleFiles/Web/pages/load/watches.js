@@ -4,7 +4,7 @@ import { get } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { count, hexID, plural } from "../../lib/format.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
-import { badge, card, table } from "../../lib/widgets.js";
+import { badge, card, explain, table } from "../../lib/widgets.js";
 import { keepFresh } from "./refresh.js";
 
 const ROWS_MAX = 50;
@@ -28,7 +28,7 @@ function memberCard({ id, name, clients, watchers, error }) {
   const total = clients?.watches ?? watchers;
   const rows = clients?.busiest.slice(0, ROWS_MAX) ?? [];
   const rest = Number(clients?.clients ?? 0) - rows.length;
-  const nothing = clients ? "No client has a watch open." : error ? visible(error) : "This member does not say who has them.";
+  const nothing = clients ? "No client has a watch open." : error ? explain(new Error(error)) : "This member does not say who has them.";
   return card({ title: name ? escapeBytes(name) : hexID(id), note: total != null && plural(total, "watch", "watches") },
     rows.length ? table(COLUMNS, rows, (row) => `${row.client} ${row.user}`) : h("p.card-body.muted", nothing),
     rest > 0 && h("footer.muted", `and ${plural(rest, "client")} with fewer watches`));

@@ -7,13 +7,13 @@ import shlex
 
 import pytest
 
+from console_ctl import Console
 from etcdtest import paths, utl
 from etcdtest.browser import browser, chromium, expect  # noqa: F401
 from etcdtest.cluster import Member
 from etcdtest.rpc import Client
 from etcdtest.server import Server
 from etcdtest.waiting import until
-from test_console_ctl import Console
 
 # ruff: noqa: F811
 

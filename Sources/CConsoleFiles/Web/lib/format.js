@@ -20,11 +20,6 @@ export function hexID(id = 0, digits = 0) {
   return BigInt(id) < 0n ? `-${hexID(-BigInt(id), digits - 1)}` : BigInt(id).toString(16).padStart(digits, "0");
 }
 
-/** For `sort`. @param {Integer} a @param {Integer} b @returns {number} */
-export function compareIntegers(a = 0, b = 0) {
-  return Math.sign(Number(BigInt(a) - BigInt(b)));
-}
-
 /** "1.5 MiB". @param {Integer} bytes @returns {string} */
 export function size(bytes = 0) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];

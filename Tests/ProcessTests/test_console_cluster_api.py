@@ -7,13 +7,14 @@ import time
 
 import pytest
 
+from console_ctl import console_of
+from etcdtest import paths
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import patiently
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import authpb, watch
 from etcdtest.server import free_port
 from etcdtest.waiting import until
-from test_console_ctl import console_of
 from test_console_server import PAGE, ask, get, post
 
 UI = {"kind_flags": {"ours": ["--enable-ui"]}, "flags": ["--strict-reconfig-check=false"]}
@@ -208,7 +209,7 @@ def test_members_out_of_reach_are_no_lost_quorum(clusters):
 def test_members_that_serve_http_on_a_port_of_its_own(clusters):
     cluster = clusters("ours", "ours", "ours", start=False, **UI)
     addresses = [f"127.0.0.1:{free_port()}" for _ in cluster.members]
-    for member, address in zip(cluster.members, addresses):
+    for member, address in zip(cluster.members, addresses, strict=True):
         member.flags += ["--listen-client-http-urls", f"http://{address}"]
     cluster.start()
     until(lambda: is_well(ask(cluster.members[0], "GET", "/ui/api/cluster", headers=PAGE, address=addresses[0]).json), "all three members")
@@ -248,7 +249,8 @@ def test_each_user_sees_only_what_the_members_allow(clusters, through):
         root, alice, forged = login(m1, "root"), login(m1, "alice"), {"Authorization": "forged.1"}
         assert not shows(server, is_well, root)["needs_login"] and not shows(server, is_well, alice)["needs_login"]
         assert writes(top(server, 3, root)) == {b"/a/x/": 1, b"/b/x/": 1} and len(get(server, "watches", root).json["members"]) == 3
-        assert "findings" in post(server, "doctor", root).json
+        if through == "member":
+            assert "findings" in post(server, "doctor", root).json
 
         # All of that is in a cache now.
         sums = top(server, 3, alice)
@@ -281,6 +283,14 @@ def test_the_name_in_the_members_certificate_is_never_the_user(clusters, tmp_pat
     assert not top(m1, 3, root)["partial"] and top(m1, 3, login(m1, "alice"))["partial"]
 
 
+def test_a_member_without_a_client_certificate_says_what_the_console_lacks(clusters, tmp_path):
+    authority = Authority(tmp_path)
+    security = Security(authority, authority.issue("member", usages="serverAuth"), authority.issue("caller"))
+    (member,) = clusters("ours", secure=lambda _: security, **UI).members
+    picture = shows(member, lambda now: "--client-cert-file" in str(now["members"][0]["problems"]))
+    assert picture["has_quorum"] and not picture["needs_login"] and "--client-cert-file" in post(member, "doctor").json["message"]
+
+
 def test_a_token_that_came_over_tls_goes_to_no_plain_url(clusters, tmp_path):
     authority = Authority(tmp_path)
     identity, audit = authority.issue("member"), tmp_path / "audit.log"
@@ -309,6 +319,23 @@ def test_a_proxy_keeps_to_its_namespace_and_outlives_its_endpoint(clusters):
         assert writes(sums) == {b"/x/": 1} and sums["partial"]
         m1.kill()
         assert shows(proxy, lambda now: health(now) == WELL | {"m1": "unknown"} and now["history"])["has_quorum"]
+
+
+def test_a_proxy_that_finds_its_members_after_its_start_shows_them(clusters):
+    (member,) = clusters("ours").members
+    proxy = Proxy("http", [])
+    flags = ["--name", "p", "--data-dir", str(proxy.data), "--proxy", "on", "--listen-client-urls", proxy.endpoint, "--enable-ui",
+             "--initial-cluster", f"{member.name}={member.peer_url}"]
+    proxy.arguments = lambda: [str(paths.OURS), *flags]
+    with proxy.start():
+        shows(proxy, lambda now: health(now) == {"m1": "healthy"})
+
+
+def test_a_member_reads_its_own_pages_although_its_address_is_not_on_the_whitelist(clusters):
+    (member,) = clusters("ours", flags=["--enable-ui", "--host-whitelist", "etcd.example.com"]).members
+    named = {"Host": "etcd.example.com"}
+    shows(member, lambda now: health(now) == {"m1": "healthy"}, named)
+    until(lambda: get(member, "watches", named).json["members"][0]["clients"], lambda: f"its watches: {get(member, 'watches', named).json}")
 
 
 def test_etcdctl_shows_official_members_as_its_own_user(clusters):

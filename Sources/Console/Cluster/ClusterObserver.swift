@@ -14,6 +14,7 @@ final class ClusterObserver {
     enum Work: Sendable {
         case question(ClusterDesk.Question, token: String, ClusterDesk.Done)
         case diagnosed(PlainAnswer)
+        case endpoints([Endpoint])
     }
 
     private struct Wait {
@@ -22,7 +23,7 @@ final class ClusterObserver {
         let then: () -> Void
     }
 
-    let settings: ClusterDesk.Settings
+    private(set) var settings: ClusterDesk.Settings
     let history: ClusterHistory
     let inbox: Mailbox<Work>
     private let loop: EventLoop
@@ -41,6 +42,7 @@ final class ClusterObserver {
     /// By token.
     var callers: [String: Caller] = [:]
     var doctor = DoctorState()
+    var sharedReports: [SharedReport] = []
 
     private var askedAt = Instant.never
     var polledAt = Instant.never
@@ -80,6 +82,7 @@ final class ClusterObserver {
                 switch work {
                 case .question(let question, let token, let done): answer(question, for: caller(token), done)
                 case .diagnosed(let report): diagnosed(report)
+                case .endpoints(let endpoints): settings.setEndpoints(endpoints)
                 }
             }
             batch.removeAll()
@@ -124,9 +127,10 @@ final class ClusterObserver {
         askedAt = Clock.now
         // The leader may have changed a moment ago.
         if case .leader = question { polledAt = .never }
+        if case .cluster(let since) = question, let shared = sharedReport(since: since, for: caller) { return done(shared) }
         look(as: caller) { [self] in
             switch question {
-            case .cluster(let since): done(report(since: since, for: caller))
+            case .cluster(let since): done(share(since: since, for: caller))
             case .doctor(let isFresh): requireRoot(caller, mayRemember: false, done) { [self] in diagnose(as: caller, isFresh: isFresh, done) }
             case .leader(let target): moveLeader(to: target, as: caller, done)
             case .top(let request): top(request, as: caller, done)
@@ -218,7 +222,10 @@ final class ClusterObserver {
     private func noteChanges() {
         let readings = addresses.compactMap(\.reading)
         let now = readings.map(\.outline).sorted { $0[0] < $1[0] } + [[UInt64(accessStatus)]]
-        if now != outline { for caller in callers.values { caller.expire() } }
+        if now != outline {
+            for caller in callers.values { caller.expire() }
+            sharedReports = []
+        }
         outline = now
         let members = listed.members.isEmpty ? readings : listed.members.compactMap { route(to: $0.id)?.reading }
         let committed = members.map(\.status.raftIndex).max() ?? 0
@@ -278,6 +285,7 @@ final class ClusterObserver {
     func send(_ request: HTTP1ClientRequest, to address: MemberAddress, with client: PooledHTTPClient, _ done: @escaping PooledHTTPClient.Done) {
         guard let url = address.pages else { return done(.failure(HTTP1ClientFailure(.malformed, "it is not a TCP address"))) }
         var request = request
+        if address === addresses.first { request.host = settings.member?.pagesHost }
         (request.deadline, request.lookupTimeout) = (Self.patience, Self.patience)
         client.send(request, to: [url], bodyBytesMax: 8 << 20, done: done)
     }

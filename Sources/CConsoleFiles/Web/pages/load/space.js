@@ -16,7 +16,8 @@ import { Treemap } from "./treemap.js";
 
 const CHILDREN_MAX = 50;
 const GRANDCHILDREN_MAX = 300;
-const COLOURS = 7;
+/** The largest children have colours of their own. All further ones share the last. */
+const LAST_COLOUR = 6;
 
 /** @param {View} view */
 export function showSpace(view) {
@@ -69,7 +70,7 @@ function tiles(view, listing, grandchildren, measure) {
     title: `${escapeBytes(child.name.subarray(0, 300))}\n${size(child.size)} in ${plural(child.keys, "key")}`,
   });
   const listed = listing.children.map((child, index) => ({
-    ...tile(child, view.prefix), colour: index % COLOURS,
+    ...tile(child, view.prefix), colour: Math.min(index, LAST_COLOUR),
     parts: grandchildren.filter(({ name }) => child.isFolder && startsWith(name, child.name)).map((part) => tile(part, child.name)),
   }));
   const rest = others(listing);
@@ -79,16 +80,17 @@ function tiles(view, listing, grandchildren, measure) {
 /** @param {View} view @param {Listing} listing @returns {HTMLElement} */
 function shares(view, listing, measure) {
   const rest = others(listing);
-  const rows = listing.children.map((child, index) => ({ ...child, colour: index % COLOURS }));
+  const rows = listing.children.map((child, index) => ({ ...child, colour: Math.min(index, LAST_COLOUR) }));
   const share = (row) => Number(row[measure]) / Number(listing[measure]);
   const name = (row) => h("div.row",
     h("span.swatch", { "data-colour": row.colour }),
     row.name ? h("a.mono.clip", { href: target(view, row) }, visible(row.name, { bytesMax: 200 })) : h("span.muted", `${count(row.count)} others`));
+  const browse = (row) => row.isFolder && h("a.button.quiet.small", { href: view.keysAddress(row.name, true) }, "Browse");
   return table([
     { title: "Prefix or key", class: "name", cell: name },
     { title: "Share", class: "share", cell: (row) => h("div.row", meter(share(row)), h("span.number", percent(share(row)))) },
     { title: "Size", class: "number", cell: (row) => size(row.size) },
     { title: "Keys", class: "number", cell: (row) => count(row.keys) },
-    { title: "Browse", class: "actions", cell: (row) => row.isFolder && h("a.button.quiet.small", { href: view.keysAddress(row.name, true) }, "Browse") },
+    { title: "Browse", class: "actions", cell: browse },
   ], rest.count > 0 ? [...rows, rest] : rows, () => "");
 }

@@ -153,7 +153,7 @@ def test_the_history_crosses_deletions_ends_at_the_compaction_and_leads_back(mem
 
 
 def test_deleting_a_prefix_spares_later_writes_and_its_undo_command_works_in_a_shell(member, client, browser, tmp_path):
-    prefix = b"-it's $(exit 9) \xff/"
+    prefix = b"-it's $(exit 9) \xff\\u0041" + "\u202e\U000e0041/".encode()
     put_all(client, {prefix + b"a/1": b"1", prefix + b"a/2": b"2", prefix + b"b": b"3", b"other": b"stays"})
     page = browser.open(address(member, prefix=prefix))
     button(page, "Delete prefix…").click()
@@ -174,7 +174,7 @@ def test_deleting_a_prefix_spares_later_writes_and_its_undo_command_works_in_a_s
     (tmp_path / "etcdctl").symlink_to(paths.ETCDCTL)
     variables = {
         "PATH": f"{tmp_path}:{os.environ['PATH']}", "ETCDCTL_ENDPOINTS": member.address, "ETCDCTL_COMMAND_TIMEOUT": f"{PATIENCE:.0f}s",
-        "ETCDCTL_DIAL_TIMEOUT": f"{PATIENCE:.0f}s",
+        "ETCDCTL_DIAL_TIMEOUT": f"{PATIENCE:.0f}s", "LC_ALL": "C",
     }
     command = dialog.locator("pre").inner_text().replace("undo", "undo --yes", 1)
     subprocess.run(["bash", "-c", command], env=environment(variables), check=True, timeout=PATIENCE)

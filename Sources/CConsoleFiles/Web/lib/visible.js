@@ -45,7 +45,9 @@ export function unescapeBytes(text) {
 
 /** One word for a POSIX shell; with escapes, for bash and zsh. @param {Uint8Array | string} data @returns {string} */
 export function shellWord(data) {
-  const escaped = escapeBytes(data);
+  // What a shell makes of \u depends on its locale.
+  const inBytes = (escape) => [...unescapeBytes(escape)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+  const escaped = escapeBytes(data).replace(/\\(?:\\|u[\da-f]{4}|U[\da-f]{8})/g, (escape) => (escape === "\\\\" ? escape : inBytes(escape)));
   if (/^[\w@%+=:,./-]+$/.test(escaped)) return escaped;
   return escaped.includes("\\") ? `$'${escaped.replaceAll("'", "\\'")}'` : `'${escaped.replaceAll("'", "'\\''")}'`;
 }

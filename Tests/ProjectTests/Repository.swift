@@ -12,7 +12,7 @@ struct Repository {
         var isDocument: Bool { path.hasSuffix(".md") }
     }
 
-    /// Longer files, such as a saved snapshot, are not treated as text.
+    /// Longer files, such as a saved snapshot, are not treated as text. Neither are pictures.
     private static let sizeMax = 1 << 20
 
     let files: [TextFile]
@@ -38,7 +38,7 @@ struct Repository {
                 paths.insert(folder + name)
                 if url.hasDirectoryPath {
                     if name != "Generated" { folders.append(folder + name + "/") }
-                } else if try url.resourceValues(forKeys: [.fileSizeKey]).fileSize ?? 0 < Self.sizeMax {
+                } else if !name.hasSuffix(".png"), try url.resourceValues(forKeys: [.fileSizeKey]).fileSize ?? 0 < Self.sizeMax {
                     files.append(TextFile(path: folder + name, bytes: try Data(contentsOf: url)))
                 }
             }

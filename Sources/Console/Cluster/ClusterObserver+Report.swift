@@ -77,7 +77,7 @@ extension ClusterObserver {
             let reason = caller.isAdmitted ? silence(of: member) : "no answer"
             answers.failures[member.id] = reason + (connected.contains(member.id) ? "; its peers are connected to it" : "")
         }
-        let committed = readings.values.map(\.status.raftIndex).max() ?? 0
+        let committed = MemberReading.commitIndex(of: Array(readings.values))
         if !answers.confirmed.isEmpty { answers.committed = committed }
         let health = ClusterHealth(answers)
         return JSONWriter.answer { json in

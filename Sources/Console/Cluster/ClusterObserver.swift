@@ -228,7 +228,7 @@ final class ClusterObserver {
         }
         outline = now
         let members = listed.members.isEmpty ? readings : listed.members.compactMap { route(to: $0.id)?.reading }
-        let committed = members.map(\.status.raftIndex).max() ?? 0
+        let committed = MemberReading.commitIndex(of: members)
         for reading in members {
             guard let metrics = reading.metrics else { continue }
             history.note(.init(metrics, lag: committed - min(committed, reading.status.raftAppliedIndex), at: reading.at), of: reading.id)

@@ -61,6 +61,11 @@ struct MemberReading {
 
     var leads: Bool { status.leader == id }
 
+    /// From which lags are counted. Readings are of different moments, so the leader would seem to be behind a follower that was read after it.
+    static func commitIndex(of readings: [MemberReading]) -> UInt64 {
+        readings.filter(\.leads).map(\.status.raftIndex).max() ?? readings.map(\.status.raftIndex).max() ?? 0
+    }
+
     /// It is known to be a member of the official etcd, which has no audit log.
     var isOfficial: Bool { metrics?.isOurs == false }
 

@@ -1,6 +1,8 @@
 import EtcdBase
 import EtcdWire
+import MVCC
 import Raft
+import Storage
 import Testing
 
 @testable import Replica

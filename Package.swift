@@ -77,7 +77,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
             "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "Console",
-            "EtcdClientCore", "CEtcdSystem",
+            "CEtcdSystem",
         ]
     ),
     (
@@ -106,7 +106,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "EtcdClientCore", "MemberFlags",
             "MVCC", "Auth", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
-            "Cluster", "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console",
+            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console",
         ]
     ),
     (

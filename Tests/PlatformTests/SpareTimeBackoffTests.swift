@@ -14,7 +14,7 @@ import Testing
         return tries
     }
 
-    @Test func `rare collisions leave most work to the loop`() { #expect(taken(collidingEvery: 10) > 9000) }
+    @Test func `rare collisions leave most work to the loop`() { #expect(taken(collidingEvery: 10) > 8000) }
 
     @Test(arguments: [1, 2]) func `frequent collisions leave it to another thread`(period: Int) { #expect(taken(collidingEvery: period) < 400) }
 }

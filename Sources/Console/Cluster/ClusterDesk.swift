@@ -32,6 +32,13 @@ package final class ClusterDesk: Sendable {
             setEndpoints(client.endpoints)
         }
 
+        /// For a member, whose only endpoint is its own listener.
+        package init(url: String, dialer: Dialer, httpDialer: Dialer) {
+            var client = ClientConfiguration(endpoints: [Endpoint(url)])
+            client.dialer = dialer
+            self.init(client, httpDialer: httpDialer)
+        }
+
         mutating func setEndpoints(_ endpoints: [Endpoint]) {
             client.endpoints = endpoints
             if endpoints.contains(where: usesTLS) { requiresTLS = true }
@@ -61,11 +68,11 @@ package final class ClusterDesk: Sendable {
         let view: @Sendable () -> View
         let metrics: @Sendable () -> String
 
-        package init(id: UInt64, clusterID: UInt64, pages: Endpoint, view: @escaping @Sendable () -> View, metrics: @escaping @Sendable () -> String)
+        package init(id: UInt64, clusterID: UInt64, pagesURL: String, view: @escaping @Sendable () -> View, metrics: @escaping @Sendable () -> String)
         {
             self.id = id
             self.clusterID = clusterID
-            self.pages = pages
+            pages = Endpoint(pagesURL)
             self.view = view
             self.metrics = metrics
         }

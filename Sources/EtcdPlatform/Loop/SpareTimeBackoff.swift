@@ -19,7 +19,7 @@ struct SpareTimeBackoff {
 
     mutating func tried(keptOthersWaiting: Bool) {
         lengthBefore = length
-        length = keptOthersWaiting ? min(max(1, length * 4), Self.lengthMax) : length / 2
+        length = keptOthersWaiting ? min(max(2, length * 4), Self.lengthMax) : length / 2
         if keptOthersWaiting { left = length }
     }
 

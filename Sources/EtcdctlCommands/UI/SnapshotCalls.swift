@@ -1,5 +1,4 @@
 import APIV2
-import Cluster
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -34,13 +33,7 @@ final class SnapshotCalls: GRPCService, HTTPService {
         let index = try IndexedKeys(file)
         keys = SnapshotKeys(index: index)
         (leases, users, roles, isAuthEnabled) = (try file.leases(), try file.users(), try file.roles(), try file.isAuthEnabled())
-        members = try file.members().map { member in
-            .with {
-                ($0.id, $0.name, $0.isLearner, $0.peerURLs, $0.clientURLs) = (
-                    member.id.rawValue, member.name, member.isLearner, member.peerURLs, member.clientURLs
-                )
-            }
-        }
+        members = try file.listedMembers()
         v2 = try file.v2Store()
         for position in index.positions(of: KeySelection(prefix: [])) {
             if let lease = index.change(at: position, revision: file.revision)?.lease, lease != 0 { attached[lease, default: []].append(position) }

@@ -2,7 +2,6 @@ import Cluster
 import CommandLine
 import Console
 import EtcdBase
-import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
 import MemberFlags
@@ -34,16 +33,14 @@ final class MemberConsole: TimerHandler {
                 try Dialer.secure(own.contains(target.address) ? trusting : verifying, application: application).connect(to: target, on: loop)
             }
         }
-        var client = ClientConfiguration(endpoints: [calls.endpoint])
-        client.dialer = dialer("h2")
-        var settings = ClusterDesk.Settings(client, httpDialer: dialer(nil))
+        var settings = ClusterDesk.Settings(url: calls.url, dialer: dialer("h2"), httpDialer: dialer(nil))
         // As in `HealthCheck`, nothing secret is sent: a member need not know the authority of the others' certificates for clients.
         settings.anonymousDialer = .secure(trusting, application: nil)
-        settings.requiresTLS = calls.endpoint.isTLS || pages.endpoint.isTLS
+        settings.requiresTLS = calls.isTLS || pages.isTLS
         settings.member = .init(
-            id: metrics.memberID.rawValue, clusterID: clusterID.rawValue, pages: pages.endpoint, view: { Self.view(status.value) },
+            id: metrics.memberID.rawValue, clusterID: clusterID.rawValue, pagesURL: pages.url, view: { Self.view(status.value) },
             metrics: { metrics.registry.exposition() })
-        if !pages.endpoint.isTLS, let name = flags.hostWhitelist.first(where: { !$0.isEmpty }), let port = pages.address.port {
+        if !pages.isTLS, let name = flags.hostWhitelist.first(where: { !$0.isEmpty }), let port = pages.address.port {
             settings.member?.pagesHost = HostAndPort(name, port).urlText
         }
         desk = ClusterDesk(settings)
@@ -74,13 +71,13 @@ final class MemberConsole: TimerHandler {
     }
 
     /// One of the listeners as seen from this machine, with TLS if there is such a one.
-    private static func own(_ urls: [TransportURL], _ listeners: [Listener]) -> (endpoint: Endpoint, address: SocketAddress) {
+    private static func own(_ urls: [TransportURL], _ listeners: [Listener]) -> (url: String, isTLS: Bool, address: SocketAddress) {
         let url = urls.first { $0.isTLS && !$0.isUnix } ?? urls.first(where: \.isTLS) ?? urls.first { !$0.isUnix } ?? urls[0]
         let bound = listeners[Listeners.position(of: url, among: urls)].address
-        guard let port = bound.port else { return (Endpoint("\(url.scheme.rawValue):\(url.socketPath)"), bound) }
+        guard let port = bound.port else { return ("\(url.scheme.rawValue):\(url.socketPath)", url.isTLS, bound) }
         // Either wildcard takes IPv4.
         let address = bound.isWildcard ? SocketAddress(numericHost: "127.0.0.1", port: port) ?? bound : bound
-        return (Endpoint("\(url.scheme.rawValue)://\(address)"), address)
+        return ("\(url.scheme.rawValue)://\(address)", url.isTLS, address)
     }
 
     /// The certificate is shown to members that demand one. `ClusterDesk` sees to it that its name never becomes the user.

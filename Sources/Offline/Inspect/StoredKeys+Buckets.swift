@@ -16,6 +16,16 @@ extension StoredKeys {
     package func alarms() throws(ToolError) -> [Etcdserverpb.AlarmMember] { try rows(.alarm) { key, _ in try .init(decoding: key) } }
     package func members() throws(ToolError) -> [ClusterMember] { try rows(.members) { ClusterMember(try MemberDescription(json: $1)) } }
 
+    /// As in the response to MemberList.
+    package func listedMembers() throws(ToolError) -> [Etcdserverpb.Member] {
+        try members().map { member in
+            .with {
+                ($0.id, $0.name, $0.isLearner) = (member.id.rawValue, member.name, member.isLearner)
+                ($0.peerURLs, $0.clientURLs) = (member.peerURLs, member.clientURLs)
+            }
+        }
+    }
+
     package func memberIDs() throws(ToolError) -> [MemberID] { try members().map(\.id) }
 
     package func removedMembers() throws(ToolError) -> [MemberID] {

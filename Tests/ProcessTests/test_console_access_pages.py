@@ -126,6 +126,10 @@ def test_an_administrator_makes_a_user_whose_permissions_then_hold(member, clien
     words = r"Read and write keys that start with /jobs\xff"
     expect(page.get_by_role("row", name="jobs")).to_contain_text(words)
     assert list(client.call("RoleGet", role="jobs", metadata=token(client, "root")).perm) == [permission(READWRITE, b"/jobs\xff", b"/jobt")]
+    click(page, "Grant to jobs")
+    page.get_by_label("Key or prefix").fill(r"/jobs\xff")
+    expect(page.get_by_role("dialog")).to_contain_text(f"This takes away a right to write. It replaces: {words}")
+    page.keyboard.press("Escape")
 
     page.get_by_role("link", name=re.compile(r"^Users \d")).click()
     click(page, "Add user")

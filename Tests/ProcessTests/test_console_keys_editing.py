@@ -63,6 +63,83 @@ def test_the_second_of_two_editors_sees_the_conflict_and_keeps_the_edit_and_the_
     expect(lines(ann)).to_have_text(["by bob"])
 
 
+def second_click(page, target) -> None:
+    """The second half of a double click."""
+    target.hover()
+    page.mouse.down(click_count=2)
+    page.mouse.up(click_count=2)
+
+
+def test_a_double_click_or_a_repeated_key_does_not_agree_to_a_conflict(member, client, browser):
+    put(client, b"/dir/key", b"first")
+    page = browser.open(address(member, key="/dir/key"))
+    writes = []
+    page.on("request", lambda request: request.url.endswith("/kv/txn") and writes.append(request))
+    edit(page, "mine")
+    put(client, b"/dir/key", b"theirs")
+    page.keyboard.press("Control+s")
+    over = button(page, "Save over their change")
+    expect(over).to_be_visible()
+    page.keyboard.press("Control+s")
+    second_click(page, over)
+    button(page, "Cancel").click()
+    expect(lines(page)).to_have_text(["theirs"])
+
+    link(page, "Close the key").click()
+    button(page, "Delete prefix…").click()
+    delete = button(page.get_by_role("dialog"), "Delete")
+    delete.focus()
+    put(client, b"/dir/late")
+    page.keyboard.down("Enter")
+    expect(page.get_by_role("dialog")).to_contain_text("nothing was deleted")
+    page.keyboard.down("Enter")
+    page.keyboard.up("Enter")
+    second_click(page, delete)
+    button(page, "Cancel").click()
+    assert (len(writes), all_pairs(client)) == (2, {b"/dir/key": b"theirs", b"/dir/late": b""})
+
+
+def test_a_change_is_shown_although_its_first_reading_fails(member, client, browser):
+    put(client, b"/key", b"old")
+    page = browser.open(address(member, key="/key"))
+    expect(page.get_by_text("Live", exact=True)).to_be_visible()
+    expect(lines(page)).to_have_text(["old"])
+    page.route("**/kv/range", lambda route: route.abort(), times=1)
+    put(client, b"/key", b"new")
+    expect(lines(page)).to_have_text(["new"])
+
+
+def test_going_back_is_not_offered_above_another_key(member, client, browser):
+    client.call("LeaseGrant", TTL=3600, ID=LEASE)
+    first = put(client, b"/a", b"old", lease=LEASE)
+    put_all(client, {b"/a": b"new", b"/b": b"other"})
+    page = browser.open(address(member, key="/a", tab="history", revision=first))
+    held = []
+    page.route("**/lease/timetolive", lambda route: held.append(route))
+    button(page, "Go back to this…").click()
+    row(page, "/b").click()
+    expect(lines(page)).to_have_text(["other"])
+    with page.expect_request_finished(lambda request: request.url.endswith("/timetolive")):
+        held[0].continue_()
+    link(page, "History").click()
+    expect(page.get_by_role("navigation", name="Versions")).to_contain_text("Now")
+    expect(page.get_by_role("dialog")).to_have_count(0)
+
+
+def test_the_undo_command_outlives_a_deletion_whose_answer_is_lost(member, client, browser):
+    revision = put(client, b"/dir/key")
+    page = browser.open(address(member, prefix="/dir/"))
+    button(page, "Delete prefix…").click()
+    dialog = page.get_by_role("dialog")
+    expect(dialog).to_contain_text("This deletes 1 key")
+    page.route("**/kv/txn", lose_answer, times=1)
+    page.route("**/usage/children", lambda route: route.abort())
+    button(dialog, "Delete").click()
+    expect(dialog).to_contain_text("It is not known whether the keys were deleted")
+    button(dialog, "Delete").click()
+    expect(page.get_by_role("dialog", name="Deleted 0 keys")).to_contain_text(f"etcdctl undo --to {revision} --keep-new /dir/")
+
+
 def test_saving_changes_only_the_bytes_that_were_edited(member, client, browser):
     cases = {
         b"bom-crlf": (b"\xef\xbb\xbfa\r\nb\r\n", "a\nB\nnew\n", b"\xef\xbb\xbfa\r\nB\r\nnew\r\n"),
@@ -179,6 +256,8 @@ def test_deleting_a_prefix_spares_later_writes_and_its_undo_command_works_in_a_s
     command = dialog.locator("pre").inner_text().replace("undo", "undo --yes", 1)
     subprocess.run(["bash", "-c", command], env=environment(variables), check=True, timeout=PATIENCE)
     assert all_pairs(client) == before | {prefix + b"newer": b"5"}
+    # A shell that does not know $'…' must not find the end of the quotation in the prefix.
+    assert command.count("'") == 2
 
 
 def test_v2_keys_are_browsed_edited_with_their_ttl_and_deleted(member, browser):

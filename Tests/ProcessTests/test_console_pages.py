@@ -12,7 +12,7 @@ from etcdtest import paths, utl
 from etcdtest.browser import browser, chromium, expect  # noqa: F401
 from etcdtest.cluster import Member
 from etcdtest.rpc import Client
-from etcdtest.server import Server
+from etcdtest.server import Server, free_port
 from etcdtest.waiting import until
 
 # ruff: noqa: F811
@@ -120,6 +120,10 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
     focused = page.get_by_role("button", name=other.name, exact=True)
     focused.focus()
 
+    serving.call("Alarm", action="ACTIVATE", alarm="NOSPACE", memberID=other.id)
+    expect(region(page, "Fault tolerance")).to_contain_text("1 member may fail3 of 3 voters are voting")
+    serving.call("Alarm", action="DEACTIVATE", alarm="NOSPACE", memberID=other.id)
+
     leader.kill()
     expect(verdict(page)).to_have_text("No member may fail")
     expect(row(page, leader.name).get_by_role("img", name="unhealthy")).to_be_visible()
@@ -148,6 +152,19 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
     expect(verdict(page)).to_have_text("1 member may fail")
     expect(page.get_by_text("No connection to")).to_have_count(0)
     expect(region(page, "What to do")).to_have_count(0)
+
+
+def test_a_learner_that_is_promoted_while_its_removal_is_asked_is_not_removed(member, client, browser):
+    client.call("MemberAdd", peerURLs=[f"http://127.0.0.1:{free_port()}"], isLearner=True)
+    page = browser.open(member.endpoint + "/ui/")
+    page.get_by_role("button", name="Remove").click()
+    dialog = page.get_by_role("dialog")
+    expect(dialog).to_contain_text("It does not vote")
+    page.route("**/api/cluster?*", lambda route: route.fulfill(body=route.fetch().text().replace('"learner"', '"follower"')))
+    expect(page.get_by_text("Voter", exact=True)).to_be_visible()
+    dialog.get_by_role("button", name="Remove").click()
+    expect(dialog).to_contain_text("It has been promoted meanwhile")
+    assert len(client.call("MemberList").members) == 2
 
 
 def test_a_downloaded_snapshot_is_restored_by_the_official_etcdutl(member, client, browser, tmp_path):
@@ -200,7 +217,8 @@ def test_different_bytes_look_different_and_can_be_typed_and_bookmarked(member, 
         "\ufeffa\u200b\u00a0\u2066".encode(): r"\ufeffa\u200b\u00a0\u2066", b"\xc2\x85\x85": r"\u0085\x85", b"\xed\xa0\x80": r"\xed\xa0\x80",
         b"\xc0\xaf\xe2\x82": r"\xc0\xaf\xe2\x82", "\U000e0041".encode(): r"\U000e0041", b"%41&=#?+": "%41&=#?+",
     }
-    found = browser.open(member.endpoint + "/ui/").evaluate("""async (cases) => {
+    page = browser.open(member.endpoint + "/ui/")
+    found = page.evaluate("""async (cases) => {
         const { unescapeBytes, visible } = await import("./lib/visible.js");
         const { href, Params } = await import("./lib/router.js");
         return cases.map((numbers) => {
@@ -210,6 +228,11 @@ def test_different_bytes_look_different_and_can_be_typed_and_bookmarked(member, 
         });
     }""", [list(key) for key in cases])
     assert found == [[text, list(key), list(key)] for key, text in cases.items()]
+    assert page.evaluate("""async () => {
+        const { unescapeBytes } = await import("./lib/visible.js");
+        const { Params } = await import("./lib/router.js");
+        return [unescapeBytes("\\\\xfe".repeat(100000)).length, new Params(`key=${"%FE".repeat(100000)}`).bytes("key").length];
+    }""") == [100_000, 100_000]
 
 
 def test_all_pages_are_reached_by_keyboard_and_fit_800_pixels(member, client, browser):
@@ -282,6 +305,8 @@ def test_a_read_only_console_shows_an_alarm_and_offers_no_changes(stopped, brows
     client.close()
     page = browser.open(stopped.endpoint + "/ui/")
     expect(page.get_by_text("Alarm NOSPACE on default.")).to_be_visible()
+    expect(page.get_by_text("Go members also need etcdctl defrag")).to_be_visible()
+    expect(region(page, "Fault tolerance")).to_contain_text("1 of 1 voter is voting, and a quorum needs 1. An alarm stops writes already.")
     expect(page.get_by_text("Read-only", exact=True)).to_be_visible()
     for title, sign in [("Cluster", "Examining|Examined"), ("Leases and locks", "0000000000000007"), ("Users and roles", "alice")]:
         page.get_by_role("link", name=title).click()

@@ -36,6 +36,11 @@ export function toBase64(data) {
 
 /** @param {...(Uint8Array | string)} parts @returns {Uint8Array} */
 export function concat(...parts) {
+  return joined(parts);
+}
+
+/** For more parts than a call can have arguments. @param {(Uint8Array | string)[]} parts @returns {Uint8Array} */
+export function joined(parts) {
   const pieces = parts.map(toBytes);
   const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
   let offset = 0;

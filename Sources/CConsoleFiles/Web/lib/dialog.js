@@ -1,7 +1,7 @@
 // Modal dialogs and toasts. The browser keeps the focus in a dialog, closes it on Escape, and then gives the focus back.
 
 import { isAbort } from "./api.js";
-import { fill, h } from "./dom.js";
+import { fill, h, ignoreRepeat } from "./dom.js";
 import { icon } from "./icons.js";
 import { explain, notice } from "./widgets.js";
 
@@ -22,18 +22,20 @@ let dialogCount = 0;
  * @param {boolean} [options.isInterruptible] it can be closed while `onSubmit` runs
  * @param {boolean} [options.isWide]
  * @param {string} [options.closeLabel]
- * @param {AbortSignal} [options.signal] closes the dialog
+ * @param {AbortSignal} [options.signal] closes the dialog, or keeps it from opening
  * @returns {Promise<T | true | null>} what `onSubmit` returned, or true if nothing; null if the user cancelled
  */
 export function dialog({ title, body, action, onSubmit, isDangerous, mustType, isInterruptible, isWide, closeLabel, signal }) {
+  if (signal?.aborted) return Promise.resolve(null);
   let [result, isBusy] = [null, false];
   const failure = h("div", { role: "alert" });
   const close = h("button", { type: "button", onclick: () => element.close() }, closeLabel ?? (action ? "Cancel" : "Close"));
-  const submit = action && h("button", { class: isDangerous ? "danger solid" : "primary", disabled: Boolean(mustType) }, action);
+  const submit = action && h("button",
+    { class: isDangerous ? "danger solid" : "primary", disabled: Boolean(mustType), onclick: ignoreRepeat }, action);
   const typed = mustType && h("label.field", h("span", "Type ", h("code", mustType), " to confirm"),
     h("input", { autocomplete: "off", oninput: (event) => (submit.disabled = event.target.value !== mustType) }));
   const heading = h("h2", { id: `dialog-${++dialogCount}` }, title);
-  const form = h("form", { onsubmit }, heading, h("div.dialog-body", body, typed, failure), h("footer", close, submit));
+  const form = h("form", { onsubmit, onkeydown: ignoreRepeat }, heading, h("div.dialog-body", body, typed, failure), h("footer", close, submit));
   const element = h("dialog", { class: isWide && "wide", "aria-labelledby": heading.id, oncancel: () => !close.disabled }, form);
 
   /** @param {SubmitEvent} event */

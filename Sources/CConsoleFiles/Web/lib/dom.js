@@ -44,6 +44,14 @@ export function patch(parent, ...children) {
   (focused.isConnected ? focused : parent.closest("[tabindex]"))?.focus({ preventScroll: true });
 }
 
+/**
+ * For `onclick` and `onkeydown`. The second half of a double click, or a held Enter, must not agree to what the first has only just brought up.
+ * @param {MouseEvent | KeyboardEvent} event
+ */
+export function ignoreRepeat(event) {
+  if (event.detail > 1 || (event.repeat && event.key === "Enter")) event.preventDefault();
+}
+
 /** @template {Element} E @param {E} element @param {string[]} classes @param {(Attributes | Child)[]} content @returns {E} */
 function build(element, classes, content) {
   const { class: moreClasses, style = {}, value, ...attributes } = content[0]?.constructor === Object ? content.shift() : {};

@@ -1,6 +1,6 @@
 // Addresses such as #/keys?prefix=/a/. A parameter can hold any bytes.
 
-import { concat, toBytes } from "./bytes.js";
+import { joined, toBytes } from "./bytes.js";
 
 /** @typedef {Record<string, Uint8Array | string | number | bigint | null | undefined>} Values null and undefined are left out */
 
@@ -23,7 +23,7 @@ export class Params {
     for (const pair of query.split("&").filter(Boolean)) {
       const [name, ...value] = pair.split("=");
       const parts = value.join("=").split(/%([\da-f]{2})/i);
-      this.#values.set(name, concat(...parts.map((part, index) => (index % 2 ? Uint8Array.of(parseInt(part, 16)) : part))));
+      this.#values.set(name, joined(parts.map((part, index) => (index % 2 ? Uint8Array.of(parseInt(part, 16)) : part))));
     }
   }
 

@@ -1,7 +1,7 @@
 // Shows bytes so that nothing in them is hidden: invalid UTF-8, control characters, characters that have no width or change the direction of
 // the text, unusual spaces, and spaces at either end become escapes such as \xff and \u202e.
 
-import { concat, toBytes, toText } from "./bytes.js";
+import { joined, toBytes, toText } from "./bytes.js";
 import { h } from "./dom.js";
 
 /** @typedef {{text: string, isEscape: boolean}} Piece */
@@ -35,7 +35,7 @@ export function escapeBytes(data) {
 /** The inverse of `escapeBytes`. A backslash that starts no escape stands for itself. @param {string} text @returns {Uint8Array} */
 export function unescapeBytes(text) {
   const parts = text.split(/(\\(?:[nrt\\]|x[\da-fA-F]{2}|u[\da-fA-F]{4}|U00(?:0[\da-fA-F]|10)[\da-fA-F]{4}))/);
-  return concat(...parts.map((part, index) => {
+  return joined(parts.map((part, index) => {
     if (index % 2 === 0) return part;
     const number = parseInt(part.slice(2), 16);
     if (part[1] === "x") return Uint8Array.of(number);
@@ -49,7 +49,8 @@ export function shellWord(data) {
   const inBytes = (escape) => [...unescapeBytes(escape)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
   const escaped = escapeBytes(data).replace(/\\(?:\\|u[\da-f]{4}|U[\da-f]{8})/g, (escape) => (escape === "\\\\" ? escape : inBytes(escape)));
   if (/^[\w@%+=:,./-]+$/.test(escaped)) return escaped;
-  return escaped.includes("\\") ? `$'${escaped.replaceAll("'", "\\'")}'` : `'${escaped.replaceAll("'", "'\\''")}'`;
+  // A shell without $'…', such as dash, would end the word at \' and run the rest.
+  return escaped.includes("\\") ? `$'${escaped.replaceAll("'", "\\x27")}'` : `'${escaped.replaceAll("'", "'\\''")}'`;
 }
 
 /** @param {Uint8Array} bytes @param {RegExp} hidden @returns {Piece[]} */

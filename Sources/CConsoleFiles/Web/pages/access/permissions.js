@@ -23,21 +23,29 @@ export function describe(permission) {
   return [type, "keys from ", key(start), " up to but not including ", key(end)];
 }
 
-/** The inputs for `permissionFrom`, with a line that says what they mean. @returns {HTMLElement} */
-export function permissionFields() {
+/** The inputs for `permissionFrom`, with a line that says what they mean. @param {Permission[]} held by the role @returns {HTMLElement} */
+export function permissionFields(held) {
   const select = (name, options) => h("select", { name }, Object.entries(options).map(([value, title]) => h("option", { value }, title)));
   const input = (name) => h("input.mono", { name, autocomplete: "off", spellcheck: "false", autofocus: name === "key" });
   const [type, scope, key, end] = [select("type", TYPES), select("scope", SCOPES), input("key"), input("end")];
   const keyField = field("Key or prefix", key, "Write other bytes as \\xff, and a backslash as \\\\.");
   const endField = field("End of the range", end, "The first key that is not in it.");
-  const meaning = h("div", { role: "status" });
+  const meaning = h("div.stack", { role: "status" });
   const oninput = () => {
     [keyField.hidden, endField.hidden] = [scope.value === "all", scope.value !== "range"];
     const values = { type: type.value, scope: scope.value, key: key.value, end: end.value };
-    fill(meaning, !mistakeIn(values) && notice("accent", describe(permissionFrom(values))));
+    fill(meaning, !mistakeIn(values) && effect(permissionFrom(values), held));
   };
   oninput();
   return h("div.stack", { oninput }, h("div.pair", field("Access", type), field("Applies to", scope)), keyField, endField, meaning);
+}
+
+/** A role has one permission for a range, so a grant can take a right away. @param {Permission} wanted @param {Permission[]} held @returns {Child} */
+function effect(wanted, held) {
+  const replaced = held.find(({ key, range_end: end }) => key === wanted.key && end === wanted.range_end);
+  const isLoss = replaced && wanted.permType !== "READWRITE" && wanted.permType !== (replaced.permType ?? "READ");
+  const loss = `This takes away a right to ${wanted.permType === "READ" ? "write" : "read"}. `;
+  return [notice("accent", describe(wanted)), isLoss && notice("warn", h("strong", loss), "It replaces: ", describe(replaced))];
 }
 
 /** @param {Record<string, string>} values @returns {Permission} */

@@ -67,7 +67,7 @@ function actions(access, role) {
 function grant(access, role) {
   return change(access, {
     title: ["Grant a permission to ", visible(role.name)],
-    body: permissionFields(),
+    body: permissionFields(role.permissions),
     action: "Grant",
     onSubmit: async (values) => {
       await callAuth("role/grant", { name: role.name, perm: permissionFrom(values) });

@@ -79,7 +79,8 @@ export async function moveLeader(context, member) {
  * @returns {Promise<void>}
  */
 async function confirmChange(context, member, change, { title, body, action, isDangerous, call, done }) {
-  const foresee = () => tolerance(context.cluster, context.cluster.members.find(({ id }) => id === member.id), change);
+  const present = () => context.cluster.members.find(({ id }) => id === member.id);
+  const foresee = () => tolerance(context.cluster, present(), change);
   const [before, after] = [tolerance(context.cluster), foresee()];
   const isRisky = change !== 0 && after.mayFail < 1;
   const unknown = context.cluster.unknown_voters > 0 && h("p.muted", "Voters whose health is unknown are counted as down.");
@@ -94,6 +95,7 @@ async function confirmChange(context, member, change, { title, body, action, isD
     mustType: isRisky ? action.toLowerCase() : undefined,
     signal: context.signal,
     onSubmit: () => {
+      if (isVoter(present() ?? member) !== isVoter(member)) throw new Error("It has been promoted meanwhile, and votes now. Start again.");
       const isWorse = change !== 0 && foresee().mayFail < after.mayFail;
       if (isWorse) throw new Error("The cluster has changed, and these numbers no longer hold. Start again.");
       return call();

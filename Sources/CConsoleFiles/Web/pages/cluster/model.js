@@ -56,7 +56,18 @@ export function interpret(cluster) {
   const members = cluster.members
     .map((member) => (member.health === "unknown" && member.connected === false ? { ...member, health: "unhealthy" } : member))
     .sort((a, b) => !a.name - !b.name || nameOf(a).localeCompare(nameOf(b), "en", { numeric: true }));
-  return { ...cluster, members, unknown_voters: members.filter((member) => isVoter(member) && member.health === "unknown").length };
+  const voters = members.filter(isVoter);
+  const healthy = voters.filter((member) => countsAsHealthy(cluster, member)).length;
+  return {
+    ...cluster, members, healthy_voters: healthy, may_fail: cluster.has_quorum ? Math.max(0, healthy - cluster.quorum) : 0,
+    unknown_voters: voters.filter((member) => member.health === "unknown").length,
+  };
+}
+
+/** Every member reports every alarm, and goes on voting. One with corrupt data does not count. @param {Cluster} cluster @param {Member} member */
+function countsAsHealthy({ alarms = [] }, member) {
+  const isCorrupt = alarms.some(({ member: id, alarm }) => alarm === "CORRUPT" && id === member.id);
+  return isHealthy(member) || (!isCorrupt && member.problems?.length > 0 && member.problems.every((problem) => problem.startsWith("alarm ")));
 }
 
 /** @param {Member} member @returns {string} */
@@ -98,7 +109,7 @@ export function toneOf(member) {
  */
 export function tolerance(cluster, member, change = 0) {
   const voters = cluster.voters + change;
-  const healthy = cluster.healthy_voters + (member && isHealthy(member) ? change : 0);
+  const healthy = cluster.healthy_voters + (member && countsAsHealthy(cluster, member) ? change : 0);
   const quorum = Math.floor(voters / 2) + 1;
   return { voters, healthy, quorum, mayFail: healthy - quorum };
 }

@@ -10,19 +10,22 @@ import { answers, isVoter, nameByID, nameOf, toneOf } from "./model.js";
 /** @typedef {import("./model.js").Cluster} Cluster */
 
 const ALARMS = {
-  NOSPACE: "Writes are rejected. Free disk space, delete keys and compact, or raise --quota-backend-bytes.",
+  NOSPACE: "Writes are rejected. Free disk space, delete keys and compact, or raise --quota-backend-bytes. " +
+    "Go members also need etcdctl defrag, and then etcdctl alarm disarm.",
   CORRUPT: "The members hold different data. Replace the one whose hash differs from the majority's, then run etcdctl alarm disarm.",
 };
 
 /** @param {Cluster} cluster @param {boolean} isStale @returns {HTMLElement} */
 export function verdict(cluster, isStale) {
-  const { tone, title, consequence } = judge(cluster);
+  const isAlarmed = cluster.has_quorum && cluster.alarms?.length > 0;
+  const { tone, title, consequence } = { ...judge(cluster), ...(isAlarmed && { tone: "bad", consequence: "An alarm stops writes already." }) };
   const leader = cluster.members.find((member) => member.role === "leader");
   const known = (value) => (value && value !== "0" ? count(value) : UNKNOWN);
   const pip = (member) => h("span", { class: toneOf(member), title: `${escapeBytes(nameOf(member))}: ${member.health}` });
   // Without a quorum no member is healthy, so it says more how many are left.
   const working = cluster.has_quorum ? cluster.healthy_voters : cluster.members.filter(isVoter).filter(answers).length;
-  const healthy = `${working} of ${plural(cluster.voters, "voter")} ${working === 1 ? "is" : "are"} ${cluster.has_quorum ? "healthy" : "reachable"}`;
+  const state = isAlarmed ? "voting" : cluster.has_quorum ? "healthy" : "reachable";
+  const healthy = `${working} of ${plural(cluster.voters, "voter")} ${working === 1 ? "is" : "are"} ${state}`;
   const heading = isStale ? `Last seen at ${clock(cluster.at)}: ${title}` : title;
   return h("section.verdict.card", { class: tone, "aria-label": "Fault tolerance" },
     h("span.verdict-icon", icon(isStale ? "clock" : tone === "good" ? "check" : "alert")),

@@ -36,11 +36,18 @@ export async function deletePrefix({ store, prefix, separator }, onWrite, signal
   const summary = h("div.stack", describe(store, prefix, preview));
   const force = h("label.row", { hidden: true }, h("input", { type: "checkbox", name: "force" }),
     "Also delete keys that are written after this preview");
+  const unanswered = h("div.stack", { hidden: true });
   const onSubmit = async (values) => {
     const result = await store.deletePrefix(prefix, values.force ? null : preview).catch(async (error) => {
       if (!isUncertain(error)) throw error;
       const now = await store.preview(prefix, separator).catch(() => null);
       if (now && Number(now.keys) === 0) return { deleted: preview.keys, undoRevision: store.isV2 ? undefined : preview.revision };
+      // A later attempt would see only what this one has left, and could not name the revision that has the keys.
+      if (!store.isV2 && unanswered.hidden) {
+        const doubt = notice("warn", `An attempt got no answer, and may have deleted ${plural(preview.keys, "key")}.`);
+        fill(unanswered, doubt, undoAdvice(prefix, preview.revision));
+        unanswered.hidden = false;
+      }
       throw new Error(`It is not known whether the keys were deleted: ${error.message}. It is safe to try again.`);
     });
     if (result) return result;
@@ -51,12 +58,14 @@ export async function deletePrefix({ store, prefix, separator }, onWrite, signal
   };
   const mustType = Number(preview.keys) > KEYS_WITHOUT_TYPING ? "delete" : undefined;
   const title = store.isV2 ? "Delete this directory?" : "Delete this prefix?";
-  const result = await dialog({ title, body: [summary, force], action: "Delete", isDangerous: true, isWide: true, mustType, onSubmit, signal });
+  const body = [summary, force, unanswered];
+  const result = await dialog({ title, body, action: "Delete", isDangerous: true, isWide: true, mustType, onSubmit, signal });
   if (!result) return;
   onWrite();
   const done = `Deleted ${plural(result.deleted, "key")}`;
-  if (!result.undoRevision || Number(result.deleted) === 0) return toast(`${done}.`);
-  await dialog({ title: done, body: undoAdvice(prefix, result.undoRevision), isWide: true });
+  const advice = Boolean(result.undoRevision) && Number(result.deleted) > 0 && undoAdvice(prefix, result.undoRevision);
+  if (!advice && unanswered.hidden) return toast(`${done}.`);
+  await dialog({ title: done, body: [advice, unanswered], isWide: true });
 }
 
 /** @param {Store} store @param {Uint8Array} prefix @param {import("./store.js").Listing} preview */

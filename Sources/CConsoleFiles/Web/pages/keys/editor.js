@@ -2,7 +2,7 @@
 
 import { concat, equal } from "../../lib/bytes.js";
 import { toastError } from "../../lib/dialog.js";
-import { fill, h, patch } from "../../lib/dom.js";
+import { fill, h, ignoreRepeat, patch } from "../../lib/dom.js";
 import { count, hexID, size } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
 import { escapeBytes, unescapeBytes } from "../../lib/visible.js";
@@ -111,7 +111,8 @@ export class Editor {
     patch(this.#foot,
       h("span.grow.muted.clip", lease ? ["Keeps the lease ", h("code", hexID(lease, 16))] : ttl && "Keeps the time to live"),
       h("button", { type: "button", onclick: () => this.onClose(null) }, "Cancel"),
-      h("button.primary", { title: "Ctrl+Enter", "aria-busy": String(this.#isSaving) },
+      h("button.primary",
+        { title: !this.#isContested() && "Ctrl+Enter", "aria-busy": String(this.#isSaving), onclick: ignoreRepeat, onkeydown: ignoreRepeat },
         this.#isContested() ? (this.base ? "Save over their change" : "Create it again") : this.entry ? "Save" : "Create"));
   }
 
@@ -155,7 +156,10 @@ export class Editor {
 
   /** @param {KeyboardEvent} event */
   #onKey(event) {
-    if ((event.ctrlKey || event.metaKey) && ["Enter", "s"].includes(event.key)) this.element.requestSubmit();
+    const isShortcut = (event.ctrlKey || event.metaKey) && ["Enter", "s"].includes(event.key);
+    // Keys are pressed twice out of habit, so only the button saves over somebody's change.
+    if (this.#isContested() && (isShortcut || (event.key === "Enter" && event.target === this.name))) this.#foot.lastChild.focus();
+    else if (isShortcut) this.element.requestSubmit();
     else if (event.key === "Escape" && !this.isChanged) this.onClose(null);
     else return;
     event.preventDefault();

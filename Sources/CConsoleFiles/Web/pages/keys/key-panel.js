@@ -12,8 +12,11 @@ import { badge, copyButton, emptyState, errorState, facts, loadingState, notice,
 import { deleteKey } from "./deletion.js";
 import { Editor } from "./editor.js";
 import { History } from "./history.js";
+import { isUncertain } from "./store.js";
 import { valueListing } from "./values/listing.js";
 import { readValue } from "./values/readings.js";
+
+const RETRY_MILLISECONDS = 3000;
 
 export class KeyPanel {
   /** Undefined until it is loaded; null if there is no such key. @type {import("./store.js").Entry | null | undefined} */
@@ -27,6 +30,7 @@ export class KeyPanel {
   #history = null;
   #loads = 0;
   #firstLoad;
+  #retry = 0;
   #head = h("header.panel-head");
   #bar = h("div.value-bar");
   #value = h("div.value-body");
@@ -52,11 +56,15 @@ export class KeyPanel {
     return readValue(this.key, value, this);
   }
 
-  /** Loads the value again only if the key has changed. A failure leaves what is shown. */
+  /** Loads the value again only if the key has changed. A failure leaves what is shown; the watch tells a change once, so it is tried again. */
   async check() {
     await this.#firstLoad;
     if (this.entry === undefined) return;
-    const now = await this.store.read(this.key, { keysOnly: true, signal: this.signal }).catch(() => this.entry);
+    const now = await this.store.read(this.key, { keysOnly: true, signal: this.signal }).catch((error) => {
+      clearTimeout(this.#retry);
+      if (isUncertain(error)) this.#retry = setTimeout(() => document.hidden || this.check(), RETRY_MILLISECONDS);
+      return this.entry;
+    });
     if (now?.revision !== this.entry?.revision) await this.#load();
   }
 

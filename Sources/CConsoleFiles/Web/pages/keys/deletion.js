@@ -77,7 +77,8 @@ function describe(store, prefix, { children, count: total, keys, size: bytes }) 
   ];
   const rest = Number(total) - children.length;
   return [
-    h("p", "This deletes ", h("strong", `${plural(keys, "key")} (${size(bytes)})`), ": all that begin with ", h("code", visible(prefix)), "."),
+    h("p", "This deletes ", h("strong", `${plural(keys, "key")} (${size(bytes)})`), store.isV2 ? ": all in the directory " : ": all that begin with ",
+      h("code", visible(prefix)), "."),
     children.length > 0 && h("div.card.preview", table(columns, children, () => ""), rest > 0 && h("footer.muted", `and ${count(rest)} more`)),
     store.isV2 ? notice("warn", "Hidden keys, whose names begin with _, are not listed but go too. The v2 API has no history: this cannot be undone.")
       : h("p.muted", h("code", "etcdctl undo"), " can bring them back until the next compaction. You get the command afterwards."),
@@ -91,7 +92,7 @@ function undoAdvice(prefix, revision) {
   const isWider = usable.length < prefix.length;
   const selection = usable.length === 0 ? "--all-keys" : `${usable[0] === 0x2d ? "-- " : ""}${shellWord(usable)}`;
   return [
-    h("p", "To bring them back, run this before the next compaction. It shows what it would write, and asks."),
+    h("p", "To bring them back, run this against the same member or proxy before the next compaction. It shows what it would write, and asks."),
     commands(`etcdctl undo --to ${revision} --keep-new ${selection}`),
     isWider && notice("warn", "The prefix has a zero byte, which a shell cannot pass. The command covers more keys: read its preview with care."),
     h("p.muted", "Keys whose lease has ended by then stay deleted. After a compaction, add ", h("code", "--from BACKUP"), " in place of ",

@@ -219,6 +219,8 @@ def test_polling_is_shared_and_adds_nothing_to_the_logs(clusters, tmp_path):
     audit = tmp_path / "audit.log"
     (member,) = clusters("ours", flags=["--enable-ui", "--audit-log", str(audit)]).members
     shows(member, lambda now: now["healthy_voters"] == 1)
+    # The cluster's version is the last entry of a start, and the metrics follow the member at intervals.
+    until(lambda: member.metric("etcd_cluster_version") == 1, "the cluster's version in the metrics")
     committed, began = member.metric("etcd_server_proposals_committed_total"), time.monotonic()
 
     def probes() -> float:

@@ -31,8 +31,11 @@ PATIENT = ["--heartbeat-interval", "1000", "--election-timeout", "10000"]
 def profiles(program: pathlib.Path, folder: pathlib.Path) -> list[pathlib.Path]:
     """One for each of three members, which all serve a client in turn."""
     valgrind = shutil.which("valgrind") or sys.exit("hot_functions: valgrind is not installed (Debian: apt-get install valgrind)")
+    # Debian's Valgrind gives up on the compiler's debug information, and needs only the symbols.
+    lean = folder / "with-symbols"
+    subprocess.run(["strip", "--strip-debug", "-o", lean, program], check=True)
     slow = folder / "etcd"
-    slow.write_text(f'#!/bin/sh\nexec "{valgrind}" --tool=callgrind --demangle=no --instr-atstart=no --callgrind-out-file="{folder}/profile.%p" "{program}" "$@"\n')
+    slow.write_text(f'#!/bin/sh\nexec "{valgrind}" --tool=callgrind --demangle=no --instr-atstart=no --callgrind-out-file="{folder}/profile.%p" "{lean}" "$@"\n')
     slow.chmod(0o755)
     cluster.PROGRAMS["measured"] = slow
     with cluster.Cluster(["measured"] * 3, flags=PATIENT) as running:

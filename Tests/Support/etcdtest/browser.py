@@ -30,6 +30,7 @@ ARGUMENTS = [
     "--no-proxy-server", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
 ]
 TYPES = {".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml"}
+NO_CONNECTION = tuple(f"Failed to load resource: net::ERR_{cause}" for cause in ("CONNECTION_", "EMPTY_RESPONSE", "SOCKET_NOT_CONNECTED"))
 REPORT_VIOLATIONS = """
 document.addEventListener("securitypolicyviolation", (event) => console.error(`policy violation: ${event.violatedDirective} ${event.blockedURI}`));
 """
@@ -100,9 +101,12 @@ class Visitor:
 
     def _note_message(self, message: ConsoleMessage, origin: str) -> None:
         # Chromium logs every call that fails. A refusal or a member that is down is an ordinary answer, which the page has to show.
-        is_failed_call = message.text.startswith("Failed to load resource") and message.location["url"].startswith(f"{origin}/ui/api/")
-        if message.type == "error" and not is_failed_call:
-            self.problems.append(f"console: {message.text} ({message.location['url']})")
+        url = message.location["url"]
+        is_failed_call = message.text.startswith("Failed to load resource") and url.startswith(f"{origin}/ui/api/")
+        # It asks for the tab's icon when it likes, also after a test has stopped the server. An icon that the server lacks has another message.
+        is_late_icon = message.text.startswith(NO_CONNECTION) and url == f"{origin}/ui/icon.svg"
+        if message.type == "error" and not is_failed_call and not is_late_icon:
+            self.problems.append(f"console: {message.text} ({url})")
 
     def _note_dialog(self, dialog: Dialog) -> None:
         if dialog.type == "beforeunload":

@@ -37,16 +37,16 @@ package struct DoctorReport {
     package func writeFields(_ json: inout JSONWriter) {
         json.field("cluster_id", always: diagnosis.facts.clusterID)
         write(diagnosis.facts.members.map(\.id), &json)
-        Self.list("findings", diagnosis.findings, &json) { finding, json in
+        json.list("findings", diagnosis.findings) { finding, json in
             json.field("name", always: finding.name.rawValue)
             json.field("severity", always: finding.severity.rawValue)
             write(finding.members, &json)
             json.field("evidence", always: finding.evidence)
             json.field("cure", always: finding.cure)
-            Self.list("commands", texts: finding.commands, &json)
+            json.list("commands", texts: finding.commands)
         }
-        Self.list("not_checked", omissions, &json) { omission, json in
-            Self.list("checks", texts: omission.checks.map(\.rawValue), &json)
+        json.list("not_checked", omissions) { omission, json in
+            json.list("checks", texts: omission.checks.map(\.rawValue))
             write(omission.members, &json)
             json.field("reason", always: omission.reason)
         }
@@ -75,28 +75,10 @@ package struct DoctorReport {
     private func suffix(_ members: [UInt64]) -> String { members.isEmpty ? "" : " (\(diagnosis.labels(members)))" }
 
     private func write(_ members: [UInt64], _ json: inout JSONWriter) {
-        Self.list("members", diagnosis.facts.members.filter { members.contains($0.id) }, &json) { member, json in
+        json.list("members", diagnosis.facts.members.filter { members.contains($0.id) }) { member, json in
             json.field("id", always: member.id)
             json.field("name", always: member.listed.name)
         }
-    }
-
-    private static func list<Row>(_ name: String, _ rows: [Row], _ json: inout JSONWriter, _ write: (Row, inout JSONWriter) -> Void) {
-        json.name(name)
-        json.openList()
-        for row in rows {
-            json.open()
-            write(row, &json)
-            json.close()
-        }
-        json.closeList()
-    }
-
-    private static func list(_ name: String, texts: [String], _ json: inout JSONWriter) {
-        json.name(name)
-        json.openList()
-        for text in texts { json.value(text) }
-        json.closeList()
     }
 
     /// Names of members, subjects of certificates and servers' errors must not control a terminal.

@@ -126,6 +126,30 @@ package struct JSONWriter: ~Copyable {
     package mutating func openList() { begin(UInt8(ascii: "[")) }
     package mutating func closeList() { endList() }
 
+    /// An object for each row.
+    package mutating func list<Row>(_ rows: [Row], _ fields: (Row, inout JSONWriter) -> Void) {
+        openList()
+        for row in rows {
+            open()
+            fields(row, &self)
+            close()
+        }
+        closeList()
+    }
+
+    package mutating func list<Row>(_ name: String, _ rows: [Row], _ fields: (Row, inout JSONWriter) -> Void) {
+        self.name(name)
+        list(rows, fields)
+    }
+
+    /// Also an empty one.
+    package mutating func list(_ name: String, texts: [String]) {
+        self.name(name)
+        openList()
+        for text in texts { value(text) }
+        closeList()
+    }
+
     // Fields
 
     package mutating func field(_ name: String, uint64 value: UInt64) { if value != 0 { field(name, always: value) } }

@@ -57,15 +57,7 @@ struct Output {
 
     /// A list with an object for each row.
     static func jsonList<Row>(_ rows: [Row], _ write: (Row, inout JSONWriter) -> Void) -> [UInt8] {
-        json { json in
-            json.openList()
-            for row in rows {
-                json.open()
-                write(row, &json)
-                json.close()
-            }
-            json.closeList()
-        }
+        json { $0.list(rows, write) }
     }
 
     static func table(_ titles: [String], _ rows: [[String]]) -> TextTable {

@@ -22,24 +22,4 @@ extension JSONWriter {
         self.name(name)
         literal(String(count))
     }
-
-    /// Also an empty one.
-    mutating func list(_ name: String, texts: [String]) {
-        self.name(name)
-        openList()
-        for text in texts { value(text) }
-        closeList()
-    }
-
-    /// An object for each row.
-    mutating func list<Row>(_ name: String, _ rows: [Row], _ fields: (Row, inout JSONWriter) -> Void) {
-        self.name(name)
-        openList()
-        for row in rows {
-            open()
-            fields(row, &self)
-            close()
-        }
-        closeList()
-    }
 }

@@ -25,9 +25,10 @@ package final class Mailbox<Item: Sendable>: Sendable {
     /// Like `post`, for those that wake the consumer themselves or do its work.
     @inlinable
     package func add(_ item: consuming Item) {
-        let item = item
+        // A closure cannot consume what it captures, and would copy it.
+        var item: Item? = item
         items.withLock { items in
-            items.append(item)
+            if let item = item.take() { items.append(item) }
             isFilled.store(true, ordering: .releasing)
         }
     }

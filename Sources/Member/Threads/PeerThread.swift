@@ -139,7 +139,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     func received(_ messages: [Message]) {
         shared.traffic.received(messages)
-        arrived.append(contentsOf: messages)
+        if arrived.isEmpty { arrived = messages } else { arrived.append(contentsOf: messages) }
         if origins.awaitsLeader { adoptOrigin() }
     }
 
@@ -229,11 +229,8 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     private func handOver() {
         if !arrived.isEmpty {
-            let capacity = arrived.count
             if arrived.allSatisfy(Self.mayWait) { loop.forgiveWork() }
-            replica.bring(.input(.peer(arrived)), in: loop)
-            arrived = []
-            arrived.reserveCapacity(capacity)
+            replica.bring(.input(.peer(exchange(&arrived, with: []))), in: loop)
         }
         if !posted.isEmpty {
             replica.post(.input(.posted(posted)))

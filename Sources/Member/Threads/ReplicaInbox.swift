@@ -90,10 +90,11 @@ final class ReplicaInbox: Sendable {
     }
 
     /// Like `post`, for those that see to the turn themselves. False: there need not be one.
-    func add(_ input: ReplicaInput) -> Bool {
+    func add(_ input: consuming ReplicaInput) -> Bool {
+        let isNews = input.isNews
         inbox.add(input)
         // Either this thread sees that news is awaited by now, or the one that has found that out sees the news (`hasWork`).
-        return !input.isNews || !sharesTurns || isNewsAwaited.load(ordering: .relaxed)
+        return !isNews || !sharesTurns || isNewsAwaited.load(ordering: .relaxed)
     }
 
     /// To be asked after each turn: others may have left something to the thread that took it.

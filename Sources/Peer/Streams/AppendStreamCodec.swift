@@ -79,9 +79,9 @@ package enum AppendStreamCodec {
             frames.append(bytes)
             var failure: PeerCodecError?
             do throws(PeerCodecError) { while try scan() {} } catch { failure = error }
-            if let (block, ends) = frames.take() {
+            if let block = frames.take() {
                 var start = 0
-                for end in ends {
+                for end in frames.takenEnds {
                     try decode(block, start, end, into: &decoded)
                     start = end
                 }

@@ -10,6 +10,8 @@ struct FrameBuffer: ~Copyable {
     private var whole = 0
     /// Ends of the whole frames, ascending.
     private var ends: [Int] = []
+    /// Ends of the frames in the block that `take` has returned last.
+    private(set) var takenEnds: [Int] = []
 
     init() {}
 
@@ -47,18 +49,18 @@ struct FrameBuffer: ~Copyable {
         ends.append(whole)
     }
 
-    /// Takes the whole frames out: their block and the end of each in it. Nil when there is none.
-    mutating func take() -> (block: Bytes, ends: [Int])? {
+    /// Takes the whole frames out: their block, and `takenEnds`. Nil when there is none.
+    mutating func take() -> Bytes? {
         guard !ends.isEmpty else { return nil }
         var rest = ByteBuffer()
         rest.append(buffer.span._extracting(unchecked: whole, count: buffer.count - whole))
         buffer.truncate(to: whole)
         let block = Bytes(buffer.freeze())
-        let result = ends
+        swap(&ends, &takenEnds)
         ends.removeAll(keepingCapacity: true)
         scanned -= whole
         whole = 0
         buffer = rest
-        return (block, result)
+        return block
     }
 }

@@ -22,7 +22,7 @@ package struct DecodedMessages {
         }
     }
 
-    private mutating func add(_ message: Message) {
+    private mutating func add(_ message: consuming Message) {
         if message.kind == .heartbeat, message.from == .zero, message.to == .zero {
             linkHeartbeats += 1
         } else if message.kind == .snapshot {
@@ -64,9 +64,9 @@ package enum MessageStreamCodec {
             frames.append(bytes)
             var failure: PeerCodecError?
             do throws(PeerCodecError) { while try scan() { frames.endFrame() } } catch { failure = error }
-            if let (block, ends) = frames.take() {
+            if let block = frames.take() {
                 var start = 0
-                for end in ends {
+                for end in frames.takenEnds {
                     try decoded.add(block.slice(start + 8, count: end - start - 8), limits)
                     start = end
                 }

@@ -30,7 +30,9 @@ package final class PeerTransport: TimerHandler {
     var isClosed: Bool { server == nil }
     let client: PooledHTTPClient
 
-    private(set) var peers: [MemberID: PeerLink] = [:]
+    private(set) var peers: [MemberID: PeerLink] = [:] { didSet { peerList = Array(peers.values) } }
+    /// The same links. Searching so few takes less time than hashing an id.
+    private var peerList: [PeerLink] = []
     /// Senders whose log entry has not reached this member. Others have confirmed them, unless none can be asked (`PeerTransport+Senders`).
     var remotes: [MemberID: PeerLink] = [:]
     var nextInquiry = Instant(nanoseconds: 0)
@@ -170,7 +172,7 @@ package final class PeerTransport: TimerHandler {
 
     /// Sends a message, or drops it and reports `unreachable`. Not for messages of kind snapshot.
     package func send(_ message: Message) {
-        guard let link = peers[message.to] ?? remotes[message.to] else {
+        guard let link = peerList.first(where: { $0.id == message.to }) ?? remotes[message.to] else {
             return logger.debug(
                 "ignored message send request; unknown remote peer target",
                 ["type": "\(message.kind)", "unknown-target-peer-id": "\(message.to.hex)"])
@@ -204,7 +206,10 @@ package final class PeerTransport: TimerHandler {
 
     /// What a peer sent by a stream, to be handed over at the turn's end.
     func received(_ messages: [Message]) {
-        for message in messages where message.to == identity.memberID && !removed.contains(message.from) { inbox.append(message) }
+        let isWanted = { (index: Int) in messages[index].to == self.identity.memberID && !self.removed.contains(messages[index].from) }
+        // Usually the array goes on to the replica as it is.
+        if inbox.isEmpty, messages.indices.allSatisfy(isWanted) { return inbox = messages }
+        for index in messages.indices where isWanted(index) { inbox.append(messages[index]) }
     }
 
     /// Came by POST, from the member that it names or from somebody else.
@@ -213,10 +218,7 @@ package final class PeerTransport: TimerHandler {
     func noteUnreachable(_ id: MemberID) { lost.insert(id) }
 
     private func handOver() {
-        if !inbox.isEmpty {
-            delegate.received(inbox)
-            inbox.removeAll()
-        }
+        if !inbox.isEmpty { delegate.received(exchange(&inbox, with: [])) }
         if !postedInbox.isEmpty {
             delegate.posted(postedInbox)
             postedInbox.removeAll()

@@ -47,7 +47,13 @@ package struct Message: Sendable, Equatable {
     package var reject: Bool
     package var rejectHint: LogIndex
     package var context: Bytes
-    package var snapshot: Snapshot?
+    /// On the heap, because it is rare and would double the size of every message.
+    private var attachment: Attachment
+
+    private enum Attachment: Sendable, Equatable {
+        case none
+        indirect case snapshot(Snapshot)
+    }
 
     package init(
         _ kind: MessageKind, from: MemberID = .zero, to: MemberID, term: Term = .zero, logTerm: Term = .zero, index: LogIndex = .zero,
@@ -65,7 +71,12 @@ package struct Message: Sendable, Equatable {
         self.reject = reject
         self.rejectHint = rejectHint
         self.context = context
-        self.snapshot = snapshot
+        attachment = snapshot.map(Attachment.snapshot) ?? .none
+    }
+
+    package var snapshot: Snapshot? {
+        get { if case .snapshot(let snapshot) = attachment { snapshot } else { nil } }
+        set { attachment = newValue.map(Attachment.snapshot) ?? .none }
     }
 
     /// An append that only says how far the log is committed. A follower answers it only to reject it.

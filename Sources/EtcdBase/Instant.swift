@@ -48,6 +48,9 @@ package struct Instant: Comparable, Hashable, Sendable {
 
     @inlinable package static var distantFuture: Instant { Instant(nanoseconds: .max) }
 
+    /// For checks that run once a second: threads that wake at the same moment wake the processor only once.
+    package var nextWholeSecond: Instant { Instant(nanoseconds: nanoseconds / 1_000_000_000 * 1_000_000_000) + .seconds(1) }
+
     @inlinable package static func < (a: Instant, b: Instant) -> Bool { a.nanoseconds < b.nanoseconds }
 
     @inlinable package static func + (a: Instant, b: Interval) -> Instant {

@@ -165,8 +165,9 @@ package struct Replica: ~Copyable {
             case .requests(let batch): batch.weight
             case .persisted(_, let entries): entries.count
             case .peer(let messages): Self.weight(of: messages)
+            case .tick: 0
             case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
-                .origins, .callAnswered, .passwordDone, .diskSpace, .tick:
+                .origins, .callAnswered, .passwordDone, .diskSpace:
                 nil
             }
         }
@@ -209,6 +210,8 @@ package struct Replica: ~Copyable {
         case .committed(let id): databaseCommitted(id, into: &effects)
         case .finished(let job, let result): jobFinished(job, result, into: &effects)
         case .peer(let messages):
+            // It was due before these messages came, and must not count as silence after them.
+            if nextTick <= self.now, self.now < tickDeadline { tickIfDue(into: &effects) }
             commitNews.note(messages, now: self.now)
             receive(messages, isConfirmed: true, into: &effects)
         case .posted(let messages): receive(messages, isConfirmed: false, into: &effects)
@@ -245,7 +248,7 @@ package struct Replica: ~Copyable {
     /// A part in which clients wait reports its own deadline. What only a leader does from time to time, such as asking the members for
     /// their versions, is done with the ticks, so that an idle member need not wake more often.
     package var nextDeadline: Instant? {
-        var next = nextTick
+        var next = tickDeadline
         func consider(_ deadline: Instant?) { if let deadline, deadline < next { next = deadline } }
         consider(proposals.hasUnproposed ? now : proposals.nextDeadline)
         consider(reads.nextDeadline)
@@ -268,6 +271,12 @@ package struct Replica: ~Copyable {
         consider(nextV2Sweep)
         if raft.isLeader, let deadline = state.lessor.nextDeadline { consider(max(deadline, leadership.nextLeaseExpiry)) }
         return next
+    }
+
+    /// A follower's tick waits for the leader's next heartbeat, so that one turn does for both. The wait is too short to be taken for a pause.
+    private var tickDeadline: Instant {
+        guard raft.role == .follower, raft.leader != .zero, let heardAt = leaderWatch.heardAt else { return nextTick }
+        return max(nextTick, heardAt + .nanoseconds(configuration.tick.nanoseconds / 4 * 5))
     }
 
     /// Whether anything can come of news (`Input.isNews`). If not, the driver may keep it for the next turn, which it would only make longer now.

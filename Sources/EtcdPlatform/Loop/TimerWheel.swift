@@ -22,6 +22,7 @@ struct TimerWheel: ~Copyable {
     private static let levels = 6
     private static let farthestTicks: Int64 = 1 << 36 - 1
     private static let expiredList = 6 * 64
+    private static let searchedMax = 4
 
     private struct Node {
         var tick: Int64 = 0
@@ -82,7 +83,18 @@ struct TimerWheel: ~Copyable {
         guard count > 0 else { return nil }
         if heads[TimerWheel.expiredList] >= 0 { return origin + .milliseconds(elapsed) }
         guard let next = nextSlot() else { return nil }
-        return origin + .milliseconds(next.tick)
+        return origin + .milliseconds(firstTick(in: next.slot) ?? next.tick)
+    }
+
+    /// Spares an idle loop the wake-ups that would only move timers to a lower level. Nil if the slot has too many to search.
+    private func firstTick(in slot: Int) -> Int64? {
+        var (index, first) = (heads[slot], Int64.max)
+        for _ in 0..<Self.searchedMax {
+            first = min(first, nodes[Int(index)].tick)
+            index = nodes[Int(index)].next
+            if index < 0 { return first }
+        }
+        return nil
     }
 
     /// Moves the timers due at `now` to the list of those about to fire.

@@ -35,7 +35,7 @@ enum RestoreWatch {
 
     private static func watch(_ marks: RestoreMarks, _ logger: Logger) {
         let waker = Waker()
-        while !marks.isStopRequested { waker.park(until: Clock.now + .seconds(1)) }
+        while !marks.isStopRequested { waker.park(until: Clock.now.nextWholeSecond) }
         logger.warn("a restore needs the data directory; this member stops", ["data-dir": .string(marks.dataDirectory)])
         kill(getpid(), SIGTERM)
     }

@@ -78,6 +78,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
             logger: logger, metrics: metrics)
         loop.addTurnHandler(HandOver(self), phase: .handOver)
         loop.addTurnHandler(self, phase: .receive)
+        if replica.sharesTurns { loop.addTurnHandler(AlarmKeeper(loop, replica), phase: .flush) }
     }
 
     /// On its own thread, until told to stop.

@@ -8,14 +8,12 @@ struct PlaceWatch {
     private var hasSeenSame = false
     private let onLoss: @Sendable (String) -> Void
 
-    private static let interval = Interval.seconds(1)
-
     /// `onLoss` is called at most once, with what has happened.
     init(onLoss: @escaping @Sendable (String) -> Void) { self.onLoss = onLoss }
 
     mutating func lookIfDue(now: Instant, _ files: () -> [(path: String, place: FilePlace)]) {
         guard nextLook <= now else { return }
-        nextLook = now + Self.interval
+        nextLook = now.nextWholeSecond
         for (path, place) in files() {
             switch place {
             case .atItsPath: hasSeenSame = true

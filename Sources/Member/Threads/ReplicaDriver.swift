@@ -97,19 +97,23 @@ struct ReplicaDriver: ~Copyable {
             isScanning.toggle()
             Thread.setComputesLong(isScanning)
         }
-        if nextCount <= now {
-            metrics.update(replica.counters, status.value)
-            nextCount = now + .milliseconds(100)
-        }
+        countIfDue(now)
         // This looks at all clients, of which there may be thousands.
         if nextLook <= now {
             metrics.replica.update(watchers: replica.busiestWatchers(max: 10))
             replica.setUnixTime(Clock.wallNanoseconds, at: Clock.now)
             noteSyncTime()
-            nextLook = now + .seconds(1)
+            nextLook = now.nextWholeSecond
         }
-        _ = inbox.alarm.set(nextDeadline, looksUntil: replica.earlyDeadlinesUntil)
+        _ = inbox.alarm.set(nextDeadline, looksUntil: replica.earlyDeadlinesUntil, now: now)
         return true
+    }
+
+    private mutating func countIfDue(_ now: Instant) {
+        guard nextCount <= now else { return }
+        metrics.update(replica.counters, status.value)
+        // Less than the usual heartbeat interval, so that no tick comes just too early.
+        nextCount = now + .milliseconds(90)
     }
 
     private mutating func noteSyncTime() {
@@ -136,8 +140,9 @@ struct ReplicaDriver: ~Copyable {
         if isBusy { inbox.busyUntil.store((now + Self.busyInterval).nanoseconds, ordering: .relaxed) }
         for receiver in self.receivers where !receivers.contains(where: { $0 === receiver }) { receivers.append(receiver) }
         self.receivers.removeAll(keepingCapacity: true)
-        // The replica's thread also counts for the metrics.
-        return inbox.alarm.set(nextDeadline, looksUntil: replica.earlyDeadlinesUntil) && !hasEnded && now < nextCount
+        guard !hasEnded else { return false }
+        countIfDue(now)
+        return inbox.alarm.set(nextDeadline, looksUntil: replica.earlyDeadlinesUntil, now: now)
     }
 
     mutating func withoutReader(_ body: @Sendable () -> Bool) -> Bool {

@@ -67,7 +67,7 @@ final class ReplicaInbox: Sendable {
     /// A thread takes at most so many turns in a row for others.
     private static let turnsMax = 3
     /// False: only the replica's own thread takes its turns (`--shared-turns=false`).
-    private let sharesTurns: Bool
+    let sharesTurns: Bool
 
     init(log: LogInbox = LogInbox(), sharesTurns: Bool = true) {
         self.log = log
@@ -134,7 +134,7 @@ final class ReplicaInbox: Sendable {
     func run(_ makeDriver: () -> sending ReplicaDriver) {
         driver.withLock { $0 = makeDriver() }
         while driver.withLock({ $0?.turn(self) ?? false }) {
-            if !hasWork { alarm.sleep(on: inbox) }
+            if !hasWork { alarm.sleep(on: inbox, until: Clock.now.nextWholeSecond) }
         }
         driver.withLock { $0 = nil }
     }

@@ -1,0 +1,37 @@
+import EtcdBase
+import EtcdPlatform
+import Replica
+
+/// Takes the replica's ticks on the loop of the peers, which wakes for each heartbeat in any case. So an idle member has one thread to wake, not two.
+/// Deadlines that are near stay with the replica's thread, whose timer is more precise. Belongs to the loop.
+final class AlarmKeeper: TimerHandler, TurnHandler {
+    private unowned let loop: EventLoop
+    private let replica: ReplicaInbox
+    private var timer = TimerID.none
+    private var keptAt = Instant.distantFuture
+
+    private static var distanceMin: Interval { .milliseconds(10) }
+
+    init(_ loop: EventLoop, _ replica: ReplicaInbox) {
+        self.loop = loop
+        self.replica = replica
+    }
+
+    func timerFired(_ tag: UInt64, now: Instant) {
+        timer = .none
+        if replica.alarm.due <= now { replica.bring(.input(.tick), in: loop) }
+    }
+
+    /// At the end of each turn.
+    func turn(now: Instant) {
+        let due = replica.alarm.due
+        // Another thread's timer would wake the loop. Under load a follower's tick moves with every message, and the timer follows in steps.
+        if !timer.isNone, loop.isHelped || due < keptAt + Self.distanceMin { return }
+        let next = !loop.isHelped && due - now >= Self.distanceMin ? due : .distantFuture
+        guard next != keptAt else { return }
+        loop.cancel(timer)
+        timer = next == .distantFuture ? .none : loop.schedule(next, self)
+        keptAt = next
+        if !replica.alarm.keep(until: next, now: now) { replica.inbox.waker.wake() }
+    }
+}

@@ -260,6 +260,23 @@ def test_deleting_a_prefix_spares_later_writes_and_its_undo_command_works_in_a_s
     assert command.count("'") == 2
 
 
+def test_a_prefix_that_grows_large_after_its_preview_is_not_deleted_without_the_typed_word(member, client, browser):
+    put(client, b"/a/first", b"1")
+    page = browser.open(address(member, prefix=b"/a/"))
+    button(page, "Delete prefix…").click()
+    dialog = page.get_by_role("dialog")
+    expect(dialog).to_contain_text("This deletes 1 key")
+    put_all(client, {b"/a/%d" % number: b"1" for number in range(100)})
+    for _ in range(2):
+        button(dialog, "Delete").click()
+        expect(dialog).to_contain_text("There are more than 100 keys by now")
+    page.keyboard.press("Escape")
+    button(page, "Delete prefix…").click()
+    expect(dialog).to_contain_text("This deletes 101 keys")
+    expect(button(dialog, "Delete")).to_be_disabled()
+    assert len(all_pairs(client)) == 101
+
+
 def test_v2_keys_are_browsed_edited_with_their_ttl_and_deleted(member, browser):
     v2 = Connection(member)
     v2.ask("PUT", f"{KEYS}/dir/a%20%3F%23%25", "value=one&ttl=3000")

@@ -37,7 +37,13 @@ export async function deletePrefix({ store, prefix, separator }, onWrite, signal
   const force = h("label.row", { hidden: true }, h("input", { type: "checkbox", name: "force" }),
     "Also delete keys that are written after this preview");
   const unanswered = h("div.stack", { hidden: true });
+  const mustType = Number(preview.keys) > KEYS_WITHOUT_TYPING ? "delete" : undefined;
+  const refuseIfGrown = () => {
+    if (mustType || Number(preview.keys) <= KEYS_WITHOUT_TYPING) return;
+    throw new Error(`There are more than ${KEYS_WITHOUT_TYPING} keys by now, so nothing was deleted. Close this and begin again to confirm that.`);
+  };
   const onSubmit = async (values) => {
+    refuseIfGrown();
     const result = await store.deletePrefix(prefix, values.force ? null : preview).catch(async (error) => {
       if (!isUncertain(error)) throw error;
       const now = await store.preview(prefix, separator).catch(() => null);
@@ -53,10 +59,10 @@ export async function deletePrefix({ store, prefix, separator }, onWrite, signal
     if (result) return result;
     preview = await store.preview(prefix, separator, signal);
     fill(summary, describe(store, prefix, preview));
+    refuseIfGrown();
     force.hidden = false;
     throw new Error("Keys were written after the preview, so nothing was deleted. The preview is now up to date.");
   };
-  const mustType = Number(preview.keys) > KEYS_WITHOUT_TYPING ? "delete" : undefined;
   const title = store.isV2 ? "Delete this directory?" : "Delete this prefix?";
   const body = [summary, force, unanswered];
   const result = await dialog({ title, body, action: "Delete", isDangerous: true, isWide: true, mustType, onSubmit, signal });

@@ -39,6 +39,20 @@ private final class Recorder: TimerHandler {
         #expect(Set(recorder.fired).count == 2000)
     }
 
+    @Test func `a few distant timers cost no wake-up before they are due`() {
+        var wheel = TimerWheel(origin: origin)
+        let recorder = Recorder()
+        let delays: [Int64] = [125, 1667, 5000, 5010]
+        for delay in delays { _ = wheel.schedule(origin + .milliseconds(delay), recorder, tag: UInt64(delay)) }
+        var wakeUps: [Int64] = []
+        while let next = wheel.nextDeadline {
+            wakeUps.append((next - origin).milliseconds)
+            drain(&wheel, next)
+        }
+        #expect(wakeUps == delays)
+        #expect(recorder.fired == [125, 1667, 5000, 5010])
+    }
+
     @Test func `a cancelled timer does not fire, and its handle stays harmless`() {
         var wheel = TimerWheel(origin: origin)
         let recorder = Recorder()

@@ -28,7 +28,7 @@ extension WALWriter {
         file.path = "\(directory)/\(name)"
 
         segments = [WALSegmentFile(name: name, file: file)]
-        (metadataBytes, encoder, offset, state) = (message, fresh, records.count, newState)
+        (metadataBytes, encoder, offset, zerosEnd, state) = (message, fresh, records.count, 0, newState)
         lastIndex = entries.last?.index ?? base.index
         _ = try purge(kept: 1)
         try Files.syncDirectory(directory)

@@ -120,7 +120,7 @@ extension WALWriter {
         if isSyncing { try names.sync() }
         let old = segments[segments.count - 1]
         if try old.file.size() > offset { try old.file.truncate(to: offset) }
-        offset = pending.count
+        (offset, zerosEnd) = (pending.count, 0)
         pending.removeAll()
         next.path = path
         segments.append(WALSegmentFile(name: name, file: next))

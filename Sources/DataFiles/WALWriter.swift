@@ -13,8 +13,8 @@ package struct WALSaveTimes: Sendable {
 /// Appends to the log on disk: encodes, writes and syncs records, cuts segments, and holds and releases their locks (formats.md
 /// §2.3–§2.5).
 ///
-/// Owned by the log thread. One `save` is one write and at most one sync, whatever the number of entries. After a failed write or
-/// sync it accepts nothing more: it is then unknown what reached the disk, and only a restart, which reads the log again, can
+/// Owned by the log thread. One `save` is one write of records and at most one sync, whatever the number of entries. After a failed
+/// write or sync it accepts nothing more: it is then unknown what reached the disk, and only a restart, which reads the log again, can
 /// find out.
 ///
 /// `@unchecked Sendable` because of the buffer alone. The writer is the buffer's only owner and moves to its thread as a whole.
@@ -31,6 +31,8 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     var segments: [WALSegmentFile]
     /// Offset of the next write in the last segment.
     package internal(set) var offset: Int
+    /// Zeros were written to the last segment up to here.
+    var zerosEnd = 0
     /// The last saved state; every later segment repeats it.
     package internal(set) var state: WALHardState
     /// The last saved entry.
@@ -157,6 +159,7 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
         let segment = segments[segments.count - 1]
         let start = Clock.now
         try segment.file.write(pending.span, at: offset)
+        if sync, isSyncing { writeZerosAhead() }
         let written = Clock.now
         times = WALSaveTimes(bytes: pending.count, write: written - start)
         offset += pending.count
@@ -164,6 +167,19 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
         guard sync && isSyncing else { return }
         try segment.file.syncData()
         times?.sync = Clock.now - written
+    }
+
+    /// The first write to a reserved block changes the file's metadata, so that its sync also waits for the file system's journal. After a small write
+    /// the next blocks are therefore filled with zeros, and the following syncs write only data. To a reader they are the same as reserved ones.
+    private mutating func writeZerosAhead() {
+        let end = offset + pending.count
+        guard end > zerosEnd, pending.count <= limits.zerosAheadBytes / 4, end < limits.segmentBytes else { return }
+        // Whole pages, of which the next writes replace parts.
+        zerosEnd = min((end + limits.zerosAheadBytes) & ~4095, limits.segmentBytes)
+        var zeros = ByteBuffer()
+        zeros.append(zeros: zerosEnd - end)
+        // The log does not need them, so a full disk is no failure here. The sync reports an error of the device.
+        try? segments[segments.count - 1].file.write(zeros.span, at: end)
     }
 
     /// What the last write cost; nil if there was none since the last question.

@@ -34,6 +34,26 @@ import Testing
         #expect(second.state == logState(3, term: 2))
     }
 
+    @Test func `the zeros ahead of small writes replace no record, and stay inside their segment`() throws {
+        let directory = try TemporaryDirectory()
+        var limits = WALLimits()
+        (limits.segmentBytes, limits.zerosAheadBytes) = (100_000, 16384)
+        var writer = try WALWriter.create(directory.path + "/wal", metadata: testMetadata, limits: limits)
+        var random = RandomSource(seed: 3)
+        let values = (0..<200).map { _ in String(repeating: "v", count: Int.random(in: 1...6000, using: &random)) }
+        for (index, value) in zip(UInt64(1)..., values) {
+            let segments = writer.segments.count
+            let sync = index % 4 != 0
+            try writer.save([logEntry(index, value)], logState(index - 1), sync: sync)
+            let (offset, zerosEnd, isCut) = (writer.offset, writer.zerosEnd, writer.segments.count > segments)
+            #expect(zerosEnd <= min(offset + limits.zerosAheadBytes, limits.segmentBytes))
+            if sync, !isCut, value.utf8.count < 3000 { #expect(zerosEnd >= offset) }
+        }
+        _ = consume writer
+        let log = try recover(directory, limits).log
+        #expect(log.entries.map(\.data) == values.map { Bytes($0) })
+    }
+
     @Test func `full segments are cut, and a snapshot releases the older ones`() throws {
         let directory = try TemporaryDirectory()
         var limits = WALLimits()

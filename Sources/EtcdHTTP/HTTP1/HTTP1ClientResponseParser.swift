@@ -67,9 +67,9 @@ struct HTTP1ClientResponseParser {
         guard let colon = line.firstIndex(of: ":"), colon > line.startIndex else {
             throw malformed("header field \"\(line.prefix(64))\"")
         }
-        let value = line[line.index(after: colon)...].drop { $0 == " " || $0 == "\t" }
-        let trimmed = value.reversed().drop { $0 == " " || $0 == "\t" }.reversed()
-        return (line[..<colon].lowercased(), String(trimmed))
+        var value = line[line.index(after: colon)...].drop { $0 == " " || $0 == "\t" }
+        while value.last == " " || value.last == "\t" { value.removeLast() }
+        return (line[..<colon].lowercased(), String(value))
     }
 
     static func malformed(_ what: String) -> HTTP1ClientFailure { HTTP1ClientFailure(.malformed, "malformed HTTP response: \(what)") }

@@ -39,6 +39,7 @@ struct ReplicaDriver: ~Copyable {
     private var receivers: [Waker] = []
     /// Whether this turn was for many clients.
     private var isBusy = false
+    private var shortTurns = ShortTurnLimit()
     /// The replica's thread has asked for long time slices.
     private var isScanning = false
     private var nextCount = Instant(nanoseconds: 0)
@@ -86,7 +87,9 @@ struct ReplicaDriver: ~Copyable {
         guard !hasEnded else { return false }
         inbox.inbox.drain(into: &inputs)
         let now = Clock.now
-        isBusy = size > ReplicaInput.shortSize
+        let size = size
+        shortTurns.note(size, now: now)
+        isBusy = size > shortTurns.sizeMax
         takeTurn(now, inbox)
         inbox.isNewsAwaited.store(replica.isNewsAwaited, ordering: .relaxed)
         if isBusy { inbox.busyUntil.store((now + Self.busyInterval).nanoseconds, ordering: .relaxed) }
@@ -132,8 +135,10 @@ struct ReplicaDriver: ~Copyable {
     mutating func shortTurn(_ inbox: ReplicaInbox, _ receivers: inout [Waker]) -> Bool {
         inbox.inbox.drain(into: &inputs)
         guard !inputs.isEmpty, !hasEnded else { return true }
-        guard size <= ReplicaInput.shortSize, inputs.indices.allSatisfy({ inputs[$0].size != nil }) else { return false }
+        let size = size
+        guard size <= shortTurns.sizeMax, inputs.indices.allSatisfy({ inputs[$0].size != nil }) else { return false }
         let now = Clock.now
+        shortTurns.note(size, now: now)
         isBusy = false
         takeTurn(now, inbox)
         inbox.isNewsAwaited.store(replica.isNewsAwaited, ordering: .relaxed)
@@ -249,7 +254,7 @@ struct ReplicaDriver: ~Copyable {
             for batch in responses.take() {
                 // The last loop is that of the peers.
                 if index < loops.count - 1 { backlog.add(batch) }
-                guard batch.responses.count > ReplicaInput.shortSize else {
+                guard batch.responses.count > shortTurns.sizeMax else {
                     hand(batch, to: loops[index])
                     continue
                 }

@@ -44,9 +44,6 @@ struct ReplicaInput: Sendable {
     static func echo(_ answer: @escaping @Sendable () -> Void) -> Self { Self(.echo(answer)) }
     static let handOver = Self(.handOver)
     static let stop = Self(.stop)
-
-    /// A turn for so little takes less time than waking the replica's thread.
-    static var shortSize: Int { Replica.Input.lightWeight }
 }
 
 /// The way to the replica, for all threads of the member. The replica deals with what has come in turns, one at a time.

@@ -75,6 +75,8 @@ import Testing
         #expect(covers(look, at: look - .milliseconds(50)))
         #expect(!covers(look - .milliseconds(1), at: look - .milliseconds(50)))
         #expect(covers(look + .milliseconds(100), at: look + .milliseconds(2)))
+        #expect(!covers(look + .microseconds(300), at: look - .microseconds(100)))
+        #expect(!covers(look + .milliseconds(1), at: look + .milliseconds(1)))
         #expect(!covers(look + .milliseconds(100), at: look + ReplicaAlarm.keeperLateMax))
     }
 }

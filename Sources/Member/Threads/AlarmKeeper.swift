@@ -9,6 +9,8 @@ final class AlarmKeeper: TimerHandler, TurnHandler {
     private let replica: ReplicaInbox
     private var timer = TimerID.none
     private var keptAt = Instant.distantFuture
+    /// Any turn of the loop may wait for the disk, so the replica's thread keeps the time.
+    var isSuspended = false
 
     private static var distanceMin: Interval { .milliseconds(10) }
 
@@ -24,14 +26,21 @@ final class AlarmKeeper: TimerHandler, TurnHandler {
 
     /// At the end of each turn.
     func turn(now: Instant) {
+        guard !isSuspended else { return giveUp() }
         let due = replica.alarm.due
         // Another thread's timer would wake the loop. Under load a follower's tick moves with every message, and the timer follows in steps.
         if !timer.isNone, loop.isHelped || due < keptAt + Self.distanceMin { return }
-        let next = !loop.isHelped && due - now >= Self.distanceMin ? due : .distantFuture
-        guard next != keptAt else { return }
+        keep(until: !loop.isHelped && due - now >= Self.distanceMin ? due : .distantFuture)
+    }
+
+    /// For the rest of this turn, which may wait for the disk. The replica would take ticks that are missing for a pause of the process.
+    func giveUp() { keep(until: .distantFuture) }
+
+    private func keep(until time: Instant) {
+        guard time != keptAt else { return }
         loop.cancel(timer)
-        timer = next == .distantFuture ? .none : loop.schedule(next, self)
-        keptAt = next
-        if !replica.alarm.keep(until: next, now: now) { replica.inbox.waker.wake() }
+        timer = time == .distantFuture ? .none : loop.schedule(time, self)
+        keptAt = time
+        if !replica.alarm.keep(until: time, now: loop.now) { replica.inbox.waker.wake() }
     }
 }

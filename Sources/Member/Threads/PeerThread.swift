@@ -32,6 +32,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     private let loop: EventLoop
     private(set) var transport: PeerTransport!
     private let replica: ReplicaInbox
+    private let keeper: AlarmKeeper
     private let shared: SharedStatus
     private let index: UInt8
     private let logger: Logger
@@ -63,6 +64,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         self.index = index
         self.loop = loop
         self.replica = replica
+        keeper = AlarmKeeper(loop, replica)
         self.shared = shared
         self.logger = logger
         self.onRemoved = onRemoved
@@ -78,7 +80,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
             logger: logger, metrics: metrics)
         loop.addTurnHandler(HandOver(self), phase: .handOver)
         loop.addTurnHandler(self, phase: .receive)
-        if replica.sharesTurns { loop.addTurnHandler(AlarmKeeper(loop, replica), phase: .flush) }
+        if replica.sharesTurns { loop.addTurnHandler(keeper, phase: .flush) }
     }
 
     /// On its own thread, until told to stop.
@@ -93,6 +95,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     func turn(now: Instant) {
         if !loop.isHelped, isReceivingDatabase != transport.isReceivingDatabase {
             isReceivingDatabase.toggle()
+            keeper.isSuspended = isReceivingDatabase
             // Writing the file keeps this thread busy. Requests at other members on the same machine should not wait for it.
             Thread.setComputesLong(isReceivingDatabase)
         }
@@ -105,6 +108,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
             case .snapshot(let snapshot): send(snapshot)
             case .call(let call): transport.call(call)
             case .peers(let peers):
+                keeper.giveUp()
                 directories.forget(peers.removed)
                 transport.update(peers)
             case .stop: loop.stop()
@@ -148,6 +152,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         guard let origin = origins.adopt(from: shared.leaderID) else { return }
         transport.adopt(origin)
         replica.post(.input(.origins(origins)))
+        keeper.giveUp()
         // The next start adopts it again.
         do throws(FileError) { try directory.write(origin: origin.text) } catch {
             logger.warn("the origin of the cluster's data cannot be saved", ["error": .error(error)])
@@ -167,6 +172,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     /// Spares the disk a file that the replica would refuse.
     func objection(toSnapshot message: Message) -> String? {
+        keeper.giveUp()
         let status = shared.value
         return status.leader == message.from && status.term == message.term ? nil : "this member does not follow the sender"
     }
@@ -193,7 +199,8 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     func removedFromCluster(toldBy id: MemberID) { onRemoved() }
 
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? {
-        directories.judge(id, number: incarnation, isConfirmed: isConfirmed, member: shared.value.members.first { $0.id == id })
+        keeper.giveUp()
+        return directories.judge(id, number: incarnation, isConfirmed: isConfirmed, member: shared.value.members.first { $0.id == id })
     }
 
     func refusedByPeer(_ reason: String) { onFatal(reason) }

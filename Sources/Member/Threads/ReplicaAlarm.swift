@@ -44,10 +44,11 @@ struct ReplicaAlarm: ~Copyable {
         wakesAt.load(ordering: .sequentiallyConsistent) <= due.nanoseconds || isKept(due, now: now)
     }
 
-    /// A keeper that is overdue may be held up, and nobody relies on it.
+    /// A keeper that is overdue may be held up, and nobody relies on it. Nor does a near deadline wait for its coarse timer.
     private borrowing func isKept(_ due: Instant, now: Instant) -> Bool {
         let kept = Instant(nanoseconds: keptAt.load(ordering: .sequentiallyConsistent))
-        return kept != .distantFuture && kept <= due && now < kept + Self.keeperLateMax
+        guard kept != .distantFuture, now < kept + Self.keeperLateMax else { return false }
+        return due == kept || due >= max(kept, now + Self.keeperLateMax)
     }
 
     /// On the replica's thread: returns when something is posted, a turn is due, or at `latest`.

@@ -136,7 +136,9 @@ struct ReplicaDriver: ~Copyable {
         inbox.inbox.drain(into: &inputs)
         guard !inputs.isEmpty, !hasEnded else { return true }
         let size = size
-        guard size <= shortTurns.sizeMax, inputs.indices.allSatisfy({ inputs[$0].size != nil }) else { return false }
+        // A scan leaves out its slice only in a light turn.
+        let sizeMax = replica.isScanning ? Replica.Input.lightWeight : shortTurns.sizeMax
+        guard size <= sizeMax, inputs.indices.allSatisfy({ inputs[$0].size != nil }) else { return false }
         let now = Clock.now
         shortTurns.note(size, now: now)
         isBusy = false

@@ -2,7 +2,9 @@
 
 import base64
 import concurrent.futures
+import contextlib
 import pathlib
+import select
 import time
 
 import pytest
@@ -14,8 +16,8 @@ from etcdtest.cluster import patiently
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import authpb, watch
 from etcdtest.server import free_port
-from etcdtest.waiting import until
-from test_console_server import PAGE, ask, get, post
+from etcdtest.waiting import PATIENCE, until
+from test_console_server import PAGE, ask, connect, get, post
 
 UI = {"kind_flags": {"ours": ["--enable-ui"]}, "flags": ["--strict-reconfig-check=false"]}
 WELL = {"m1": "healthy", "m2": "healthy", "m3": "healthy"}
@@ -267,6 +269,29 @@ def test_each_user_sees_only_what_the_members_allow(clusters, through):
 
         m1.call("UserDelete", name="alice", metadata=[("token", root["Authorization"])])
         shows(server, lambda now: now["needs_login"], alice)
+
+
+@pytest.mark.timed
+def test_callers_without_a_login_do_not_crowd_out_one_who_has_logged_in(clusters):
+    cluster = clusters("ours", flags=["--bcrypt-cost=4"])
+    (member,) = cluster.members
+    enable_users(cluster)
+    root = login(member, "root")
+    with Proxy("grpc", [member.address], "--enable-ui") as proxy, contextlib.ExitStack() as stack:
+        proxy.start()
+        strangers = [stack.enter_context(connect(proxy)) for _ in range(300)]
+        for stranger in strangers:
+            stranger.request("GET", "/ui/api/about", headers=PAGE)
+            assert stranger.getresponse().read()
+        shows(proxy, lambda now: not now["needs_login"], root)
+        # Each token now waits for a check that does not end.
+        member.freeze()
+        for number, stranger in enumerate(strangers):
+            stranger.request("GET", "/ui/api/cluster", headers=PAGE | {"Authorization": f"forged.{number}"})
+        select.select([stranger.sock for stranger in strangers], [], [], PATIENCE)
+        assert get(proxy, "cluster", root).status != 429
+        assert 429 in {stranger.getresponse().status for stranger in strangers}
+        member.resume()
 
 
 def test_the_name_in_the_members_certificate_is_never_the_user(clusters, tmp_path):

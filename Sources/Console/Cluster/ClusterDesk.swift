@@ -91,9 +91,7 @@ package final class ClusterDesk: Sendable {
     package let history = ClusterHistory()
     private let settings: Mutex<Settings>
     private let inbox = Mutex<Mailbox<ClusterObserver.Work>?>(nil)
-    private let unanswered = Atomic(0)
-
-    private static let unansweredMax = 256
+    private let open: OpenQuestions = OpenQuestions()
 
     package init(_ settings: Settings) { self.settings = Mutex(settings) }
 
@@ -109,13 +107,13 @@ package final class ClusterDesk: Sendable {
     func ask(_ route: ConsoleRoute, _ request: HTTPRequest, _ done: @escaping Done) {
         let question: Question
         do throws(GRPCStatus) { question = try Self.question(route, request) } catch { return done(Failure.answer(error.code, error.message)) }
-        guard unanswered.wrappingAdd(1, ordering: .relaxed).newValue <= Self.unansweredMax, let inbox = startedInbox() else {
-            unanswered.wrappingSubtract(1, ordering: .relaxed)
+        let token: String = request.token.string
+        guard let inbox = startedInbox(), let queue = open.begin(token: token) else {
             return done(Failure.answer(GRPCCode.resourceExhausted, "too many questions about the cluster are open: try again"))
         }
         inbox.post(
-            .question(question, token: request.token.string) { [self] answer in
-                unanswered.wrappingSubtract(1, ordering: .relaxed)
+            .question(question, token: token) { [open] answer in
+                open.end(queue)
                 done(answer)
             })
     }
@@ -126,7 +124,7 @@ package final class ClusterDesk: Sendable {
 
         return inbox.withLock { inbox in
             guard inbox == nil, let loop = try? EventLoop() else { return inbox }
-            let handover = Handover(observer: ClusterObserver(settings.withLock { $0 }, history, loop))
+            let handover = Handover(observer: ClusterObserver(settings.withLock { $0 }, history, open, loop))
             let made = handover.observer.inbox
             guard let thread = try? Thread.start(name: "console", { handover.observer.run() }) else { return nil }
             thread.detach()

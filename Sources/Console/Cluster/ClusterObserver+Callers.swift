@@ -38,11 +38,18 @@ extension ClusterObserver {
 
     func caller(_ token: String) -> Caller {
         if let known = callers[token] { return known }
-        if callers.count >= Self.callersMax { callers.removeAll() }
+        if callers.count >= Self.callersMax {
+            // Anyone can invent tokens, so those that are not admitted go first.
+            let admitted: [String: Caller] = callers.filter(\.value.isAdmitted)
+            callers = Dictionary(uniqueKeysWithValues: Array(admitted.prefix(Self.callersMax / 2)))
+            publishAdmitted()
+        }
         let made = Caller(token)
         callers[token] = made
         return made
     }
+
+    func publishAdmitted() { openQuestions.setAdmitted(Set(callers.values.filter(\.isAdmitted).map(\.token))) }
 
     func isOwnUser(_ caller: Caller) -> Bool { settings.hasOwnUser && caller.token.isEmpty }
 
@@ -62,11 +69,14 @@ extension ClusterObserver {
         (caller.isBeingChecked, caller.checkDueAt) = (true, Clock.now + Self.checkPause)
         var (open, isDecided) = (asked.count, false)
         for address in asked {
-            list(at: address, as: caller) { failure in
+            list(at: address, as: caller) { [self] failure in
                 open -= 1
                 guard !isDecided else { return }
                 isDecided = failure?.refusesLogin ?? true
-                if isDecided { (caller.isAdmitted, caller.refusal) = (failure == nil, failure) }
+                if isDecided {
+                    (caller.isAdmitted, caller.refusal) = (failure == nil, failure)
+                    publishAdmitted()
+                }
                 guard isDecided || open == 0 else { return }
                 (caller.isBeingChecked, caller.failure) = (false, isDecided ? nil : failure)
                 // Only our members' metrics show each change of the member list.

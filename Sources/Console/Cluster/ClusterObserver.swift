@@ -25,6 +25,7 @@ final class ClusterObserver {
 
     private(set) var settings: ClusterDesk.Settings
     let history: ClusterHistory
+    let openQuestions: OpenQuestions
     let inbox: Mailbox<Work>
     private let loop: EventLoop
     /// For requests with a token, and without.
@@ -61,9 +62,10 @@ final class ClusterObserver {
     /// Between the Status calls to a member whose metrics cannot be read.
     static let statusPause = Interval.seconds(10)
 
-    init(_ settings: ClusterDesk.Settings, _ history: ClusterHistory, _ loop: EventLoop) {
+    init(_ settings: ClusterDesk.Settings, _ history: ClusterHistory, _ openQuestions: OpenQuestions, _ loop: EventLoop) {
         self.settings = settings
         self.history = history
+        self.openQuestions = openQuestions
         self.loop = loop
         inbox = Mailbox(waker: loop.waker)
         http = PooledHTTPClient(loop, dialer: settings.httpDialer)
@@ -120,6 +122,7 @@ final class ClusterObserver {
         main.close()
         main = Channel(loop, settings.client)
         (addresses, callers) = ([], [:])
+        publishAdmitted()
         accessPoll.end(isLate: false)
     }
 

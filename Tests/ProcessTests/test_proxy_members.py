@@ -1,6 +1,7 @@
-"""Members that are hard to reach: behind addresses that lead nowhere, or while the proxy itself stops."""
+"""Which member the proxy uses, also when members are hard to reach: behind addresses that lead nowhere, or while the proxy itself stops."""
 
 import contextlib
+import json
 import signal
 import socket
 import threading
@@ -12,7 +13,42 @@ from etcdtest.dns import Names
 from etcdtest.metrics import scrape, values
 from etcdtest.proxy import Proxy
 from etcdtest.server import Server, free_port
+from etcdtest.v2 import KEYS, Connection
 from etcdtest.waiting import PATIENCE, until
+
+
+@pytest.mark.timed
+@pytest.mark.parametrize("mode", ["grpc", "http"])
+def test_a_v2_client_reads_its_own_writes_because_the_proxy_keeps_to_one_member(clusters, mode):
+    """A member answers v2 reads from what it has applied, and another may be behind the one that took the write."""
+    cluster = clusters("ours", "ours", "ours")
+    with Proxy(mode, cluster).start() as proxy:
+        def ask(method, target, form=""):
+            with contextlib.closing(Connection(proxy.address)) as connection:
+                status, _, text = connection.ask(method, target, form)
+            assert status in (200, 201), text
+            return json.loads(text)
+
+        def member_in_use():
+            for number in range(30):
+                written = ask("PUT", f"{KEYS}/k", f"value={number}")["node"]
+                assert ask("GET", f"{KEYS}/k")["node"] == written
+            names = {ask("GET", "/v2/stats/self")["name"] for _ in range(6)}
+            assert len(names) == 1, names
+            return next(member for member in cluster.members if member.name in names)
+
+        def serving():
+            return sum(values(proxy.get("/proxy/metrics")[2], "etcd_swift_proxy_members_serving").values())
+
+        first = member_in_use()
+        assert first.stop() == 0
+        cluster.leader()
+        until(lambda: serving() == 2, proxy.log_tail)
+        second = member_in_use()
+        # A member that has returned may still be catching up.
+        first.start()
+        until(lambda: serving() == 3, proxy.log_tail)
+        assert member_in_use() is second
 
 
 @pytest.mark.timed

@@ -53,7 +53,8 @@ final class MemberDirectory: TimerHandler {
     private var isRefreshing = false
     /// Since when no member has taken calls.
     private var emptySince: Instant?
-    private var turn = 0
+    /// The member that gets the plain requests.
+    private var preferred: Endpoint?
 
     /// Between two questions to a member, and at most until its answer: whatever happens to it is noticed within twice this time.
     private static let pulse = Interval.milliseconds(450)
@@ -89,12 +90,17 @@ final class MemberDirectory: TimerHandler {
 
     // MARK: For plain requests
 
-    /// All members, in the order in which a request should try them. They take turns; those that get no calls come last.
-    func inTurn() -> [Endpoint] {
+    /// All members, in the order in which a request should try them; those that get no calls come last.
+    ///
+    /// The first stays the same while it takes calls: a member answers v2 reads and serializable ones from what it has applied, so a client
+    /// reads its own writes only at the member that took them. It is drawn at random, which spreads several proxies over the members.
+    func inOrderOfUse() -> [Endpoint] {
         guard !members.isEmpty else { return [] }
-        turn = (turn + 1) % members.count
-        let rotated = members[turn...] + members[..<turn]
-        return (rotated.filter(\.state.takesCalls) + rotated.filter { !$0.state.takesCalls }).map(\.endpoint)
+        let first = members.firstIndex { $0.endpoint == preferred } ?? Int(Entropy.number() % UInt64(members.count))
+        let rotated = members[first...] + members[..<first]
+        let ordered = (rotated.filter(\.state.takesCalls) + rotated.filter { !$0.state.takesCalls }).map(\.endpoint)
+        preferred = ordered.first
+        return ordered
     }
 
     /// No member has taken calls for so long that waiting for one is no use.

@@ -54,7 +54,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     private var isRead: Bool { ["GET", "HEAD", "OPTIONS"].contains(method) }
 
     func begin() {
-        members = proxy.directory.inTurn()
+        members = proxy.directory.inOrderOfUse()
         tryNext()
     }
 

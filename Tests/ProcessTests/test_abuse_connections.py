@@ -136,14 +136,14 @@ def ask_for_snapshot(number: int) -> bytes:
     return call(grpc_message(b""), 2 * number + 1, "/etcdserverpb.Maintenance/Snapshot")
 
 
-def snapshot_files(server) -> set[int]:
-    """The inodes of those that are open. Their names are gone."""
+def snapshot_files(server) -> set[str]:
+    """The random names that the open ones have had. The file system gives an inode number to the next file as soon as it is free."""
     files = set()
     for descriptor in descriptors(server):
         with contextlib.suppress(FileNotFoundError):
-            path = f"/proc/{server.process.pid}/fd/{descriptor}"
-            if "tmp-snapshot" in os.readlink(path):
-                files.add(os.stat(path).st_ino)
+            name = os.readlink(f"/proc/{server.process.pid}/fd/{descriptor}")
+            if "tmp-snapshot" in name:
+                files.add(name.removesuffix(" (deleted)"))
     return files
 
 

@@ -9,6 +9,7 @@ from etcdtest import ops, paths
 from etcdtest.pair import answer
 from etcdtest.rpc import Client, kv
 from etcdtest.server import Server
+from etcdtest.waiting import until
 
 VALUE = 1 << 20
 
@@ -52,7 +53,10 @@ def test_a_member_survives_it_in_a_log_that_a_go_member_wrote(stopped):
         reference.start()
         client = Client(reference.address)
         client.call("Put", key=b"large", value=b"x" * VALUE)
-        assert len(client.call("Txn", success=costly(300)).responses) == 7
+        # Only the entry matters. On a busy machine the Go member's own timeout ends the call before its answer is built.
+        call = client.unary("Txn").future(kv.TxnRequest(success=costly(300)))
+        until(lambda: client.call("Range", key=b"b").count == 1, "the transaction's effect at the Go member")
+        call.cancel()
         client.close()
         reference.kill()
     for _ in range(2):

@@ -156,7 +156,10 @@ let tests: [(name: String, dependencies: [String])] = [
     ("PlatformTests", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "TestSupport"]),
     ("DataFilesTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CEtcdSystem", "TestSupport"]),
     ("HTTPTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CEtcdNGHTTP2", "CEtcdSystem", "TestSupport"]),
-    ("PeerTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "DataFiles", "Replica", "Peer", "CEtcdSystem", "TestSupport"]),
+    (
+        "PeerTests",
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "Peer", "CEtcdSystem", "TestSupport"]
+    ),
     ("ClientTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore", "CEtcdSystem"]),
     ("GatewayTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "Gateway", "CEtcdSystem", "TestSupport"]),
     ("APIV2Tests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2", "APIV2"]),

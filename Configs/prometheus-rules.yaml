@@ -249,6 +249,13 @@ groups:
           summary: "the disk of the write-ahead log of {{ $labels.instance }} does not answer"
           action: The member recovers when the disk does. If the disk is broken, replace the member (docs/recovery.md).
 
+      - alert: etcdDiskNearlyFull
+        expr: etcd_swift_disk_nearly_full{job=~".*etcd.*"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "the disk of the write-ahead log of {{ $labels.instance }} is nearly full"
+          action: Free space on that disk. The member ends when it is full (docs/recovery.md).
+
       - alert: etcdMembersOfOtherOrigin
         expr: etcd_swift_members_of_other_origin{job=~".*etcd.*"} > 0
         for: 1m

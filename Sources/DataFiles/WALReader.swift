@@ -33,6 +33,8 @@ package struct WALReader {
     private let use: Use
     private let notice: (String) -> Void
     private let names: [WALSegmentName]
+    /// Read before the segments, which may still grow.
+    private var syncedEnd: SyncedEnd?
     /// Segments stay open and locked between attempts.
     private var opened: [WALSegmentName: WALSegmentFile] = [:]
 
@@ -45,11 +47,14 @@ package struct WALReader {
     }
 
     /// Reads the log in `directory` from the newest usable .snap file on. `notice` receives a line for each file that is renamed,
-    /// skipped or repaired.
+    /// skipped or repaired. `acceptsLoss`: the log may end before its `SyncedEnd`.
     package static func recover(
-        _ directory: String, snapshots: SnapFiles, use: Use = .append, limits: WALLimits = WALLimits(), notice: @escaping (String) -> Void
+        _ directory: String, snapshots: SnapFiles, use: Use = .append, acceptsLoss: Bool = false, limits: WALLimits = WALLimits(),
+        notice: @escaping (String) -> Void
     ) throws(WALFileError) -> Recovered {
+        let syncedEnd = acceptsLoss ? nil : SyncedEnd.read(in: directory)
         var reader = try WALReader(directory, use: use, limits: limits, notice: notice)
+        reader.syncedEnd = syncedEnd
         return try reader.recover(snapshots)
     }
 
@@ -144,9 +149,19 @@ package struct WALReader {
                 }
                 do { demand = try recovery.read(Bytes(window)) } catch { throw .log(error) }
             }
+            guard name == recovery.segments.last else { continue }
+            try checkReachesSyncedEnd(name, offset: recovery.offset)
             if case .torn(let tear, let offset) = demand { try repair(segment, tear, at: offset) }
         }
         do { return try recovery.finish() } catch { throw .log(error) }
+    }
+
+    /// Tools still read what is there, and are told.
+    private func checkReachesSyncedEnd(_ name: WALSegmentName, offset: Int) throws(WALFileError) {
+        guard let syncedEnd, SyncedEnd(sequence: name.sequence, offset: offset) < syncedEnd else { return }
+        let error = WALError(.syncedRecordsMissing(sequence: syncedEnd.sequence, offset: syncedEnd.offset), segment: name, offset: offset)
+        guard use == .inspection else { throw .log(error) }
+        notice(error.description)
     }
 
     private mutating func open(_ name: WALSegmentName) throws(WALFileError) -> WALSegmentFile {

@@ -29,6 +29,7 @@ extension WALWriter {
         let temporary = directory + ".tmp"
         if isInPlace {
             try? Files.removeTree(temporary)
+            try SyncedEnd.remove(in: directory)
         } else {
             try Files.makeDirectories(Files.directory(of: directory))
             try Files.removeTree(temporary)

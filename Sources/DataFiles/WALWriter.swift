@@ -44,6 +44,8 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     /// A write failed, so nothing more is accepted.
     package internal(set) var hasFailed = false
     private var times: WALSaveTimes?
+    /// Nil until `keepSyncedEnd`.
+    private var syncedEnd: SyncedEndFile?
     /// The end of the log at the last call of `files`.
     private var sample: (path: String, offset: Int, bytes: [UInt8])?
 
@@ -90,6 +92,22 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
         self.state = state
         self.lastIndex = lastIndex
     }
+
+    /// From now on notes how far the log is synced (`SyncedEnd`). Requires all that was saved to be durable, as it is after a start.
+    package mutating func keepSyncedEnd() throws(FileError) {
+        do throws(FileError) {
+            if isSyncing { return syncedEnd = try SyncedEndFile(in: directory, end) }
+        } catch {
+            try SyncedEnd.remove(in: directory)
+            throw error
+        }
+        try SyncedEnd.remove(in: directory)
+    }
+
+    /// Starts to write the `SyncedEnd` to the disk, so that it also holds after a power loss.
+    package func writeBackSyncedEnd() { syncedEnd?.writeBack() }
+
+    private var end: SyncedEnd { SyncedEnd(sequence: segments[segments.count - 1].name.sequence, offset: offset) }
 
     /// Adds an entry to the next save.
     package mutating func add(term: Term, index: LogIndex, kind: WALEntryKind, data: RawSpan) {
@@ -166,6 +184,7 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
         pending.removeAll(keepingCapacity: pending.capacity <= 1 << 20)
         guard sync && isSyncing else { return }
         try segment.file.syncData()
+        syncedEnd?.note(end)
         times?.sync = Clock.now - written
     }
 

@@ -153,7 +153,7 @@ extension Diagnosis {
             return "It has lost its database and waits for the leader's. Check its disk. See docs/recovery.md, \"The database file is damaged\"."
         }
         if member.metrics?[.otherOrigins] ?? 0 > 0 {
-            return "It began with other data than its peers. See docs/recovery.md, \"Members were restored differently\"."
+            return "It has other data than its peers; its log says how. See docs/recovery.md, \"Members were restored differently\"."
         }
         let urls = member.listed.peerURLs.joined(separator: ", ")
         return "Check the way between its peers and \(urls) in both directions, its peer certificate, and whether its disk or processor is "

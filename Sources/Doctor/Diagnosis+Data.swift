@@ -118,9 +118,20 @@ extension Diagnosis {
     private static let compactRegularly =
         "Compact, which gives up the history before that revision, and set --auto-compaction-retention=1h on all members."
 
+    /// Such a member raises no alarm while the others are a quorum.
+    private mutating func checkDiskSpace() {
+        let full = answering.filter {
+            $0.metrics?[.diskNearlyFull] == 1 || $0.status?.errors.contains(Etcdserverpb.StatusResponse.diskNearlyFull) == true
+        }
+        guard !full.isEmpty, !hasAlarm("NOSPACE") else { return }
+        let evidence = "the disk of \(labels(full.map(\.id))) is nearly full; a member ends when its disk is full"
+        findings.append(Finding(.lowSpace, .critical, full.map(\.id), evidence, cure: "Free space on that disk. See docs/recovery.md, \"No space\"."))
+    }
+
     /// At most one finding, since all members hold the same data.
     mutating func checkSpace() {
         _ = scraped(for: .compaction)
+        checkDiskSpace()
         let spaces = answering.map { Space($0, now: facts.now) }
         for space in spaces where space.quota == nil { omit(.space, for: space.member, "it tells its quota neither in its status nor in metrics") }
         guard let fullest = spaces.max(by: { ($0.share, $0.counted) < ($1.share, $1.counted) }) else { return }

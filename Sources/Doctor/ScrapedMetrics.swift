@@ -36,6 +36,7 @@ package struct ScrapedMetrics {
         case receivedBytes = "etcd_network_peer_received_bytes_total"
         case startTime = "process_start_time_seconds"
         case diskStalled = "etcd_swift_disk_stalled"
+        case diskNearlyFull = "etcd_swift_disk_nearly_full"
         case databaseLost = "etcd_swift_database_lost"
         case otherOrigins = "etcd_swift_members_of_other_origin"
         case clientWatches = "etcd_swift_client_watches"

@@ -55,6 +55,8 @@
         case leaseRunsDuringPause
         /// A new member answers before it has caught up.
         case newMemberAnswers
+        /// A member that was killed answers from what its log says is committed, which may lack what it has acknowledged.
+        case restartedMemberAnswers
         /// Members that were restored from different snapshots form one cluster (9096).
         case originIgnored
 

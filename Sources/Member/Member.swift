@@ -198,7 +198,6 @@ package final class Member {
             memberID: found.memberID, clusterID: found.clusterID, serverVersion: Release.etcdVersion.description,
             peerURLs: flags.advertisePeerURLs.map(\.text), incarnation: found.directory.incarnation)
         identity.origin = found.origin
-        let control = control
         var configuration = ReplicaConfiguration(flags)
         (configuration.memberID, configuration.clusterID) = (found.memberID, found.clusterID)
         let mapBytes = Bootstrap<HTTPRemotePeers>.mapBytes(flags)
@@ -207,8 +206,7 @@ package final class Member {
             directory: found.directory,
             databaseCheck: { [configuration] message, transfer in
                 ReceivedDatabase.objection(to: transfer, message, mapBytes: mapBytes, configuration)
-            }, replica: replicaInbox, shared: status, logger: logger, metrics: metrics.registry,
-            onRemoved: { control.post(.removed) }, onFatal: { control.post(.failed($0)) })
+            }, replica: replicaInbox, shared: status, logger: logger, metrics: metrics.registry)
     }
 
     private func startPeers(_ peers: PeerThread) throws(SystemError) {

@@ -35,7 +35,7 @@ package struct Replica: ~Copyable {
     /// Linearizable reads that wait until enough is applied.
     var reads: ReadQueue
     /// Requests that wait until this member has caught up with its cluster.
-    var early = EarlyRequests()
+    var early: EarlyRequests
     /// Answers that are made piece by piece.
     var longAnswers = LongAnswers()
     /// The loops have yet to take many answers. Until the driver says otherwise, nothing is made that can wait.
@@ -74,6 +74,8 @@ package struct Replica: ~Copyable {
     var monitors = ClusterMonitors()
     /// With which data the members began.
     var origins: OriginMonitor
+    /// The peers that say that this member must not go on.
+    var accusers = Accusers()
     /// What the driver was last told about the cluster.
     var published = PublishedCluster()
     var counted = ReplicaCounters()
@@ -104,6 +106,7 @@ package struct Replica: ~Copyable {
         fences = FenceTracking(last: self.state.applied)
         outcomes = CallOutcomes(configuration, completeAfter: max(self.state.applied, self.state.consistentIndex))
         reads = ReadQueue()
+        early = EarlyRequests(logEnd: self.raft.lastKept)
         turn = TurnBudget(bytesMax: configuration.answerBytesAtOnce)
         let stamp = ResponseStamp(clusterID: configuration.clusterID, memberID: configuration.memberID, raftTerm: self.raft.term)
         watches = WatchDelivery(configuration, revision: self.state.store.currentRevision, stamp: stamp, seed: requestIDSeed)
@@ -150,6 +153,8 @@ package struct Replica: ~Copyable {
         case appendsBegin(from: MemberID)
         /// More is known about the data with which the members began.
         case origins(Origins)
+        /// The member's own address has said that this one must not go on.
+        case accused(Accusation)
         case snapshotSent(to: MemberID, succeeded: Bool)
         case callAnswered(UInt64, PeerAnswer)
         /// A computation with a password has ended.
@@ -167,7 +172,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): Self.weight(of: messages)
             case .tick: 0
             case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
-                .origins, .callAnswered, .passwordDone, .diskSpace:
+                .origins, .accused, .callAnswered, .passwordDone, .diskSpace:
                 nil
             }
         }
@@ -190,7 +195,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero || Self.isSignOfLife($0) }
             case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin,
                 .snapshotSent,
-                .origins, .callAnswered, .passwordDone, .diskSpace, .tick:
+                .origins, .accused, .callAnswered, .passwordDone, .diskSpace, .tick:
                 false
             }
         }
@@ -225,10 +230,13 @@ package struct Replica: ~Copyable {
             advanceFirstElection()
         case .appendsBegin(let member): appendsBegin(from: member)
         case .origins(let known): (origins.known, origins.membershipVersion) = (known, nil)
+        case .accused(let accusation): accusers.note(accusation, now: self.now)
         case .snapshotSent(let member, let succeeded): snapshotSent(to: member, succeeded: succeeded)
         case .callAnswered(let id, let answer): callAnswered(id, answer, into: &effects)
         case .passwordDone(let id, let result): passwordDone(id, result, into: &effects)
-        case .diskSpace(let isLow): state.isDiskLow = isLow
+        case .diskSpace(let isLow):
+            raft.reportDisk(isLow: isLow)
+            watchDiskSpace()
         case .tick: break
         }
     }
@@ -306,7 +314,9 @@ extension Replica {
         // An entry may have been applied in part, and no phase can go on from there.
         guard !state.store.backend.isDamaged else { return }
         watchDisk(into: &effects)
+        watchDiskSpace()
         compareOrigins(into: &effects)
+        weighAccusations(into: &effects)
         tendQuotas(into: &effects)
         admitEarlyRequests(into: &effects)
         proposeByItself(into: &effects)
@@ -356,6 +366,7 @@ extension Replica {
         traffic.age(now: now)
         fences.age(now: now, requestTimeout: configuration.requestTimeout)
         superviseMembers(into: &effects)
+        noteSnapshotWait()
         forgetSharedEntries()
         nextTick = max(nextTick + configuration.tick, now)
     }
@@ -369,7 +380,7 @@ extension Replica {
             raft.takeOutput(into: &output)
             if output.isEmpty { return }
             for refusal in output.refusals {
-                if refusal.isFatal { effects.fatal = refusal.description } else { warnOfPeer(refusal.description, into: &effects) }
+                if refusal.isContradiction { noteContradiction(refusal) } else { warnOfPeer(refusal.description, into: &effects) }
             }
             handOverMessages(into: &effects)
             handOverEntries(into: &effects)

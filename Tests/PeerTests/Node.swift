@@ -1,4 +1,5 @@
 import CEtcdSystem
+import Cluster
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
@@ -119,13 +120,17 @@ final class Node: PeerTransportDelegate {
         requests.append(request)
         if let answer { transport.answer(request.token, answer(request)) }
     }
-    func removedFromCluster(toldBy id: MemberID) { removals.append(id) }
+    func accused(_ accusation: Accusation) {
+        switch accusation.charge {
+        case .removed: removals.append(accusation.peer)
+        case .otherData(let reason): refusedBecause.append(reason)
+        }
+    }
     func link(_ id: MemberID, isUp: Bool) { links[id] = isUp }
     func appendsBegin(from id: MemberID) { appendsBegun.append(id) }
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? {
         if isConfirmed { judged.insert(incarnation) }
         return refusals[incarnation]
     }
-    func refusedByPeer(_ reason: String) { refusedBecause.append(reason) }
     func activityChanged(of id: MemberID, isActive: Bool) { if isActive { active.insert(id) } else { active.remove(id) } }
 }

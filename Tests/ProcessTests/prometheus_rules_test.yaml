@@ -169,6 +169,8 @@ tests:
     input_series:
       - {series: 'etcd_swift_disk_stalled{job="etcd", instance="a"}', values: 1x30}
       - {series: 'etcd_swift_disk_stalled{job="etcd", instance="b"}', values: 0x30}
+      - {series: 'etcd_swift_disk_nearly_full{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'etcd_swift_disk_nearly_full{job="etcd", instance="b"}', values: 0x30}
       - {series: 'etcd_swift_members_of_other_origin{job="etcd", instance="a"}', values: 2x30}
       - {series: 'etcd_swift_members_of_other_origin{job="etcd", instance="b"}', values: 0x30}
       - {series: 'etcd_swift_log_lines_dropped_total{job="etcd", instance="a"}', values: 0+5x30}
@@ -178,6 +180,7 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="etcdDiskStalled", instance="a", severity="critical"}', value: 1}
+          - {labels: '{alertname="etcdDiskNearlyFull", instance="a", severity="critical"}', value: 1}
           - {labels: '{alertname="etcdMembersOfOtherOrigin", instance="a", severity="critical"}', value: 1}
           - {labels: '{alertname="etcdLogLinesDropped", instance="a", severity="warning"}', value: 1}
 

@@ -83,6 +83,24 @@ def test_a_full_disk_loses_nothing(stopped, left):
         stopped.kill()
 
 
+def test_a_full_disk_of_one_member_of_three_stops_no_writes_and_is_shown(clusters):
+    cluster = clusters("ours", "ours", "ours", start=False)
+    full = cluster.members[0]
+    with small_disk(full.directory / "disk", 100):
+        full.data = full.directory / "disk/data"
+        cluster.start()
+        (full.directory / "disk/ballast").write_bytes(bytes(shutil.disk_usage(full.data).free - (4 << 20)))
+        until(lambda: cluster.members[1].put(b"k") and full.metric("etcd_swift_disk_nearly_full") == 1, full.log_tail)
+        for member in cluster.members:
+            member.put(b"k", b"v")
+        assert list(full.call("Status").errors) == ["etcdserver: this member's disk is nearly full"]
+        cluster.members[1].kill()
+        until(lambda: cluster.members[2].answer("Put", key=b"k").code == "RESOURCE_EXHAUSTED", cluster.tails)
+        cluster.members[1].start()
+        until(lambda: cluster.members[2].put(b"k"), cluster.tails)
+        full.kill()
+
+
 @contextlib.contextmanager
 def unread_snapshots(stopped):
     """A client, as many snapshots as the disk has room for, and the space that was free before."""

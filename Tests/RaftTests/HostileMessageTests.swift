@@ -48,7 +48,7 @@ import Testing
         leader.step(.append, from: 3, term: 1)
         leader.turn()
         #expect(leader.reasons == [.secondLeader(known: MemberID(1))])
-        #expect(leader.reasons.map { Refusal(kind: .append, from: MemberID(3), reason: $0).isFatal } == [false])
+        #expect(leader.reasons.map { Refusal(kind: .append, from: MemberID(3), reason: $0).isContradiction } == [false])
     }
 
     @Test func `a message that anybody can have sent has to be plausible, and never ends the member`() throws {
@@ -65,7 +65,7 @@ import Testing
         #expect(refused(.vote) { $0.logTerm = Term(2) }.map(\.reason) == [.logTermAfterTerm])
         #expect(one.node.term == Term(1))
         let beyond = refused(.heartbeat) { $0.commit = LogIndex(9) }
-        #expect(beyond.map(\.reason) == [.commitBeyondLog(commit: LogIndex(9), last: LogIndex(3))] && !beyond[0].isFatal)
+        #expect(beyond.map(\.reason) == [.commitBeyondLog(commit: LogIndex(9), last: LogIndex(3))] && !beyond[0].isContradiction)
         // A member that was away for long has a later term, and is believed.
         #expect(refused(.vote, term: 1_000_000) { $0.index = LogIndex(1_000_000) } == [])
         // What comes from a member's own address may be further ahead.

@@ -52,7 +52,7 @@ final class SimulatedCluster {
     func turn(_ member: SimulatedMember) {
         guard member.isUp else { return }
         member.node.takeOutput(into: &member.output)
-        for refusal in member.output.refusals where refusal.isFatal { violate("\(member.id): \(refusal)") }
+        for refusal in member.output.refusals where refusal.isContradiction { violate("\(member.id): \(refusal)") }
         if let write = member.output.write {
             member.writes.append(.init(write: write, entries: member.output.entries, snapshot: member.output.snapshot))
         }

@@ -39,6 +39,23 @@ import Testing
         #expect(life >= .seconds(10) && life <= .milliseconds(10_520))
     }
 
+    @Test func `a lease outlasts the renewals of a cut-off etcd leader, although its successor ends at once`() throws {
+        let cluster = try TestCluster(5)
+        cluster.alters = { if $0.kind == .heartbeat { $0.index = .zero } }
+        let official = cluster.elect()
+        let grant = Etcdserverpb.LeaseGrantRequest.with { ($0.id, $0.ttl) = (5, 10) }
+        _ = try #require(try cluster.call(official, .leaseGrant, grant, Etcdserverpb.LeaseGrantResponse.self))
+        _ = try #require(try cluster.call(official, .put, put("k", "v", lease: 5), Etcdserverpb.PutResponse.self))
+        cluster.alters = { _ in }
+        cluster.kill(official)
+        // It would have gone on renewing for two election timeouts.
+        let promised = cluster.now + .seconds(2 + 10)
+        cluster.kill(cluster.elect())
+        let last = cluster.elect()
+        #expect(try cluster.wait { try cluster.value("k", at: last, serializable: true) == nil })
+        #expect(cluster.now >= promised && cluster.now < promised + .seconds(1))
+    }
+
     @Test func `deadlines that take several turns to inherit all count`() throws {
         let cluster = try leasedCluster()
         var deadlines = ByteBuffer()

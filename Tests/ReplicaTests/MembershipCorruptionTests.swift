@@ -148,4 +148,22 @@ import Testing
         try cluster.restart(member)
         #expect(cluster.wait { member.fatal?.contains("found data inconsistency with peers") == true })
     }
+
+    @Test func `one member that differs ends no other at its start, which serves once a majority agrees`() throws {
+        var configuration = ReplicaConfiguration()
+        configuration.initialCorruptCheck = true
+        let cluster = try TestCluster(3, configuration)
+        let leader = cluster.elect()
+        _ = try #require(try cluster.call(leader, .put, put("a", "1"), Etcdserverpb.PutResponse.self))
+        cluster.advance(.seconds(1))
+        let (member, absent) = (cluster.followers[0], cluster.followers[1])
+        cluster.answering = { [self] call in call.to == leader.id ? lie(call, compactRevision: -1) : nil }
+        cluster.crash(absent)
+        try cluster.restart(member)
+        cluster.advance(.seconds(10))
+        let refused = cluster.send(member, .put, put("a", "2"))
+        #expect(member.failure(refused)?.text.contains("no majority is there to decide") == true && !member.status.isReady)
+        try cluster.restart(absent)
+        #expect(cluster.wait { member.status.isReady && absent.status.isReady })
+    }
 }

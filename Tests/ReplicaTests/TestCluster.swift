@@ -18,6 +18,8 @@ final class TestCluster {
     var paused: Set<MemberID> = []
     /// Called for every message. The message is lost if this returns false.
     var lets: (Message) -> Bool = { _ in true }
+    /// Changes each message on its way.
+    var alters: (inout Message) -> Void = { _ in }
     /// Snapshots that are held back until `deliverSnapshots`. Nil: they are delivered at once.
     var heldSnapshots: [(from: MemberID, SendSnapshotEffect)]?
     /// Whether members answer each other's calls.
@@ -185,7 +187,8 @@ final class TestCluster {
 
     private func deliver(from sender: TestMember) {
         for outgoing in sender.takeOutbox() {
-            let message = outgoing.message
+            var message = outgoing.message
+            alters(&message)
             precondition(message.kind != .snapshot && message.from != .zero)
             messageCounts[message.kind, default: 0] += 1
             guard isLinked(sender.id, message.to), lets(message) else { continue }

@@ -40,6 +40,7 @@ BUGS = {
     "stalledLeaderStays": "disks",
     "leaseRunsDuringPause": "clocks",
     "newMemberAnswers": "membership",
+    "restartedMemberAnswers": "crashes",
     "originIgnored": "disks",
     "writeProposedTwice": "crashes",
     "fenceIgnored": "network",

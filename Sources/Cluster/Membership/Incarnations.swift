@@ -50,6 +50,8 @@ package struct Incarnations: Sendable, Equatable {
                 + ". If the whole cluster is to be restored from a snapshot instead, stop all of its members first")
     }
 
+    package func number(of id: MemberID) -> UInt64? { numbers[id] }
+
     package func contains(number: UInt64) -> Bool { numbers.values.contains(number) }
 
     /// Removes the number of a removed member, whose id is never used again. Returns false if there was none.

@@ -277,6 +277,11 @@ final class Connection: EventHandler, TimerHandler {
         Socket.setOption(stream.descriptor, Int32(IPPROTO_TCP), TCP_NOTSENT_LOWAT, server.limits.kernelQueueBytesMax)
     }
 
+    /// TCP_USER_TIMEOUT (RFC 5482).
+    func limitUnacknowledged(to time: Interval) {
+        Socket.setOption(stream.descriptor, Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, Int32(clamping: time.milliseconds))
+    }
+
     /// The kernel would keep what a full socket holds for minutes after it is closed.
     func dropUnsent() { if blockedSince != nil { Socket.dropUnsentOnClose(stream.descriptor) } }
 

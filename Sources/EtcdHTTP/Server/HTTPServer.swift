@@ -257,6 +257,15 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     /// `ConnectedClient.address`; empty when the stream is over.
     package func clientAddress(_ stream: StreamHandle) -> Bytes { client(of: stream)?.address ?? Bytes() }
 
+    /// A header field of the request; `name` in lower case. It looks at all fields, so it is for rare cases.
+    package func field(_ name: String, of handle: StreamHandle) -> String? {
+        guard let stream = stream(handle) else { return nil }
+        return stream.head.fields.first { stream.head.text($0.name) == name }.map { stream.head.text($0.value) }
+    }
+
+    /// Closes the stream's connection when what was sent on it has not been acknowledged for so long.
+    package func limitUnacknowledged(of handle: StreamHandle, to time: Interval) { stream(handle)?.connection?.limitUnacknowledged(to: time) }
+
     /// The user whom the connection's certificate names, if that counts for this call (`ServerStream.isOfCertificateOwner`); else empty.
     package func userName(_ handle: StreamHandle) -> String {
         guard let stream = stream(handle), stream.isOfCertificateOwner else { return "" }

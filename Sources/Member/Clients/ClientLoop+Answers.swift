@@ -38,7 +38,7 @@ extension ClientLoop {
         guard !partedAnswers.forget(stream) else { return server.breakOff(stream) }
         // The replica would keep the stream's watchers otherwise: what is forgotten here is not reported when it closes.
         if case .watch = calls.streams[stream] { link.signal(stream, .watchClosed) }
-        calls.finish(stream, code: code, message)
+        calls.finish(stream, code: message == LearnerRefusal.text ? LearnerRefusal.code(for: stream, of: server) : code, message)
     }
 
     /// One message of a stream; `rest` follows the part that is this stream's own.

@@ -20,7 +20,7 @@ extension ClientLoop: GRPCService {
 
     /// Calls that do not go to the replica as they are.
     private func serve(_ stream: StreamHandle, _ handler: MethodHandler, _ message: RawSpan, _ metadata: borrowing CallMetadata) {
-        if shared.isMereLearner { return server.fail(stream, code: GRPCCode.failedPrecondition, message: Self.refusedAtLearner) }
+        if shared.isMereLearner { return server.fail(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text) }
         guard case .coordination(let method) = handler else {
             do throws(GRPCStatus) {
                 let answer = handler == .health(.healthList) ? HealthService.servingList : try HealthService.check(message)
@@ -34,7 +34,7 @@ extension ClientLoop: GRPCService {
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
         let method = ServedMethod(rawValue: method)!
         if shared.isMereLearner, method != .snapshot {
-            return server.finish(stream, code: GRPCCode.failedPrecondition, message: Self.refusedAtLearner)
+            return server.finish(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text)
         }
         guard method != .healthWatch else { return calls.streams[stream] = .healthWatch }
         if method == .watch, shared.isLeftBehind {
@@ -53,8 +53,6 @@ extension ClientLoop: GRPCService {
         default: calls.streams[stream] = .snapshot(nil)
         }
     }
-
-    private static let refusedAtLearner = "etcdserver: rpc not supported for learner"
 
     func streamMessage(_ stream: StreamHandle, message: RawSpan) {
         switch calls.streams[stream] {

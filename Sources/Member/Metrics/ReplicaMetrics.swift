@@ -33,8 +33,10 @@ final class ReplicaMetrics: Sendable {
             ("etcd_server_is_leader", "1 if this member leads, 0 if not.", { $0.isLeader }),
             ("etcd_server_is_learner", "1 if this member is a learner, 0 if not.", { $0.isLearner }),
             ("etcd_swift_disk_stalled", "1 while the disk of the log or the database does not answer, 0 otherwise.", { $0.isDiskStalled }),
+            ("etcd_swift_disk_nearly_full", "1 while the disk of the log is nearly full, 0 otherwise.", { $0.isDiskLow }),
         ]
-        registry.sampled("etcd_swift_members_of_other_origin", help: "Members that began with other data than this one, and are refused.") { [self] in
+        registry.sampled("etcd_swift_members_of_other_origin", help: "Members that began with other data than this one, or contradict it.") {
+            [self] in
             Double(latest.withLock { $0.status.membersOfOtherOrigin })
         }
         for (name, help, isTrue) in roles { registry.sampled(name, help: help) { [self] in isTrue(latest.withLock { $0.status }) ? 1 : 0 } }

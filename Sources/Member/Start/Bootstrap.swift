@@ -207,7 +207,7 @@ struct Bootstrap<Peers: RemotePeers> {
 
     func readLog(_ walDirectory: String, _ directory: DataDirectory, use: WALReader.Use = .append) throws(WALFileError) -> WALReader.Recovered {
         let logger = logger
-        return try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: use) { notice in
+        return try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: use, acceptsLoss: flags.forceNewCluster) { notice in
             logger.warn("write-ahead log", ["notice": .string(notice)])
         }
     }
@@ -222,6 +222,7 @@ struct Bootstrap<Peers: RemotePeers> {
         var wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
         if flags.forceNewCluster {
             let database = try Backend(engine)
+            try found.checkCovers(databaseAt: database.appliedIndex, .init(database: directory.snap, log: walDirectory))
             // This reads all of the database. What is forced stays in the log, so that it has to be readable before.
             origin = try newOrigin(of: database, isRewound: true, directory)
             try force(&found, &wal, removed: (try? Membership(clusterID: found.clusterID, from: database).removed) ?? [])
@@ -318,6 +319,9 @@ struct Bootstrap<Peers: RemotePeers> {
             places: .init(database: directory.snap, log: walDirectory), wallMilliseconds: Clock.wallNanoseconds / 1_000_000,
             random: RandomSource(seed: Entropy.number()), now: now)
         try putGoDatabaseAside(directory)
+        do throws(FileError) { try wal.keepSyncedEnd() } catch {
+            logger.warn("the end of the log cannot be noted, so that a start may not notice if its last second is lost", ["error": .error(error)])
+        }
         let writer = recovered.writer
         return Bootstrapped(
             directory: directory, memberID: found.memberID, clusterID: found.clusterID, origin: origin,

@@ -99,12 +99,14 @@ struct JoinDecision<Peers: RemotePeers> {
     private func checkVersions(_ cluster: RemoteCluster, _ me: MemberID?) throws(StartError) {
         let range = allowedVersions(isDowngrading: isDowngradeEnabled(cluster, me))
         var good = 0
+        var failures: [String] = []
         for member in cluster.members where member.id != me {
-            guard let found = versions(of: member) else { continue }
+            guard let found = versions(of: member, failures: &failures) else { continue }
             guard let version = Version(found.cluster) else {
                 logger.warn(
                     "failed to parse cluster version of remote member",
                     ["remote-member-id": .string(member.id.hex), "remote-member-cluster-version": .string(found.cluster)])
+                failures.append("member \(member.id.hex) has the cluster version \"\(found.cluster)\"")
                 continue
             }
             guard range.contains(version) else {
@@ -117,8 +119,8 @@ struct JoinDecision<Peers: RemotePeers> {
         }
         guard good > 0 else {
             throw StartError(
-                "incompatible with current running cluster: no member told a usable cluster version; are the peers reachable, and has "
-                    + "the cluster a leader?")
+                "incompatible with current running cluster: no member told a usable cluster version\(RemoteCluster.explanation(failures)); are "
+                    + "the peers reachable, and has the cluster a leader?")
         }
     }
 
@@ -128,17 +130,19 @@ struct JoinDecision<Peers: RemotePeers> {
         return isDowngrading ? above...above : Version(3, 0)...own
     }
 
-    private func versions(of member: ClusterMember) -> RemoteVersion? {
+    private func versions(of member: ClusterMember, failures: inout [String]) -> RemoteVersion? {
         for url in member.peerURLs {
-            guard case .success(let answer) = peers.get("/version", at: url, timeout: timeout), answer.status == 200,
-                let versions = try? RemoteVersion(json: answer.body.span)
-            else {
-                logger.warn(
-                    "failed to get version of remote member",
-                    ["remote-member-id": .string(member.id.hex), "address": .string(url + "/version")])
-                continue
+            let reason: String
+            switch peers.get("/version", at: url, timeout: timeout) {
+            case .failure(let failure): reason = failure.description
+            case .success(let answer):
+                if answer.status == 200, let versions = try? RemoteVersion(json: answer.body.span) { return versions }
+                reason = "no version in the answer with HTTP status \(answer.status)"
             }
-            return versions
+            logger.warn(
+                "failed to get version of remote member",
+                ["remote-member-id": .string(member.id.hex), "address": .string(url + "/version"), "error": .string(reason)])
+            failures.append("\(url): \(reason)")
         }
         return nil
     }

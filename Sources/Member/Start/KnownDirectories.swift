@@ -39,6 +39,8 @@ final class KnownDirectories {
         }
     }
 
+    func number(of id: MemberID) -> UInt64? { numbers.number(of: id) }
+
     /// The ids of removed members are never used again.
     func forget(_ ids: Set<MemberID>) {
         if ids.filter({ numbers.forget($0) }).isEmpty { return }

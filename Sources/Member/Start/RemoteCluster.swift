@@ -14,6 +14,7 @@ struct RemoteCluster: Equatable {
 
     /// Asks the addresses in turn until one gives a list.
     static func fetch(from urls: [String], through peers: some RemotePeers, timeout: Interval, logger: Logger?) throws(StartError) -> RemoteCluster {
+        var failures: [String] = []
         for url in urls {
             switch ask(url, peers, timeout) {
             case .success(let cluster):
@@ -23,10 +24,14 @@ struct RemoteCluster: Equatable {
                 return cluster
             case .failure(let failure):
                 logger?.warn("failed to get cluster response", ["address": .string(url + "/members"), "error": .string("\(failure)")])
+                failures.append("\(url): \(failure)")
             }
         }
-        throw StartError("could not retrieve cluster information from the given URLs")
+        throw StartError("could not retrieve cluster information from the given URLs" + explanation(failures))
     }
+
+    /// What the layer that failed has said for each address, to be appended to a sentence.
+    static func explanation(_ failures: [String]) -> String { failures.isEmpty ? "" : " (\(failures.joined(separator: "; ")))" }
 
     /// Why a member without data must not start, if another process answers at its own address. It does not listen there yet.
     static func twin(at urls: [String], _ peers: some RemotePeers) -> String? {

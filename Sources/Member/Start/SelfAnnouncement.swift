@@ -71,7 +71,8 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     /// `earlier`: what the founding file has said since before this member started.
     mutating func attempt(ignoring earlier: String) throws(Obstacle) -> Outcome {
         try refuseTwin()
-        guard let running = try findCluster() else { return .founder(try founding(ignoring: earlier)) }
+        var failures: [String] = []
+        guard let running = try findCluster(&failures) else { return .founder(try founding(ignoring: earlier, failures)) }
         let urls = running.members.filter { !$0.isLearner && !hasOwnAddress($0) }.flatMap(\.clientURLs)
         guard !urls.isEmpty else { throw Obstacle("no member of cluster \(running.id.hex) has announced an address for clients yet") }
         do {
@@ -84,10 +85,14 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     // MARK: Is there a cluster?
 
     /// What the members say. All are asked: two answers from different clusters mean that somebody has to decide.
-    private func findCluster() throws(Obstacle) -> RemoteCluster? {
+    private func findCluster(_ failures: inout [String]) throws(Obstacle) -> RemoteCluster? {
         var found: (url: String, cluster: RemoteCluster)?
         for url in otherURLs {
-            guard case .success(let answer) = RemoteCluster.ask(url, peers, Self.answerTimeout) else { continue }
+            let answer: RemoteCluster
+            do throws(RemoteFailure) { answer = try RemoteCluster.ask(url, peers, Self.answerTimeout).get() } catch {
+                failures.append("\(url): \(error)")
+                continue
+            }
             guard !answer.members.isEmpty else { throw Obstacle("\(url) has only just started and does not know its cluster yet") }
             if let found, found.cluster.id != answer.id {
                 throw Obstacle(
@@ -107,8 +112,8 @@ struct SelfAnnouncement<Peers: RemotePeers> {
         cluster.foundingFile.flatMap { try? Files.readStream($0) }.map { String(decoding: $0, as: UTF8.self) } ?? ""
     }
 
-    private func founding(ignoring earlier: String) throws(Obstacle) -> EtcdConfiguration {
-        let advice = "no member answers. If there has never been a cluster, "
+    private func founding(ignoring earlier: String, _ failures: [String]) throws(Obstacle) -> EtcdConfiguration {
+        let advice = "no member answers\(RemoteCluster.explanation(failures)). If there has never been a cluster, "
         guard let file = cluster.foundingFile else { throw Obstacle(advice + "found one with a member that is started without --join") }
         guard let first = cluster.peerURLs.first, ownURLs.contains(first.text) else {
             throw Obstacle(advice + "the member with the first address of --join has to found it")

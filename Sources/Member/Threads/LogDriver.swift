@@ -62,6 +62,8 @@ struct LogDriver: ~Copyable {
     /// When the log's own thread looks next whether a write of another thread is held up.
     private var looksAt = Instant(nanoseconds: 0)
     private var hasEnded = false
+    /// When the synced end of the log goes to the disk next; nil while no write has moved it.
+    private var writesBackAt: Instant?
 
     /// Writes that go out with one system call and one sync.
     private struct Group {
@@ -106,10 +108,15 @@ struct LogDriver: ~Copyable {
         guard !hasEnded else { return nil }
         if wal.needsPreparation, space.hasRoom(for: WALLimits().segmentBytes) { prepare() }
         let now = Clock.now
-        if hasWritten { looksAt = now + lookInterval }
+        if hasWritten { (looksAt, writesBackAt) = (now + lookInterval, writesBackAt ?? now + lookInterval) }
         hasWritten = false
+        if let time = writesBackAt, time <= now {
+            wal.writeBackSyncedEnd()
+            writesBackAt = nil
+        }
         places.lookIfDue(now: now) { wal.files() }
-        return min(looksAt > now ? looksAt : .distantFuture, space.isLow ? now + SpaceGuard.interval : .distantFuture, places.nextLook)
+        let looks = min(looksAt > now ? looksAt : .distantFuture, writesBackAt ?? .distantFuture)
+        return min(looks, space.isLow ? now + SpaceGuard.interval : .distantFuture, places.nextLook)
     }
 
     /// A turn of another thread, if it is short. The caller then sees to `receivers`. False: the log's own thread is needed.
@@ -250,7 +257,8 @@ struct LogDriver: ~Copyable {
         hand(.input(.diskSpace(isLow: isLow)))
         if isLow {
             logger.warn(
-                "the disk is nearly full: writes are refused until there is space again",
+                "the disk is nearly full: writes are refused until there is space again, unless a quorum of other voters has room. Then this "
+                    + "member ends when its disk is full",
                 ["data-dir": .string(walDirectory)])
         } else {
             logger.info("the disk has room again", ["data-dir": .string(walDirectory)])

@@ -36,10 +36,6 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     private let shared: SharedStatus
     private let index: UInt8
     private let logger: Logger
-    /// Called when a peer says that this member was removed.
-    private let onRemoved: @Sendable () -> Void
-    /// Called when a peer refuses this member for its data directory.
-    private let onFatal: @Sendable (String) -> Void
     private let directories: KnownDirectories
     private let directory: DataDirectory
     private var origins: Origins
@@ -58,8 +54,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     /// `index`: which of the replica's loops this one is.
     init(
         index: UInt8, loop: EventLoop, identity: PeerIdentity, limits: PeerLimits, dialer: Dialer, directory: DataDirectory,
-        databaseCheck: @escaping DatabaseCheck, replica: ReplicaInbox, shared: SharedStatus, logger: Logger, metrics: MetricsRegistry,
-        onRemoved: @escaping @Sendable () -> Void, onFatal: @escaping @Sendable (String) -> Void
+        databaseCheck: @escaping DatabaseCheck, replica: ReplicaInbox, shared: SharedStatus, logger: Logger, metrics: MetricsRegistry
     ) {
         self.index = index
         self.loop = loop
@@ -67,8 +62,6 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         keeper = AlarmKeeper(loop, replica)
         self.shared = shared
         self.logger = logger
-        self.onRemoved = onRemoved
-        self.onFatal = onFatal
         self.databaseCheck = databaseCheck
         directories = KnownDirectories(directory.member, logger: logger)
         self.directory = directory
@@ -163,6 +156,8 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     var isLeader: Bool { shared.isLeader }
 
+    var hasLeader: Bool { shared.hasLeader }
+
     func posted(_ messages: [Message]) {
         shared.traffic.received(messages)
         posted.append(contentsOf: messages)
@@ -196,14 +191,14 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         requests.append(Request(ticket: request.token, method: request.question, range: range))
     }
 
-    func removedFromCluster(toldBy id: MemberID) { onRemoved() }
+    func accused(_ accusation: Accusation) { replica.post(.input(.accused(accusation))) }
 
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? {
         keeper.giveUp()
         return directories.judge(id, number: incarnation, isConfirmed: isConfirmed, member: shared.value.members.first { $0.id == id })
     }
 
-    func refusedByPeer(_ reason: String) { onFatal(reason) }
+    func incarnation(of id: MemberID) -> UInt64? { directories.number(of: id) }
 
     func link(_ id: MemberID, isUp: Bool) { replica.post(.input(.link(id, isUp: isUp))) }
 

@@ -223,7 +223,9 @@ struct ReplicaDriver: ~Copyable {
         for news in StatusNews.between(old, status, me: memberID) { news.write(to: logger) }
         self.status.update(status)
         // A script that looks for the leader in the metrics must not find the one before.
-        if old.leader != status.leader || old.isDiskStalled != status.isDiskStalled { metrics.update(replica.counters, status) }
+        if old.leader != status.leader || old.isDiskStalled != status.isDiskStalled || old.isDiskLow != status.isDiskLow {
+            metrics.update(replica.counters, status)
+        }
         // Who has streams that need a leader has to look.
         if status.isLeaderless && !wasLeaderless || status.isLeftBehind && !old.isLeftBehind { for loop in loops { loop.waker.wake() } }
         if status.isReady, !isReady {

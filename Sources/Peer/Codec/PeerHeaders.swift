@@ -23,6 +23,10 @@ enum PeerHeaders {
     static let originName = "X-Etcd-Swift-Origin"
     /// Who answers. An outdated DNS record may lead to another member than the one that was asked.
     static let memberName = "X-Etcd-Swift-Member"
+    /// In a request: the number that the sender knows for the receiver's data directory.
+    static let expectedName = "X-Etcd-Swift-Expected"
+    /// In an answer: the member leads, or follows a leader.
+    static let quorumName = "X-Etcd-Swift-Quorum"
     /// In an answer with status 410: the spare that has taken the removed member's place.
     static let spareName = "X-Etcd-Swift-Spare"
     /// In an answer with status 204: the message was dropped for this reason.

@@ -40,7 +40,7 @@ final class SnapshotSender: HTTP1ClientHandler, TimerHandler {
         let limits = transport.limits
         link.metrics.snapshotsInFlight.add(1)
         var request = HTTP1ClientRequest(
-            "POST", "/raft/snapshot", headers: PeerHeaders.all(transport.identity) + [("Content-Type", "application/octet-stream")],
+            "POST", "/raft/snapshot", headers: link.requestHeaders + [("Content-Type", "application/octet-stream")],
             body: .chunked)
         request.headTimeout = limits.snapshotAnswerTimeout + .seconds(snapshot.file.bytes / limits.snapshotCheckBytes)
         request.silenceTimeout = limits.snapshotStallTimeout
@@ -98,10 +98,9 @@ final class SnapshotSender: HTTP1ClientHandler, TimerHandler {
     private func judge() {
         let status = response?.status ?? 0
         if status == 204 { return end(succeeded: true, "") }
-        if status == 403 || status == 410 { transport.removed(toldBy: link.id) }
         let text = String(decoding: answer.span.array, as: UTF8.self).filter { $0 != "\n" }
-        _ = transport.isAnswerOf(link.id, header: { response?.header($0) }, refusal: text)
-        end(succeeded: false, "unexpected http status \(status) (\(text))")
+        let objection = response.flatMap { transport.objection(toAnswerOf: link.id, $0, text: text) }
+        end(succeeded: false, objection ?? "unexpected http status \(status) (\(text))")
     }
 
     private func end(succeeded: Bool, _ reason: String) {

@@ -45,7 +45,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         transport.loop.cancel(timer)
         let identity = transport.identity
         var request = HTTP1ClientRequest(
-            "GET", "\(kind.endpoint)/\(identity.memberID.hex)", headers: PeerHeaders.all(identity) + [("X-Raft-To", link.id.hex)])
+            "GET", "\(kind.endpoint)/\(identity.memberID.hex)", headers: link.requestHeaders + [("X-Raft-To", link.id.hex)])
         request.headTimeout = transport.limits.dialTimeout
         request.silenceTimeout = transport.limits.readTimeout
         response = nil
@@ -109,9 +109,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
             let version = response.header("x-server-version") ?? "unknown"
             return giveUp(connection, "dial", "the remote peer's version \(version) is too old")
         }
-        guard transport.isAnswerOf(link.id, header: { response.header($0) }, refusal: "") else {
-            return giveUp(connection, "dial", "the remote peer's data directory is refused")
-        }
+        if let objection = transport.objection(toAnswerOf: link.id, response, text: "") { return giveUp(connection, "dial", objection) }
         delay = transport.limits.redialDelay
         lastWarning = ""
         isUp = true
@@ -205,11 +203,8 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
     private func refused(_ connection: HTTP1ClientConnection) {
         let text = String(decoding: refusalText.span.array, as: UTF8.self).filter { $0 != "\n" }
         let status = response?.status ?? 0
-        _ = transport.isAnswerOf(link.id, header: { response?.header($0) }, refusal: text)
+        if let response, let objection = transport.objection(toAnswerOf: link.id, response, text: text) { return dialFailed(connection, objection) }
         switch status {
-        case 410:
-            transport.removed(toldBy: link.id, spare: response?.header(PeerHeaders.spareName.lowercased()).flatMap(PeerHeaders.member))
-            dialFailed(connection, "the member has been permanently removed from the cluster")
         case 404: dialFailed(connection, "peer \(link.id.hex) failed to find local node \(transport.identity.memberID.hex)")
         case 412 where text == "incompatible version":
             warnOnce("request sent was ignored by remote peer due to server version incompatibility", text)
@@ -218,7 +213,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
             warnOnce("request sent was ignored by remote peer due to cluster ID mismatch", text)
             dialFailed(connection, text)
         case 412: dialFailed(connection, "unhandled error \"\(text)\" when precondition failed")
-        default: dialFailed(connection, "unhandled http status \(status)")
+        default: dialFailed(connection, "unhandled http status \(status) (\(text.prefix(200)))")
         }
     }
 

@@ -8,6 +8,9 @@ package struct PeerLimits: Sendable {
     package var readTimeout = Interval.seconds(5)
     /// `--raft-write-timeout`: a peer that reads nothing for so long is disconnected. Link heartbeats are sent three times in each read time-out.
     package var writeTimeout = Interval.seconds(5)
+    /// A stream to a peer is closed when TCP has had no acknowledgement for so long, as behind a new firewall rule. Messages then go by POST, which
+    /// uses connections in the other direction.
+    package var acknowledgementTimeout = Interval.seconds(2)
     package var dialTimeout = Interval.seconds(5)
     /// Between two attempts to dial; doubled after each that fails, up to the second.
     package var redialDelay = Interval.milliseconds(100)

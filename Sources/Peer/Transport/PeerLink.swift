@@ -1,3 +1,4 @@
+import Cluster
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
@@ -20,6 +21,8 @@ final class PeerLink {
 
     /// Set when messages reach it.
     private(set) var activeSince: Instant?
+    /// Since when it has failed again and again.
+    private var inactiveSince: Instant?
     private var dropsLoggedAt: Instant?
     /// As far as its last dial has shown.
     var isGoMember = false
@@ -82,11 +85,17 @@ final class PeerLink {
         if picked < urls.count, urls[picked] == url { picked = (picked + 1) % urls.count }
     }
 
+    /// Of every request to `/raft…`.
+    var requestHeaders: [(name: String, value: String)] {
+        let expected = transport.delegate.incarnation(of: id).map { [(name: PeerHeaders.expectedName, value: Incarnations.hex16($0))] }
+        return PeerHeaders.all(transport.identity) + (expected ?? [])
+    }
+
     // MARK: State
 
     func activate() {
         guard activeSince == nil else { return }
-        activeSince = transport.loop.now
+        (activeSince, inactiveSince) = (transport.loop.now, nil)
         metrics.active.add(1)
         transport.logger.info("peer became active", ["peer-id": "\(id.hex)"])
         transport.delegate.activityChanged(of: id, isActive: true)
@@ -97,6 +106,14 @@ final class PeerLink {
     func deactivate(_ failure: String, on source: String, _ reason: String) {
         let text = "failed to \(failure) \(id.hex) on \(source) (\(reason))"
         guard activeSince != nil else {
+            // Members start one after the other, so the first failures mean nothing.
+            inactiveSince = inactiveSince ?? transport.loop.now
+            if failure == "dial", let inactiveSince, transport.loop.now - inactiveSince >= transport.limits.redialDelayMax,
+                transport.mayLog("dial \(id.hex) \(reason.suffix(24))")
+            {
+                transport.logger.warn(
+                    "cannot connect to a member", ["peer-id": "\(id.hex)", "urls": .strings(urls.map(\.text)), "error": "\(reason)"])
+            }
             return transport.logger.debug("peer deactivated again", ["peer-id": "\(id.hex)", "error": "\(text)"])
         }
         activeSince = nil

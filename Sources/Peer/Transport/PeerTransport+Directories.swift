@@ -17,7 +17,7 @@ extension PeerTransport {
         }
         guard let number = PeerHeaders.incarnation(request.header(PeerHeaders.incarnationName.lowercased())),
             var reason = delegate.judge(from, incarnation: number, isConfirmed: false)
-        else { return true }
+        else { return isExpected(stream, request, headers) }
         let isTwin = link(to: from)?.hasMessageStream == true
         if isTwin {
             reason =
@@ -33,26 +33,66 @@ extension PeerTransport {
         return false
     }
 
-    /// Checks what an answer says about the peer's data directory and ours. False when one of the two members refuses the other.
-    func isAnswerOf(_ id: MemberID, header: (String) -> String?, refusal: @autoclosure () -> String) -> Bool {
-        // While a cluster is rebuilt in place, the address may still belong to a member of the old one, which has another directory.
-        guard header("x-etcd-cluster-id") == identity.clusterID.hex, link(to: id)?.isConfirmed != false else { return true }
-        if header(PeerHeaders.refusedName.lowercased()) != nil {
-            delegate.refusedByPeer(refusal())
-            return false
+    /// The sender has known this member with another data directory. One of the two is not of this cluster's history, so its messages mean nothing here.
+    /// The answer shows it this member's directory.
+    private func isExpected(_ stream: StreamHandle, _ request: HTTPRequest, _ headers: [(String, String)]) -> Bool {
+        guard let expected = PeerHeaders.incarnation(request.header(PeerHeaders.expectedName.lowercased())), expected != identity.incarnation else {
+            return true
         }
-        // Another member answers at this address. Its directory must not be taken for that of the one that was asked.
-        guard header(PeerHeaders.memberName.lowercased()).map({ $0 == id.hex }) ?? (refusal() != "to field mismatch") else { return false }
+        refuse(stream, 412, "this member has another data directory than the sender expects", headers + [clusterHeader])
+        return false
+    }
+
+    /// What this member says about itself in every answer.
+    var answerHeaders: [(String, String)] {
+        PeerHeaders.directory(identity) + (identity.incarnation != 0 && delegate.hasLeader ? [(PeerHeaders.quorumName, "true")] : [])
+    }
+
+    func objection(toAnswerOf id: MemberID, _ response: HTTP1ClientResponse, text: String) -> String? {
+        objection(toAnswerOf: id, status: response.status, header: { response.header($0) }, text: text)
+    }
+
+    /// Checks who has answered, and what it says about its data directory and about this member. Returns why the two do not fit together, if they do not.
+    func objection(toAnswerOf id: MemberID, status: Int, header: (String) -> String?, text: String) -> String? {
+        // The address may belong to a member of another cluster, or to another service.
+        guard header("x-etcd-cluster-id") == identity.clusterID.hex, link(to: id)?.isConfirmed != false else { return nil }
+        let answerer = header(PeerHeaders.memberName.lowercased())
+        guard answerer.map({ $0 == id.hex }) ?? (text != "to field mismatch") else {
+            return "another member\(answerer.map { " (\($0.prefix(16)))" } ?? "") answers at this address. If it is left from an earlier cluster or "
+                + "was removed, stop it, and start the new member there with an empty data directory. Otherwise check the address and its DNS record"
+        }
+        let hasQuorum = header(PeerHeaders.quorumName.lowercased()) != nil
+        if header(PeerHeaders.refusedName.lowercased()) != nil {
+            delegate.accused(Accusation(by: id, .otherData(text), hasQuorum: hasQuorum))
+            return "it refuses this member's data directory"
+        }
         let origin = PeerHeaders.origin(header)
         delegate.told(origin, by: id)
-        guard Origins.conflict(origin, with: identity.origin) == nil else { return false }
-        guard let number = PeerHeaders.incarnation(header(PeerHeaders.incarnationName.lowercased())),
-            let reason = delegate.judge(id, incarnation: number, isConfirmed: true)
-        else { return true }
-        if mayLog("\(reason) \(id.hex)") {
-            logger.warn(
-                "the answer of a member that lost its data directory is ignored", ["remote-peer-id": "\(id.hex)", "error": "\(reason)"])
+        if let conflict = Origins.conflict(origin, with: identity.origin) { return conflict }
+        // A number counts as the member's own only once the two have accepted each other.
+        if let number = PeerHeaders.incarnation(header(PeerHeaders.incarnationName.lowercased())),
+            let reason = delegate.judge(id, incarnation: number, isConfirmed: status == 200)
+        {
+            return noteOtherDirectory(of: id, reason, hasQuorum: hasQuorum)
         }
-        return false
+        guard status == 403 || status == 410 else { return nil }
+        let spare = header(PeerHeaders.spareName.lowercased()).flatMap(PeerHeaders.member)
+        delegate.accused(Accusation(by: id, .removed(spare: spare), hasQuorum: hasQuorum))
+        return "the member has been permanently removed from the cluster"
+    }
+
+    /// A member that has lost its data finds no quorum. If this one has, a new cluster runs at the addresses of this member's.
+    private func noteOtherDirectory(of id: MemberID, _ reason: String, hasQuorum: Bool) -> String {
+        if hasQuorum {
+            let text =
+                "member \(id.hex) has another data directory than before, and works in a cluster without this member: that cluster was founded anew, and "
+                + "this data directory is left from the earlier one. To join the new cluster, move the directory away, and add this member as a new "
+                + "one. Keep the directory if the earlier cluster's data is needed: it may hold the last copy"
+            delegate.accused(Accusation(by: id, .otherData(text), hasQuorum: true))
+        }
+        if mayLog("\(reason) \(id.hex)") {
+            logger.warn("the answer of a member that lost its data directory is ignored", ["remote-peer-id": "\(id.hex)", "error": "\(reason)"])
+        }
+        return "the remote peer's data directory is refused"
     }
 }

@@ -43,7 +43,7 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
     var clusterHeader: (String, String) { ("X-Etcd-Cluster-ID", identity.clusterID.hex) }
 
     func respond(_ stream: StreamHandle, _ status: Int, _ body: Bytes, _ headers: [(String, String)] = []) {
-        server?.respond(stream, status: status, headers: headers + PeerHeaders.directory(identity), body: body)
+        server?.respond(stream, status: status, headers: headers + answerHeaders, body: body)
     }
 
     /// As Go's `http.Error`.
@@ -114,8 +114,9 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
                 return refuse(stream, 503, "the member is connected from another address", headers)
             }
         }
-        server?.begin(stream, status: 200, headers: headers + PeerHeaders.directory(identity))
+        server?.begin(stream, status: 200, headers: headers + answerHeaders)
         server?.reservePlace(of: stream)
+        server?.limitUnacknowledged(of: stream, to: limits.acknowledgementTimeout)
         attach(stream, writer)
         peer.isGoMember = request.header(PeerHeaders.incarnationName.lowercased()) == nil
         peer.isHeardOf()

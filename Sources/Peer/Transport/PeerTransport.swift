@@ -284,20 +284,6 @@ package final class PeerTransport: TimerHandler {
         return true
     }
 
-    /// A peer reports that this member was removed from the cluster.
-    func removed(toldBy id: MemberID, spare: MemberID? = nil) {
-        guard link(to: id)?.isConfirmed != false else { return }
-        if let spare, mayLog("replaced") {
-            logger.error(Advice.replacedBySpare, ["local-member-id": "\(identity.memberID.hex)", "spare-id": "\(spare.hex)"])
-        }
-        if mayLog("removed by \(id.hex)") {
-            logger.error(
-                "the member has been permanently removed from the cluster",
-                ["local-member-id": "\(identity.memberID.hex)", "told-by": "\(id.hex)"])
-        }
-        delegate.removedFromCluster(toldBy: id)
-    }
-
     /// Ends everything at once; the delegate is not called any more.
     package func close() {
         guard let server else { return }

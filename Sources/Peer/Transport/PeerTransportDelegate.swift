@@ -25,8 +25,8 @@ package protocol PeerTransportDelegate: AnyObject {
     func answered(_ call: UInt64, _ answer: PeerAnswer)
     /// A peer asks something. Answer with `PeerTransport.answer`, now or later.
     func requested(_ request: PeerRequest)
-    /// A peer reports that this member was removed from the cluster, which may have happened while it was down.
-    func removedFromCluster(toldBy id: MemberID)
+    /// A peer's own address says that this member was removed, or has the wrong data directory. It says so again with each answer.
+    func accused(_ accusation: Accusation)
     /// Messages have begun or ceased to reach the member.
     func activityChanged(of id: MemberID, isActive: Bool)
     /// The member has answered a question after that time; nil: it has not.
@@ -45,8 +45,9 @@ package protocol PeerTransportDelegate: AnyObject {
     /// The member's own address has said with which data it began; nil: it does not tell.
     func told(_ origin: Origin?, by id: MemberID)
     var isLeader: Bool { get }
-    /// Another member refuses this one because of its data directory.
-    func refusedByPeer(_ reason: String)
+    var hasLeader: Bool { get }
+    /// The number of the member's data directory, if it is known.
+    func incarnation(of id: MemberID) -> UInt64?
     /// The body of GET /members, as this member knows them.
     var membersJSON: Bytes { get }
     /// The body of GET /version.
@@ -69,7 +70,8 @@ extension PeerTransportDelegate {
     package func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? { nil }
     package func told(_ origin: Origin?, by id: MemberID) {}
     package var isLeader: Bool { false }
-    package func refusedByPeer(_ reason: String) {}
+    package var hasLeader: Bool { false }
+    package func incarnation(of id: MemberID) -> UInt64? { nil }
 }
 
 /// A peer's question that the replica answers.

@@ -32,7 +32,7 @@ final class Pipeline {
         running += 1
         let limits = transport.limits
         var request = HTTP1ClientRequest(
-            "POST", "/raft", headers: PeerHeaders.all(transport.identity) + [("Content-Type", "application/protobuf")], body: .bytes(bytes))
+            "POST", "/raft", headers: link.requestHeaders + [("Content-Type", "application/protobuf")], body: .bytes(bytes))
         request.headTimeout = limits.readTimeout
         request.stallTimeout = limits.writeTimeout
         request.silenceTimeout = limits.readTimeout
@@ -66,15 +66,9 @@ final class Pipeline {
 
     private func refusal(_ response: PooledHTTPClient.Response) -> String {
         let text = response.body.string.filter { $0 != "\n" }
-        _ = transport.isAnswerOf(link.id, header: { response.header($0) }, refusal: text)
-        switch response.status {
-        case 412: warnOnce("request sent was ignored by remote peer", text)
-        case 403, 410:
-            transport.removed(toldBy: link.id)
-            return "the member has been permanently removed from the cluster"
-        default: break
-        }
-        return "unexpected http status \(response.status) (\(text))"
+        let objection = transport.objection(toAnswerOf: link.id, status: response.status, header: { response.header($0) }, text: text)
+        if response.status == 412 { warnOnce("request sent was ignored by remote peer", objection ?? text) }
+        return objection ?? "unexpected http status \(response.status) (\(text))"
     }
 
     private func warnOnce(_ message: String, _ error: String) {

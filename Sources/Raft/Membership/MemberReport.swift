@@ -2,7 +2,7 @@ import EtcdBase
 
 /// What a member tells its leader about itself in each answer to a heartbeat. Raft only carries it.
 ///
-/// It travels in three fields that such an answer does not use, and only to a leader that keeps fences. From other programs it is all zero.
+/// It travels in four fields that such an answer does not use, and only to a leader that keeps fences. From other programs it is all zero.
 package struct MemberReport: Sendable, Equatable {
     /// `--leader-priority`
     package var priority: UInt64 = 0
@@ -10,6 +10,8 @@ package struct MemberReport: Sendable, Equatable {
     package var spareAfter = Interval.zero
     /// The mean time of a sync of its log, in the last second that had any; zero if not known.
     package var syncTime = Interval.zero
+    /// The disk of its log is nearly full.
+    package var isDiskLow = false
 
     package init(priority: UInt64 = 0, spareAfter: Interval = .zero, syncTime: Interval = .zero) {
         self.priority = priority
@@ -19,12 +21,14 @@ package struct MemberReport: Sendable, Equatable {
 
     init(heartbeatResponse message: borrowing Message) {
         priority = message.index.rawValue
+        isDiskLow = message.reject
         spareAfter = Interval(nanoseconds: Int64(clamping: message.rejectHint.rawValue))
         syncTime = Interval(nanoseconds: Int64(min(message.commit.rawValue, Self.syncNanosecondsMax)))
     }
 
     func write(toHeartbeatResponse message: inout Message) {
         message.index = LogIndex(priority)
+        message.reject = isDiskLow
         message.rejectHint = LogIndex(UInt64(clamping: spareAfter.nanoseconds))
         message.commit = LogIndex(min(UInt64(clamping: syncTime.nanoseconds), Self.syncNanosecondsMax))
     }

@@ -29,8 +29,8 @@ package enum MessageKind: UInt8, Sendable, CaseIterable {
 /// | vote, preVote | index and logTerm of the candidate's last entry; context: `CampaignTransfer` if the leader requested the election |
 /// | voteResponse, preVoteResponse | reject; index (= commit) and logTerm: the voter's last committed entry (zero from etcd) |
 /// | snapshot | snapshot |
-/// | heartbeat | commit; context: of a read round, to be echoed; index: the last fence; rejectHint: what all members have (both zero from etcd) |
-/// | heartbeatResponse | context; index, commit and rejectHint: a `MemberReport` (zero from etcd) |
+/// | heartbeat | commit; context: of a read round, to be echoed; index: the last fence; rejectHint: what all members have; reject: no answers arrive; logTerm: not zero if a snapshot is needed (all four zero from etcd) |
+/// | heartbeatResponse | context; index, commit, reject and rejectHint: a `MemberReport` (zero from etcd) |
 /// | transferLeader | from: the future leader |
 /// | readIndex | entries[0].data: the request's context; term is zero; index: the sender's term (zero from etcd) |
 /// | readIndexResponse | index: read at this applied index or later; entries[0].data |

@@ -97,6 +97,12 @@ struct ReadBarriers: Sendable {
         return context(id.rawValue, nonce, lastForward)
     }
 
+    /// The context of a request for which no read waits. It only shows whether the leader answers.
+    mutating func probe(from id: MemberID) -> Bytes {
+        lastForward += 1
+        return context(id.rawValue, nonce, lastForward)
+    }
+
     /// The requests that the leader's answer with `context` is for; empty if the answer is late or was never requested.
     mutating func takeForwarded(context: Bytes, id: MemberID) -> [Request] {
         guard context.count == 24, context.span.loadBigEndian64(at: 0) == id.rawValue else { return [] }

@@ -106,8 +106,8 @@ package struct Refusal: Error, Equatable, Sendable {
         self.isConfirmed = isConfirmed
     }
 
-    /// True if the member must stop, because its log contradicts another member's.
-    package var isFatal: Bool {
+    /// True if this member's log contradicts the sender's, so that one of the two must stop.
+    package var isContradiction: Bool {
         switch reason {
         case .commitBeyondLog, .conflictWithCommitted, .acknowledgesBeyondLog: isConfirmed
         case .secondLeader, .entriesNotConsecutive, .wrongAddressee, .senderMissing, .termMissing,

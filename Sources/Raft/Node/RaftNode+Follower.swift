@@ -6,6 +6,11 @@ extension RaftNode {
         precondition(role == .follower)
         guard areConsecutive(message) else { return refuse(message, .entriesNotConsecutive) }
         if message.index < log.committed {
+            if let index = conflictWithCommitted(message) {
+                refuse(message, .conflictWithCommitted(at: index, commit: log.committed))
+                // A leader whose log is shorter learns from this that it lacks committed entries.
+                return send(Message(.appendResponse, to: message.from, term: term, index: message.index, reject: true, rejectHint: log.committed))
+            }
             // The message is outdated: the logs agree up to the commit index in any case.
             if message.isCommitNotice { return }
             return send(Message(.appendResponse, to: message.from, term: term, index: log.committed), afterLog: true)
@@ -26,6 +31,14 @@ extension RaftNode {
         _ = log.commit(to: Swift.min(message.commit, lastNew))
         if !message.isCommitNotice { send(Message(.appendResponse, to: message.from, term: term, index: lastNew), afterLog: true) }
         assert(log.lastIndex >= lastNew)
+    }
+
+    /// Where an append that begins before the commit index differs from what is committed here, if it does. By Log Matching (Raft §5.3) the last
+    /// entry that both have decides.
+    private func conflictWithCommitted(_ message: borrowing Message) -> LogIndex? {
+        let count = Int(Swift.min(UInt64(message.entries.count), log.committed.rawValue - message.index.rawValue))
+        let (index, term) = count == 0 ? (message.index, message.logTerm) : (message.entries[count - 1].index, message.entries[count - 1].term)
+        return log.term(at: index).map { $0 != term } == true ? index : nil
     }
 
     private func areConsecutive(_ message: borrowing Message) -> Bool {
@@ -94,6 +107,12 @@ extension RaftNode {
         }
         _ = log.commit(to: message.commit)
         answerHeartbeat(of: message.from, context: message.context)
+    }
+
+    /// The leader is told at once: the disk may be full before its next heartbeat.
+    package mutating func reportDisk(isLow: Bool) {
+        report.isDiskLow = isLow
+        if role == .follower, leader != .zero, lastFencedTerm == term { answerHeartbeat(of: leader, context: Bytes()) }
     }
 
     private mutating func answerHeartbeat(of leader: MemberID, context: Bytes) {

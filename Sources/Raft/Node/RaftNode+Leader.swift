@@ -6,10 +6,9 @@ extension RaftNode {
         precondition(role == .leader)
         guard let position = membership.position(of: message.from) else { return }
         membership[position].noteAnswer()
+        let held = message.reject ? message.rejectHint : message.index
+        guard held <= log.lastIndex else { return refuse(message, .acknowledgesBeyondLog(index: held, last: log.lastIndex)) }
         if message.reject { return handleRejection(message, position) }
-        guard message.index <= log.lastIndex else {
-            return refuse(message, .acknowledgesBeyondLog(index: message.index, last: log.lastIndex))
-        }
         let isNew = membership[position].acknowledge(message.index, isConfirmed: isStepConfirmed)
         switch membership[position].state {
         case .probe:
@@ -41,7 +40,7 @@ extension RaftNode {
         precondition(role == .leader)
         guard let position = membership.position(of: message.from) else { return }
         membership[position].noteAnswer()
-        if isStepConfirmed { membership[position].report = MemberReport(heartbeatResponse: message) }
+        if isStepConfirmed { take(MemberReport(heartbeatResponse: message), position) }
         membership[position].isProbeSent = false
         // The answers may have been lost. Freeing one slot allows another message, whose answer shows how far the follower is.
         if membership[position].inflight.isFull { membership[position].inflight.removeFirst() }
@@ -49,6 +48,11 @@ extension RaftNode {
         guard let round = reads.round(ofContext: message.context, term: term) else { return }
         membership[position].readAcknowledged = Swift.max(membership[position].readAcknowledged, round)
         confirmReads()
+    }
+
+    private mutating func take(_ report: MemberReport, _ position: Int) {
+        membership[position].report = report
+        if report.isDiskLow != hasFollowerLowOnDisk { hasFollowerLowOnDisk = membership.members.contains(where: \.report.isDiskLow) }
     }
 
     /// Raft §5.4.2: only entries of the leader's own term are committed by counting members; earlier entries are committed with
@@ -75,7 +79,11 @@ extension RaftNode {
     mutating func sendHeartbeat(_ position: Int, context: Bytes) {
         // Limited to what the follower itself has acknowledged (Raft §5.3), because a heartbeat doesn't check that the logs agree.
         let commit = Swift.min(membership[position].confirmedMatch, log.committed)
-        send(Message(.heartbeat, to: membership[position].id, term: term, index: lastFence, commit: commit, rejectHint: heldByAll, context: context))
+        let lacksEntries = membership[position].state == .snapshot || membership[position].next <= log.base.index
+        send(
+            Message(
+                .heartbeat, to: membership[position].id, term: term, logTerm: lacksEntries ? term : .zero, index: lastFence, commit: commit,
+                reject: membership[position].silentTicks > Self.silentTicksMax, rejectHint: heldByAll, context: context))
     }
 
     // MARK: Sending entries

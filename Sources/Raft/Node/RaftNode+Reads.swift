@@ -118,6 +118,7 @@ extension RaftNode {
     mutating func handleReadResponse(_ message: borrowing Message) {
         precondition(role == .follower)
         guard message.entries.count == 1 else { return refuse(message, .contextMissing) }
+        contact.unansweredTicks = 0
         for request in reads.takeForwarded(context: message.entries[0].data, id: id) { answer(request, message.index) }
     }
 

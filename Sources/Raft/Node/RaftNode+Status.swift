@@ -75,6 +75,9 @@ extension RaftNode {
     /// Leader: a membership change may be in the log and not applied.
     package var hasPendingChange: Bool { pendingChange > log.applied }
 
+    /// The last entry on this member's disk, also if its store is lost.
+    package var lastKept: LogPosition { retained?.last ?? log.last }
+
     /// What the log takes in memory.
     package var logBytes: Int { log.bytes }
     package var applied: LogIndex { log.applied }

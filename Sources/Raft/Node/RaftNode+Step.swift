@@ -175,9 +175,9 @@ extension RaftNode {
         case .preCandidate, .candidate: becomeFollower(term: term, leader: message.from)
         case .follower:
             guard leader == .zero || leader == message.from else { return refuse(message, .secondLeader(known: leader)) }
-            leader = message.from
             electionElapsed = 0
         }
+        noteLeader(message)
         leaderMessages &+= 1
         succession = nil
         switch message.kind {

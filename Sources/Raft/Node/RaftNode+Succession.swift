@@ -25,10 +25,11 @@ extension RaftNode {
     ///
     /// Returns how many voters should ask for votes before this one, or nil if it should not. The caller waits in proportion, and calls `succeedLeader`.
     package mutating func giveUp(leader lost: MemberID, mayLead: Bool) -> Int? {
-        guard configuration.preVote, succession == nil, role == .follower || role == .preCandidate, leader == lost || leader == .zero else {
-            return nil
-        }
-        leader = .zero
+        guard succession == nil, role == .follower || role == .preCandidate, leader == lost || leader == .zero else { return nil }
+        contact = LeaderContact()
+        // Without pre-vote, a voter gives up its leader by campaigning. A learner would keep it for ever.
+        if configuration.preVote || !isPromotable { leader = .zero }
+        guard configuration.preVote else { return nil }
         electionElapsed = 0
         let isCandidate = mayLead && mayCampaign && !needsSnapshot
         // Members of etcd and of earlier releases ignore candidates for a whole election timeout.

@@ -52,10 +52,13 @@ package struct RaftNode: ~Copyable {
     /// Counts the messages of leaders, so that the caller can tell how long there has been none.
     package internal(set) var leaderMessages: UInt64 = 0
     var succession: Succession?
+    var contact = LeaderContact()
     /// Whether the leader before asked for this member's last election.
     package internal(set) var campaignedByTransfer = false
     /// What this member tells its leader.
     package var report = MemberReport()
+    /// Leader: a follower has reported that its disk is nearly full.
+    package internal(set) var hasFollowerLowOnDisk = false
 
     var reads: ReadBarriers
     var held = HeldProposals()
@@ -136,6 +139,7 @@ package struct RaftNode: ~Copyable {
         held.tick()
         tickOffered()
         tickSuccession()
+        tickContact()
         switch role {
         case .leader: tickLeader()
         case .follower, .preCandidate, .candidate:
@@ -186,6 +190,8 @@ package struct RaftNode: ~Copyable {
         transferee = .zero
         pendingChange = .zero
         heldByAll = .zero
+        contact = LeaderContact()
+        hasFollowerLowOnDisk = false
         membership.clearBallots()
         reads.startOver()
         readTicks = 0
@@ -203,6 +209,7 @@ package struct RaftNode: ~Copyable {
         // A pre-vote must change neither term nor vote.
         role = .preCandidate
         leader = .zero
+        contact = LeaderContact()
         membership.clearBallots()
     }
 

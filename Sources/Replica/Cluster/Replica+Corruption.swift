@@ -40,6 +40,9 @@ struct CorruptionMonitor {
     var nextNumber: UInt64 = 1
     /// Whether the comparison before serving clients is not done yet.
     var isInitialDue = false
+    /// That comparison has found a difference, and too few voters have answered to tell who is right. It is repeated at `nextInitial`.
+    var isContested = false
+    var nextInitial = Instant(nanoseconds: .min)
     var nextPeriodic = Instant.distantFuture
     var nextCompaction = Instant.distantFuture
     /// All members agree on the compactions up to this revision.
@@ -48,6 +51,8 @@ struct CorruptionMonitor {
     var incomparable: Set<Int64> = []
     /// Hashes of compactions that are still to be compared in this round, newest first.
     var candidates: [KeyValueHash] = []
+
+    mutating func endInitial() { (isInitialDue, isContested) = (false, false) }
 }
 
 extension Replica {
@@ -62,8 +67,9 @@ extension Replica {
         settleComparison(into: &effects)
         guard monitors.corruption.underWay == nil, !isInstalling, !isWithoutDatabase else { return }
         if monitors.corruption.isInitialDue {
+            guard monitors.corruption.nextInitial <= now else { return }
             begin(.initial, into: &effects)
-            if monitors.corruption.underWay == nil { monitors.corruption.isInitialDue = false }
+            if monitors.corruption.underWay == nil { monitors.corruption.endInitial() }
         } else if monitors.corruption.nextPeriodic <= now, let interval = configuration.corruptCheckInterval {
             monitors.corruption.nextPeriodic = now + interval
             if raft.isLeader { begin(.periodic, into: &effects) }
@@ -115,7 +121,7 @@ extension Replica {
     mutating func ownHashed(_ number: UInt64, _ result: JobResult, _ inputs: HashInputs, into effects: inout Effects) {
         guard let comparison = monitors.corruption.underWay, comparison.number == number else { return }
         guard case .hash(let hash) = result else {
-            if comparison.kind == .initial { monitors.corruption.isInitialDue = false }
+            if comparison.kind == .initial { monitors.corruption.endInitial() }
             monitors.corruption.underWay = nil
             return
         }
@@ -138,7 +144,10 @@ extension Replica {
         let awaited = monitors.corruption.underWay?.waitingFor.remove(member)
         precondition(awaited != nil, "each member is asked once in a comparison")
         var report: HashReport?
-        if case .body(let body) = answer { report = try? HashReport(json: body.span) }
+        // Whatever answers at the address of a member that does not follow this leader may have the data of another cluster.
+        let isFollower = raft.memberStatus(of: member).map { $0.match > .zero && $0.silentTicks <= configuration.electionTicks } == true
+        let counts = monitors.corruption.underWay?.kind == .initial || isFollower
+        if counts, case .body(let body) = answer { report = try? HashReport(json: body.span) }
         monitors.corruption.underWay?.answers.append(.init(member: member, report: report))
         if monitors.corruption.underWay?.waitingFor.isEmpty == true { monitors.corruption.underWay?.settleAt = raft.committed }
     }
@@ -176,13 +185,25 @@ extension Replica {
     }
 
     private mutating func concludeInitial(_ own: HashReport, _ answers: [HashComparison.Answer], into effects: inout Effects) {
-        monitors.corruption.isInitialDue = false
+        monitors.corruption.endInitial()
         let mismatches = HashComparison.mismatches(own: own, answers)
         guard !mismatches.isEmpty else { return }
-        effects.fatal =
+        let text =
             "\(configuration.memberID.hex) found data inconsistency with peers: at revision \(own.hashRevision) its hash \(own.hash) differs from "
-            + "that of \(mismatches.map(\.hex).joined(separator: ", ")). If the others agree with each other, remove this member from the "
-            + "cluster and add it anew with an empty data directory. " + Advice.keepData
+            + "that of \(mismatches.map(\.hex).joined(separator: ", ")). "
+        let standing = standing
+        let silent = answers.filter { $0.report?.compactRevision != own.compactRevision }.map(\.member)
+        if standing.voters.isDisjoint(with: mismatches) || standing.hasQuorum(without: mismatches + silent) {
+            effects.errors.append(text + "No majority is against this member, which goes on. Replace the others. " + Advice.keepData)
+        } else if standing.hasQuorum(without: mismatches) {
+            effects.errors.append(text + "It serves no clients until enough voters answer to tell who is right. Start those that are down")
+            (monitors.corruption.isInitialDue, monitors.corruption.isContested) = (true, true)
+            monitors.corruption.nextInitial = now + configuration.patience
+        } else {
+            effects.fatal =
+                text + "If the others agree with each other, remove this member from the cluster and add it anew with an empty data directory. "
+                + Advice.keepData
+        }
     }
 
     /// `member`: zero if it is unknown which member is corrupt.

@@ -48,6 +48,7 @@ struct Leadership {
 extension Replica {
     mutating func leadershipChanged() {
         if let state = output.softState { note(state) }
+        if state.appliedTerm == raft.term, raft.isLeader || raft.lastFencedTerm == raft.term { leaseLeadership.confirmingTerm = raft.term }
         if !raft.isLeader {
             if state.lessor.isPrimary { giveUpLeases() }
         } else if !state.lessor.isPrimary, state.appliedTerm == raft.term {

@@ -29,6 +29,7 @@ struct StatusSources: Equatable {
     var isElecting: Bool
     var isLeaderless: Bool
     var isDiskStalled: Bool
+    var isDiskLow: Bool
     var isLeftBehind: Bool
     var hasCaughtUp: Bool
     var membersOfOtherOrigin: Int
@@ -58,8 +59,8 @@ extension Replica {
     mutating func publishStatus(into effects: inout Effects) {
         let sources = StatusSources(
             leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isElecting: isElecting, isLeaderless: isLeaderless,
-            isDiskStalled: disk.isStalled || disk.isDatabaseStalled, isLeftBehind: isLeftBehind,
-            hasCaughtUp: early.hasCaughtUp, membersOfOtherOrigin: origins.strangers.count, isOutvoted: origins.isOutvoted,
+            isDiskStalled: disk.isStalled || disk.isDatabaseStalled, isDiskLow: raft.report.isDiskLow, isLeftBehind: isLeftBehind,
+            hasCaughtUp: early.hasCaughtUp, membersOfOtherOrigin: origins.strangers.count + accusers.count, isOutvoted: origins.isOutvoted,
             isInitialCheckDue: monitors.corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
             membershipVersion: state.membershipVersion, alarms: state.alarms)
         guard sources != published.sources else { return }
@@ -71,6 +72,7 @@ extension Replica {
         (current.isElecting, current.isLeaderless) = (sources.isElecting, sources.isLeaderless)
         (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
         (current.membersOfOtherOrigin, current.isOutvoted) = (sources.membersOfOtherOrigin, sources.isOutvoted)
+        current.isDiskLow = sources.isDiskLow
         current.clusterVersion = state.membership.version
         current.maxClusterVersion = configuration.maxClusterVersion
         current.storageVersion = state.reportedStorageVersion

@@ -87,6 +87,8 @@ extension Replica {
         }
         if raft.leader == .zero { response.errors.append("etcdserver: no leader") }
         if disk.isStalled || disk.isDatabaseStalled { response.errors.append(CallError.diskStalled.text) }
+        if raft.report.isDiskLow { response.errors.append(Etcdserverpb.StatusResponse.diskNearlyFull) }
+        if isStuckBehindSnapshot { response.errors.append(CallError.notCaughtUp.text) }
         responses.answer(request.ticket, response)
     }
 

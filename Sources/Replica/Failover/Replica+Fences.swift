@@ -37,7 +37,10 @@ struct FenceTracking {
 /// No write is left in doubt: a proposal that a fence has overtaken is proposed again (ARCHITECTURE §5.11).
 extension Replica {
     mutating func applyFence(_ entry: Entry) {
-        if entry.term > state.appliedTerm { (fences.previousTerm, fences.beginsTerm) = (state.appliedTerm, true) }
+        if entry.term > state.appliedTerm {
+            (fences.previousTerm, fences.beginsTerm) = (state.appliedTerm, true)
+            noteEnd(of: state.appliedTerm)
+        }
         (fences.last, fences.isNew) = (entry.index, true)
     }
 
@@ -90,6 +93,7 @@ extension Replica {
     mutating func forgetFences(into effects: inout Effects) {
         proposals.forgetInFlight()
         (fences.last, fences.previousTerm) = (state.applied, .zero)
+        noteEnd(of: .zero)
         outcomes = CallOutcomes(configuration, completeAfter: state.applied)
         refuseTrackedCalls(into: &effects)
         answerInquiries(into: &effects)

@@ -91,7 +91,7 @@ extension Replica {
         if let outcome = outcome(of: call) { return responses.answer(request.ticket, outcome) }
         // It takes a fence, and so an entry of the log.
         if state.auth.isEnabled { try state.requireUser(try user(of: request, batch)) }
-        try checkMayPropose()
+        if let obstacle = obstacleToProposals { throw obstacle }
         guard inquiries.count < Self.inquiriesMax else { throw .grpc(.requestTooManyRequests) }
         let client = ClientStream(loop: batch.loop, ticket: request.ticket)
         inquiries.append(Inquiry(call: call, client: client, deadline: now + configuration.requestTimeout))
@@ -129,7 +129,8 @@ extension Replica {
     }
 
     /// It needs no login, and so tells no more than `/metrics` does.
-    func tellProxy(_ request: Request, _ responses: ResponseBuilder) {
+    func tellProxy(_ request: Request, _ responses: ResponseBuilder) throws(CallError) {
+        if isStuckBehindSnapshot { throw .notCaughtUp }
         var response = Etcdserverpb.StatusResponse()
         response.header = .with { $0.memberID = configuration.memberID.rawValue }
         response.leader = (isElecting ? leadership.last : raft.leader).rawValue

@@ -27,12 +27,14 @@ package enum CallError: Error, Equatable, Sendable {
     case earlyToken
     /// This member has lost its database, and waits for the leader's. Another member can answer.
     case databaseLost
-    /// This member is new, and does not have its cluster's data yet.
+    /// This member has just started or waits for a snapshot, and does not have its cluster's data yet.
     case notCaughtUp
     /// The disk of this member's log does not answer. Nothing was proposed.
     case diskStalled
     /// This member began with other data than its cluster.
     case otherOrigin
+    /// This member's hash differs from a peer's, and no majority has said which is right.
+    case dataContested
     /// This member has a root password, and the cluster has yet to enable authentication.
     case authenticationPending
     /// A `TrackedCall` was not run, and never will be. `after`: the index for the next one.
@@ -89,7 +91,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .malformed, .nameIsNoText: 13
         case .tooLargeToSend, .transactionTooCostly, .answerTooLarge: 8
         case .deadlineExceeded: 4
-        case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .authenticationPending: GRPCError.stopped.code
+        case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .dataContested, .authenticationPending: GRPCError.stopped.code
         case .notRun: TrackedCall.refusalCode
         case .quotaExceeded: 9
         case .invalid: 3
@@ -113,6 +115,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .notCaughtUp: "etcdserver: this member has not caught up with its cluster yet; ask another member"
         case .diskStalled: Etcdserverpb.StatusResponse.diskStalled
         case .otherOrigin: "etcdserver: this member began with other data than the other members; its log says what to do"
+        case .dataContested: "etcdserver: this member's data differs from that of another, and no majority is there to decide; its log says more"
         case .authenticationPending: "etcdserver: this member has a root password and waits until authentication is enabled; try again"
         case .earlyToken: GRPCError.invalidAuthToken.text
         case .notRun(let index): TrackedCall.refusalText(after: index)

@@ -120,7 +120,9 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var isDiskStalled = false
     /// Because of that, the member has long lacked entries that the cluster has. Watches are to be ended, so that they go on at another member.
     package var isLeftBehind = false
-    /// How many members began with other data than this one, and are refused.
+    /// The disk of the log is nearly full.
+    package var isDiskLow = false
+    /// How many members have other data than this one: they began with it and are refused, or they dispute this member's place.
     package var membersOfOtherOrigin = 0
     /// They are so many that this member serves no clients.
     package var isOutvoted = false

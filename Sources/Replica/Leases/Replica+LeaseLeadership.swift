@@ -27,6 +27,11 @@ struct LeaseLeadership {
     /// A round has ended since the calls that wait were last looked at.
     var hasNews = false
 
+    /// The last term whose leader is known to answer only confirmed renewals.
+    var confirmingTerm = Term.zero
+    /// Until then a leader of etcd or of an earlier release may answer renewals, although it was replaced.
+    var formerLeaderRenewsUntil: Instant?
+
     /// The last term in which this member kept the deadlines, and until when it keeps them for its successor.
     var ledTerm = Term.zero
     var keepsDeadlinesUntil = Instant.distantFuture
@@ -75,17 +80,23 @@ extension Replica {
     mutating func takeOverLeases() {
         let previous = fences.previousTerm
         let wasConfirmed = previous != .zero && (previous == raft.lastFencedTerm || previous == leaseLeadership.ledTerm)
-        state.lessor.promote(extension: wasConfirmed ? configuration.tick : extensionAfterUnconfirmedLeader, spreads: !wasConfirmed, now: now)
+        let least = wasConfirmed ? configuration.tick : configuration.electionTimeout
+        // A leader that has handed over knows that it no longer leads.
+        let isOver = raft.isOnlyVoter || raft.campaignedByTransfer && !wasConfirmed
+        let renewsFor = isOver ? .zero : leaseLeadership.formerLeaderRenewsUntil.map { $0 - now } ?? .zero
+        state.lessor.promote(extension: max(least, renewsFor), spreads: !wasConfirmed, now: now)
         leaseLeadership.reset()
         leaseLeadership.ledTerm = raft.term
         guard raft.campaignedByTransfer, previous != .zero, previous == raft.lastFencedTerm, state.lessor.count > 0 else { return }
         leaseLeadership.inheritance = .init(from: leadership.previous, term: previous, givesUpAt: now + configuration.electionTimeout, asksAt: now)
     }
 
-    /// A leader of etcd or of an earlier release that is cut off answers renewals for up to two election timeouts.
-    private var extensionAfterUnconfirmedLeader: Interval {
-        guard !raft.campaignedByTransfer, let heardAt = leaderWatch.heardAt else { return configuration.electionTimeout }
-        return max(configuration.electionTimeout, configuration.electionTimeout.scaled(by: 2) - (now - heardAt))
+    /// This member has learnt that `term` is over; zero if a snapshot hides which terms are. A leader of etcd or of an earlier release that is cut off
+    /// answers renewals for up to two election timeouts. Every member notes that, because the first successor may not last so long.
+    mutating func noteEnd(of term: Term) {
+        // The founding entries have term 1, in which nobody has led.
+        guard term == .zero || term > Term(1) && term != leaseLeadership.confirmingTerm else { return }
+        leaseLeadership.formerLeaderRenewsUntil = now + configuration.electionTimeout.scaled(by: 2)
     }
 
     mutating func giveUpLeases() {

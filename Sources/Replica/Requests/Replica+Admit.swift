@@ -47,7 +47,7 @@ extension Replica {
                     let isAllowed = try watch(request, batch, responses)
                     responses.audit?.end(request.ticket, code: isAllowed ? 0 : GRPCError.permissionDenied.code)
                 case .alarm: try admitAlarm(request, batch)
-                case .status where Self.isFromProxy(status: request, batch): tellProxy(request, responses)
+                case .status where Self.isFromProxy(status: request, batch): try tellProxy(request, responses)
                 case .status: statusCall(request, responses)
                 case .defragment, .hash, .hashKV, .snapshot, .peerHashKV:
                     guard !isInstalling else {

@@ -7,6 +7,10 @@ import Raft
 struct EarlyRequests {
     /// Until then the member's store may be empty, and lack the users too.
     var hasCaughtUp = false
+    /// The last entry that the member found at its start. It may have acknowledged all of them, although its log does not say that they are committed.
+    let logEnd: LogPosition
+    /// Since when the member has waited for a snapshot, or installed one.
+    fileprivate var awaitsSnapshotSince: Instant?
     var waiting = Queue<(request: WaitingRequest, deadline: Instant)>()
     var bytes = 0
     fileprivate var dropped: Set<ClientStream> = []
@@ -14,6 +18,8 @@ struct EarlyRequests {
     static let bytesMax = 64 << 20
     /// What a request takes besides its message.
     static let overheadBytes = 256
+
+    init(logEnd: LogPosition) { self.logEnd = logEnd }
 
     var nextDeadline: Instant? { waiting.first?.deadline }
 
@@ -24,7 +30,7 @@ struct EarlyRequests {
 /// When a member serves no clients, or only some of their requests. It says so at once, so that they can ask another member.
 extension Replica {
     /// Whether `mayServe` has to be asked.
-    var isRestricted: Bool { !early.hasCaughtUp || isWithoutDatabase || origins.isOutvoted }
+    var isRestricted: Bool { !early.hasCaughtUp || isWithoutDatabase || origins.isOutvoted || monitors.corruption.isContested }
 
     /// False: the request waits, and is admitted again.
     mutating func mayServe(_ request: Request, _ batch: RequestBatch) throws(CallError) -> Bool {
@@ -33,10 +39,16 @@ extension Replica {
         case .probeSerializable, .watchClients, .v2Statistics: return true
         default: break
         }
-        if isWithoutDatabase { throw .databaseLost }
-        if origins.isOutvoted { throw .otherOrigin }
-        guard !early.hasCaughtUp, !request.method.isFromPeer else { return true }
-        if let refusal = earlyRefusal { throw refusal }
+        if isWithoutDatabase { throw refusing(request, .databaseLost) }
+        if origins.isOutvoted { throw refusing(request, .otherOrigin) }
+        guard !request.method.isFromPeer else { return true }
+        if monitors.corruption.isContested { throw refusing(request, .dataContested) }
+        guard !early.hasCaughtUp else { return true }
+        if let refusal = earlyRefusal {
+            // The status says that there is no leader, and is what tells an operator which member has the most.
+            if request.method == .status, refusal == .noLeader, hasRunBefore { return true }
+            throw refusing(request, refusal)
+        }
         guard early.bytes < EarlyRequests.bytesMax else { throw .grpc(.requestTooManyRequests) }
         let waiting = WaitingRequest(request, of: batch).alone()
         early.waiting.append((waiting, now + configuration.requestTimeout))
@@ -53,13 +65,27 @@ extension Replica {
         return leadership.knownSince.map { now - $0 >= configuration.patience } == true ? .notCaughtUp : nil
     }
 
-    /// Part of every turn. The cluster knows a member's client URLs once that member has proposed them. With that entry it has all earlier ones.
+    /// Counts a write that is refused as a failed proposal.
+    private mutating func refusing(_ request: Request, _ error: CallError) -> CallError {
+        if request.method.isTrackable, request.tracking != .inquire { counted.failedProposals += 1 }
+        return error
+    }
+
+    /// The cluster knows a member's client URLs once that member has proposed them.
+    private var hasRunBefore: Bool { state.membership[configuration.memberID]?.clientURLs.isEmpty == false }
+
+    /// Whether each entry that the member found at its start is applied, or will never be: terms do not descend in a log.
+    private var hasAllItAcknowledged: Bool { state.applied >= early.logEnd.index || state.appliedTerm > early.logEnd.term }
+
+    /// Part of every turn. A member announces itself at each start, and with that entry it has all that the cluster had then. Without a leader it
+    /// serves what it has, unless it may have acknowledged more than that.
     mutating func admitEarlyRequests(into effects: inout Effects) {
         guard !early.hasCaughtUp else { return }
-        let isKnown = leadership.isAnnounced || state.membership[configuration.memberID]?.clientURLs.isEmpty == false
-        early.hasCaughtUp = isKnown && state.applied >= committedAtStart && !isWithoutDatabase
+        let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore
+        early.hasCaughtUp = isCurrent && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase
         #if PLANTED_BUGS
             if PlantedBug.isActive(.newMemberAnswers) { early.hasCaughtUp = true }
+            if PlantedBug.isActive(.restartedMemberAnswers), hasRunBefore, state.applied >= committedAtStart { early.hasCaughtUp = true }
         #endif
         let refusal = earlyRefusal
         while let (waiting, deadline) = early.waiting.first, early.hasCaughtUp || refusal != nil || deadline <= now {
@@ -67,24 +93,42 @@ extension Replica {
             early.bytes -= waiting.block.count + EarlyRequests.overheadBytes
             guard !early.dropped.contains(waiting.call) else { continue }
             let responses = effects.responses[Int(waiting.loop)]
-            if early.hasCaughtUp {
+            if early.hasCaughtUp || refusal != nil {
                 admit(waiting.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes), into: &effects)
             } else {
-                responses.fail(waiting.request.ticket, waiting.request.method, refusal ?? .notCaughtUp)
+                responses.fail(waiting.request.ticket, waiting.request.method, refusing(waiting.request, .notCaughtUp))
             }
         }
         if early.waiting.isEmpty { early.dropped = [] }
     }
 
-    /// Throws if a proposal would only wait for its timeout.
-    func checkMayPropose() throws(CallError) {
-        if isLeaderless { throw .noLeader }
-        if disk.isStalled, disk.hasWaited(for: configuration.patience, now: now) { throw .diskStalled }
+    /// With every tick.
+    mutating func noteSnapshotWait() {
+        let isWaiting = raft.lacksEntries || isInstalling || snapshots.receiving.hasArrived
+        early.awaitsSnapshotSince = isWaiting ? early.awaitsSnapshotSince ?? now : nil
+    }
+
+    /// The member has a leader, and has long applied nothing because it needs that one's snapshot.
+    var isStuckBehindSnapshot: Bool { early.awaitsSnapshotSince.map { now - $0 >= configuration.patience } ?? false }
+
+    /// Why a proposal would only wait for its timeout, if it would.
+    var obstacleToProposals: CallError? {
+        if isLeaderless { return .noLeader }
+        if isStuckBehindSnapshot { return .notCaughtUp }
+        return disk.isStalled && disk.hasWaited(for: configuration.patience, now: now) ? .diskStalled : nil
+    }
+
+    /// Throws that obstacle, and counts a failed proposal.
+    mutating func checkMayPropose() throws(CallError) {
+        guard let obstacle = obstacleToProposals else { return }
+        counted.failedProposals += 1
+        throw obstacle
     }
 
     /// The same for a read barrier. A member is not ready as soon as its disk stalls, although it may still serve reads.
     func checkMayRead(_ method: RequestMethod) throws(CallError) {
         if isLeaderless { throw .noLeader }
+        if isStuckBehindSnapshot { throw .notCaughtUp }
         if isLeftBehind || method == .probeLinearizable && (disk.isStalled || disk.isDatabaseStalled) { throw .diskStalled }
     }
 }

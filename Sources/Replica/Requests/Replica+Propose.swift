@@ -49,7 +49,10 @@ extension Replica {
     private mutating func propose(
         _ message: RawSpan, field: Int, _ request: Request, from caller: Caller, in block: ByteBlock, loop: UInt8
     ) throws(CallError) {
-        guard !isApplyingLate else { throw .grpc(.requestTooManyRequests) }
+        guard !isApplyingLate else {
+            counted.failedProposals += 1
+            throw .grpc(.requestTooManyRequests)
+        }
         try checkMayPropose()
         var client = client(of: request, loop)
         client.connection = caller.connection

@@ -21,13 +21,15 @@ extension Replica {
         throw .noSpace
     }
 
+    /// An alarm stops the writes of all members. A learner's lack of space is no reason for that.
     mutating func raiseAlarm(_ kind: Int32) {
+        guard !state.isLearner else { return }
         let alarm = Alarms.Alarm(member: configuration.memberID, kind: kind)
         guard !state.alarms.all(kind: kind).contains(alarm), monitors.alarmProposedUntil <= now else { return }
         propose(.activate, alarm)
     }
 
-    private mutating func propose(_ action: Etcdserverpb.AlarmRequest.AlarmAction, _ alarm: Alarms.Alarm) {
+    mutating func propose(_ action: Etcdserverpb.AlarmRequest.AlarmAction, _ alarm: Alarms.Alarm) {
         // A proposal may be lost with its leader, and is then repeated.
         monitors.alarmProposedUntil = now + configuration.requestTimeout
         let request = Etcdserverpb.AlarmRequest.with {
@@ -39,9 +41,11 @@ extension Replica {
     /// An alarm of this member was raised or ended.
     mutating func ownAlarmChanged() {
         // A write that does not fit leaves less room than this. So if one was raised, it was by an operator.
-        monitors.isAlarmByHand = monitors.alarmProposedUntil <= now && state.fits(roomToDisarm)
+        monitors.isAlarmByHand = monitors.alarmProposedUntil <= now && hasRoom
         monitors.alarmProposedUntil = now
     }
+
+    private var hasRoom: Bool { !raft.report.isDiskLow && state.fitsQuota(roomToDisarm) }
 
     /// More than the largest write takes, so that the alarm does not come and go with each one.
     var roomToDisarm: Int64 {
@@ -56,7 +60,7 @@ extension Replica {
         for alarm in state.alarms.all(kind: Alarms.noSpace) {
             let isOver =
                 if alarm.member == configuration.memberID {
-                    !monitors.isAlarmByHand && state.fits(roomToDisarm)
+                    !monitors.isAlarmByHand && hasRoom
                 } else {
                     raft.isLeader && state.membership.removed.contains(alarm.member)
                 }

@@ -146,7 +146,14 @@ extension Replica {
             error.isAboutDatabase = true
             throw error
         }
-        let lastIndex = found.entries.last?.index ?? found.base.index
+        try found.checkCovers(databaseAt: consistentIndex, places)
+    }
+}
+
+extension FoundLog {
+    /// Throws if the database holds the effect of entries that this log lacks.
+    package func checkCovers(databaseAt consistentIndex: LogIndex, _ places: Replica.Places) throws(RecoveryError) {
+        let lastIndex = entries.last?.index ?? base.index
         guard consistentIndex <= lastIndex else {
             throw RecoveryError(
                 "the log in \(places.log) ends at index \(lastIndex), but the database holds the effect of \(consistentIndex): "

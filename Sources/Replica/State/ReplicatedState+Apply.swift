@@ -172,8 +172,9 @@ extension ReplicatedState {
 
     /// Whether a write that adds about `cost` bytes stays within the quota. The file may grow to twice the quota: large values leave gaps that
     /// only small ones can fill.
-    func fits(_ cost: Int64) -> Bool {
-        if isDiskLow { return false }
+    func fits(_ cost: Int64) -> Bool { !isDiskLow && fitsQuota(cost) }
+
+    func fitsQuota(_ cost: Int64) -> Bool {
         let quota = configuration.quotaBytes
         return quota <= 0 || (store.backend.dataBytes + cost < quota && (store.backend.sizeBytes + cost) / 2 < max(quota, Self.smallFileBytes))
     }

@@ -28,6 +28,7 @@ package final class Witness: WorldObserver {
     /// The latest position that an answered operation proves to be committed.
     var acknowledged = 0
     var users = UserHistory()
+    var restarts = RestartCheck()
     /// Nil in a run without clients of the v2 API.
     var v2: V2Witness?
     private struct HashKey: Hashable {
@@ -55,6 +56,7 @@ package final class Witness: WorldObserver {
 
     package func started(_ slot: Int, id: MemberID, at now: Instant) {
         members[slot] = id
+        restarts.started(id)
         logins.forgotten(slot, at: now)
     }
 
@@ -141,6 +143,7 @@ package final class Witness: WorldObserver {
         operations[number].answered = now
         let operation = operations[number]
         guarding { () throws(Violation) in
+            try restarts.answered(outcome.header, at: now)
             do throws(Wrong) {
                 switch outcome {
                 case .unknown: return

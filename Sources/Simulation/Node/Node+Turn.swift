@@ -140,6 +140,9 @@ extension Node {
     // MARK: Effects
 
     private func carryOut() throws(Stop) {
+        // No member of a simulated cluster is a stray, so that logs which contradict each other are a fault, whoever would go on.
+        if let text = effects.errors.first(where: { $0.contains("disputes this member's place") }) { throw .failure(text) }
+        effects.errors.removeAll()
         guard !effects.isEmpty else { return }
         if let status = effects.status { statusChanged(status) }
         effects.status = nil

@@ -87,6 +87,9 @@ extension Workload {
         guard let response = try? Etcdserverpb.WatchResponse(decoding: answer.bytes) else {
             return witness.report(Violation(.watch, "a watch response that cannot be decoded", at: now))
         }
+        if response.created, !response.canceled {
+            do throws(Violation) { try witness.restarts.answered(response.header, at: now) } catch { witness.report(error) }
+        }
         if response.created, streams[place].user != .root {
             witness.judgeWatch(streams[place].watches[0].request, by: streams[place].user, answer.slot, response, at: now)
             if response.canceled, response.compactRevision == 0 {

@@ -9,7 +9,7 @@ import Synchronization
 /// A database in use then ends the process with status 1, and with a line that says what happened. While a file is being checked, what cannot
 /// be read counts as zeros, and `unreadable` says so afterwards. Any other SIGBUS has the effect that it had without this.
 @safe
-struct MappedFile {
+package struct MappedFile {
     private let slot: Int
 
     /// What the handler knows of a map. It takes no lock, so that every value is atomic; the end is the last to be set.
@@ -36,7 +36,7 @@ struct MappedFile {
 
     /// Nil when more files are mapped than there are slots: the kernel's way to end the process remains for this one.
     /// `line`: with which the process ends; nil while the file is checked.
-    init?(_ start: UnsafeMutableRawPointer, byteCount: Int, line: LastLine?) {
+    package init?(_ start: UnsafeMutableRawPointer, byteCount: Int, line: LastLine?) {
         let free = Self.isHandling.withLock { isHandling -> Int? in
             if !isHandling { isHandling = unsafe csystem_on_bus_error(Self.handle, Self.previous) == 0 }
             guard let free = (0..<Self.slotCount).first(where: { unsafe Self.slots[$0].end.load(ordering: .relaxed) == 0 }) else { return nil }
@@ -53,7 +53,7 @@ struct MappedFile {
     }
 
     /// To be called once, before the file is unmapped.
-    func end() {
+    package func end() {
         Self.isHandling.withLock { _ in
             let line = unsafe Self.slots[slot].line.load(ordering: .relaxed)
             unsafe Self.slots[slot].end.store(0, ordering: .releasing)

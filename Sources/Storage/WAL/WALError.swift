@@ -23,6 +23,8 @@ package struct WALError: Error, Hashable, Sendable, CustomStringConvertible {
         case entryGap(expectedAtMost: LogIndex, found: LogIndex)
         /// The commit index of the last state lies beyond the last entry.
         case committedEntriesMissing(commit: LogIndex, last: LogIndex)
+        /// The log ends before this place, up to which it had been synced.
+        case syncedRecordsMissing(sequence: UInt64, offset: Int)
     }
 
     /// Damage that an interrupted write can't have caused.
@@ -66,7 +68,7 @@ package struct WALError: Error, Hashable, Sendable, CustomStringConvertible {
         switch problem {
         case .snapshotNotFound, .snapshotMismatch: return true
         case .noSegments, .segmentMissing, .startMissing, .damaged, .tornInside, .conflictingMetadata, .snapshotOfOthers, .entryGap,
-            .committedEntriesMissing:
+            .committedEntriesMissing, .syncedRecordsMissing:
             return false
         }
     }
@@ -109,6 +111,9 @@ extension WALError.Problem: CustomStringConvertible {
                 + "(perhaps a newer .snap file that was damaged or removed held them). " + Self.advice
         case .committedEntriesMissing(let commit, let last):
             return "entries up to \(commit) are committed, but the log ends at \(last). " + Self.advice
+        case .syncedRecordsMissing(let sequence, let offset):
+            return "the log ends here, but it had been synced up to offset \(offset) of segment \(sequence): acknowledged entries are missing from "
+                + "the log. " + Self.advice + " To go on without those entries as the only member, start once with --force-new-cluster."
         }
     }
 }

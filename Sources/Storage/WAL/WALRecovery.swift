@@ -91,6 +91,9 @@ package struct WALRecovery: ~Copyable {
         }
     }
 
+    /// Where the valid records of the present segment end, as far as it has been read.
+    package var offset: Int { decoder.offset }
+
     /// The result, once the last segment has ended (or its interrupted write was reported).
     package consuming func finish() throws(WALError) -> RecoveredLog {
         precondition(current == segments.count - 1)

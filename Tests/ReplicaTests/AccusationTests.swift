@@ -1,0 +1,99 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+import Raft
+import Replica
+import Testing
+
+@Suite struct AccusationTests {
+    static let charges: [Accusation.Charge] = [.removed(spare: nil), .otherData("it has another directory")]
+
+    private func servingCluster() throws -> TestCluster {
+        let cluster = try TestCluster()
+        _ = try #require(try cluster.call(cluster.elect(), .put, put("a", "1"), Etcdserverpb.PutResponse.self))
+        cluster.advance(.seconds(1))
+        return cluster
+    }
+
+    /// Once a second, as a transport does.
+    private func accuse(_ members: [TestMember], of accusation: Accusation, seconds: Int, in cluster: TestCluster) {
+        for _ in 0..<seconds {
+            for member in members { member.step(.accused(accusation), now: cluster.now) }
+            cluster.advance(.seconds(1))
+        }
+    }
+
+    @Test(arguments: charges)
+    func `the word of one stray ends no member of a majority, also while that has no leader`(charge: Accusation.Charge) throws {
+        let cluster = try servingCluster()
+        let (stray, accused) = (cluster.followers[0], [cluster.elect(), cluster.followers[1]])
+        let accusation = Accusation(by: stray.id, charge, hasQuorum: false)
+        cluster.crash(stray)
+        accuse(accused, of: accusation, seconds: 5, in: cluster)
+        #expect(accused.allSatisfy { $0.isUp && $0.status.membersOfOtherOrigin == 1 })
+        cluster.crash(accused[1])
+        accuse(accused, of: accusation, seconds: 10, in: cluster)
+        try cluster.restart(accused[1])
+        accuse(accused, of: accusation, seconds: 5, in: cluster)
+        let written = try cluster.call(accused[0], .put, put("a", "2"), Etcdserverpb.PutResponse.self)
+        #expect(written != nil && accused.allSatisfy(\.isUp))
+        #expect(cluster.wait { accused[0].status.membersOfOtherOrigin == 0 })
+    }
+
+    @Test(arguments: charges)
+    func `a member ends when its accusers leave it no quorum`(charge: Accusation.Charge) throws {
+        let cluster = try servingCluster()
+        let member = cluster.elect()
+        for other in cluster.followers { member.step(.accused(Accusation(by: other.id, charge, hasQuorum: false)), now: cluster.now) }
+        cluster.settle()
+        #expect(!member.isUp && member.isStopped == (charge == .removed(spare: nil)))
+    }
+
+    @Test(arguments: charges)
+    func `a peer with a quorum is believed only by a member without one`(charge: Accusation.Charge) throws {
+        let cluster = try servingCluster()
+        let (member, accusation) = (cluster.followers[0], Accusation(by: cluster.followers[1].id, charge, hasQuorum: true))
+        accuse([member], of: accusation, seconds: 5, in: cluster)
+        #expect(member.isUp)
+        cluster.cutOff = [member.id]
+        accuse([member], of: accusation, seconds: 6, in: cluster)
+        #expect(!member.isUp)
+    }
+
+    @Test func `a leader of an earlier cluster that wakes up ends no follower`() throws {
+        let cluster = try servingCluster()
+        let (stray, others) = (cluster.followers[0], [cluster.elect(), cluster.followers[1]])
+        cluster.crash(stray)
+        for _ in 0..<15 {
+            for member in others {
+                member.step(.peer([Message(.heartbeat, from: stray.id, to: member.id, term: Term(40), commit: LogIndex(900))]), now: cluster.now)
+            }
+            cluster.advance(.milliseconds(100))
+        }
+        cluster.advance(.seconds(15))
+        let written = try cluster.call(others[0], .put, put("a", "2"), Etcdserverpb.PutResponse.self)
+        #expect(written != nil && others.allSatisfy(\.isUp))
+    }
+
+    @Test func `a follower that has more than the leader does not end that one`() throws {
+        let cluster = try servingCluster()
+        let (leader, stray) = (cluster.elect(), cluster.followers[0])
+        cluster.crash(stray)
+        leader.step(
+            .peer([Message(.appendResponse, from: stray.id, to: leader.id, term: leader.status.term, index: LogIndex(900))]), now: cluster.now)
+        cluster.advance(.seconds(15))
+        #expect(leader.isUp && leader.status.isLeader)
+    }
+
+    @Test func `a follower that has lost acknowledged entries ends while the majority goes on`() throws {
+        let cluster = try servingCluster()
+        let (leader, member) = (cluster.elect(), cluster.followers[0])
+        cluster.lets = { $0.to != member.id }
+        let heartbeat = Message(.heartbeat, from: leader.id, to: member.id, term: leader.status.term, commit: LogIndex(900))
+        for _ in 0..<60 {
+            member.step(.peer([heartbeat]), now: cluster.now)
+            cluster.advance(.milliseconds(100))
+        }
+        #expect(member.fatal?.contains("entries were lost") == true && leader.status.isLeader)
+    }
+}

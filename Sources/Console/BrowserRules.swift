@@ -31,10 +31,10 @@ struct BrowserRules {
     /// A page can have its own host name point to this server, so that the browser takes both for one site (DNS rebinding). It cannot do so with
     /// an IP address, and with TLS it lacks the certificate. Any port is accepted, because containers publish theirs under other numbers.
     func refusal(ofHost host: String, isSecure: Bool) -> PlainAnswer? {
-        let name = AccessRules.withoutPort(host).lowercased()
+        let name = RequestSource.withoutPort(host).lowercased()
         let address = SocketAddress(numericHost: name, port: 0)
         guard name != "localhost", address?.isLoopback != true else { return nil }
-        guard isForLoopback || !isSecure && address == nil && !hostNames.contains(name) else { return nil }
+        guard isForLoopback || !isSecure && address == nil && !SiteRules.names(hostNames, name) else { return nil }
         let advice =
             isForLoopback
             ? "open the address that etcdctl has printed"
@@ -43,17 +43,19 @@ struct BrowserRules {
         return PlainAnswer(status: 421, headers: [("Content-Type", "text/plain; charset=utf-8")], body: Bytes(text))
     }
 
-    /// A browser adds `X-Etcd-Console` for another site only after a preflight request, and none is ever granted. The origin is checked besides.
-    /// `Sec-Fetch-Site` counts first: it is also right behind a reverse proxy that changes the host.
-    func refusal(ofCaller head: borrowing RequestHead, host: String) -> PlainAnswer? {
-        let origin = head.text(of: "origin")
-        let isForeign =
-            head.text(of: "sec-fetch-site").map { $0 != "same-origin" && $0 != "none" } ?? AccessRules.isForeign(origin, to: host, site: nil)
-        if isForeign {
-            let text =
-                "\(AccessRules.name(ofPage: origin)) may not use the console at \(host). A reverse proxy must pass on the Host header that it gets"
-            return Failure.answer(GRPCCode.permissionDenied, text)
-        }
+    /// Another site may link to the console, and load none of its files.
+    func refusal(ofPage head: borrowing RequestHead, mayFollowLink: Bool) -> PlainAnswer? {
+        let source: RequestSource = RequestSource(head)
+        let followsLink: Bool = source.origin == nil && head.text(of: "sec-fetch-mode") == "navigate"
+        guard source.isForeign, !(mayFollowLink && followsLink) else { return nil }
+        let text: String =
+            "\(RequestSource.name(ofPage: source.origin)) may not use the console at \(source.host). "
+            + "A reverse proxy must pass on the Host header that it gets"
+        return Failure.answer(GRPCCode.permissionDenied, text)
+    }
+
+    /// A browser adds `X-Etcd-Console` for another site only after a preflight request, and none is ever granted.
+    func refusal(ofCaller head: borrowing RequestHead) -> PlainAnswer? {
         guard head.text(of: "x-etcd-console")?.isEmpty != false else { return nil }
         return Failure.answer(
             GRPCCode.permissionDenied, "the header X-Etcd-Console is missing: this API is for the console's page; programs use /v3/")

@@ -32,6 +32,9 @@ package final class ConsoleGate: RequestGate {
         rules = BrowserRules(settings)
     }
 
+    /// The request is for the console.
+    package func takes(_ head: borrowing RequestHead) -> Bool { ConsoleRoute.isMeant(by: head.target) && ConsoleRoute(text(head.target)) != nil }
+
     package func admit(_ head: borrowing RequestHead, isSecure: Bool) -> Admission {
         guard ConsoleRoute.isMeant(by: head.target), let route = ConsoleRoute(text(head.target)) else {
             return next?.admit(head, isSecure: isSecure) ?? Admission(answer: ConsolePages.notFound, bodyLimit: Self.shortBody)
@@ -53,7 +56,8 @@ package final class ConsoleGate: RequestGate {
         let (host, method) = (text(head.host), text(head.methodText))
         if let refusal = gateway.refusal(ofHostOf: head, isSecure: isSecure) { return refusal }
         if let refusal = rules.refusal(ofHost: host, isSecure: isSecure) { return refusal }
-        if route.isOfAPI, let refusal = rules.refusal(ofCaller: head, host: host) { return refusal }
+        if let refusal = rules.refusal(ofPage: head, mayFollowLink: !route.isOfAPI) { return refusal }
+        if route.isOfAPI, let refusal = rules.refusal(ofCaller: head) { return refusal }
         if route.isOfAPI, route != .about, route != .session, settings.sessions?.has(head.text(of: "x-etcd-console") ?? "") == false {
             return Failure.answer(GRPCCode.unauthenticated, "this page has no session: open the last address that etcdctl has printed")
         }

@@ -59,7 +59,8 @@ struct DiscoveryServer: Sendable {
             let (group, limits) = (ServerGroup(), try limits())
             group.register(in: metrics.registry, listener: "clients", limits)
             let server = HTTPServer(
-                loop: loop, limits: limits, group: group, grpc: calls, http: requests, delegate: LoggingDelegate(loop, logger))
+                loop: loop, limits: limits, group: group, grpc: calls, http: requests, gate: SiteGate.ofEnvironment(),
+                delegate: LoggingDelegate(loop, logger))
             requests.server = server
             calls.server = server
             let opening = Opening(registry, loop, settings.fixedTokens, logger) { [listeners, logger] in

@@ -3,17 +3,29 @@ import EtcdHTTP
 
 /// Which web pages may send requests, and under which host names. It protects members that a browser can reach and strangers cannot,
 /// such as one on the developer's own machine.
-package struct AccessRules {
-    private let origins: [(name: String, fields: ResponseFields)]
-    private let forAll: ResponseFields?
+struct AccessRules {
+    private var origins: [(name: String, fields: ResponseFields)]
+    private var forAll: ResponseFields?
     private let hosts: [String]
     private let accessV2: PageAccessV2
+    private var sites: SiteRules?
 
     init(_ settings: GatewaySettings) {
         origins = settings.corsOrigins.map { ($0, AccessRules.fields($0)) }
-        forAll = settings.corsOrigins.isEmpty ? AccessRules.fields("*") : nil
+        forAll = settings.corsOrigins.isEmpty && settings.sites?.origins == nil ? AccessRules.fields("*") : nil
         hosts = settings.hostWhitelist.map { $0.lowercased() }
         accessV2 = settings.pageAccessV2
+        sites = settings.sites
+    }
+
+    /// The same rules with this origin, if they name none.
+    func naming(_ origin: String?) -> AccessRules {
+        guard let origin, origins.isEmpty else { return self }
+        var rules: AccessRules = self
+        rules.origins = [(origin, AccessRules.fields(origin))]
+        rules.forAll = nil
+        rules.sites?.origins?.append(origin)
+        return rules
     }
 
     private static func fields(_ origin: String) -> ResponseFields {
@@ -42,21 +54,18 @@ package struct AccessRules {
 
     /// A page can have its own host name point to this member, so that the browser takes both for one site (DNS rebinding,
     /// CVE-2018-1099). Such a request still names the page's host.
-    func refusal(ofHost host: RawSpan) -> PlainAnswer? {
-        guard !hosts.isEmpty else { return nil }
-        let name = AccessRules.withoutPort(text(host)).lowercased()
+    func refusal(ofHostOf head: borrowing RequestHead) -> PlainAnswer? {
+        guard !hosts.isEmpty else { return sites?.refusal(ofHost: RequestSource(head)) }
+        let name = RequestSource.withoutPort(text(head.host)).lowercased()
         guard !hosts.contains(name) else { return nil }
         return PlainAnswer(
             status: 421, headers: [("Content-Type", "text/plain; charset=utf-8"), ("X-Content-Type-Options", "nosniff")],
             body: Bytes("the host name \"\(name)\" is not one of --host-whitelist (\(hosts.joined(separator: ","))): add it there, or use TLS\n"))
     }
 
-    package static func withoutPort(_ host: String) -> String {
-        if host.hasPrefix("["), let end = host.firstIndex(of: "]") { return String(host[host.index(after: host.startIndex)..<end]) }
-        return String(host.prefix { $0 != ":" })
-    }
-
     // MARK: Pages
+
+    func refusal(ofForeignPage head: borrowing RequestHead) -> PlainAnswer? { sites?.refusal(ofPage: RequestSource(head)) }
 
     /// Browsers ask (by OPTIONS) before a page may send JSON to another site, and not before it sends a form or plain text. So a form
     /// on any page could write to a member (CVE-2018-1098). What such a page sends without having asked is refused, unless --cors names
@@ -67,14 +76,14 @@ package struct AccessRules {
         let site = head.text(of: "sec-fetch-site")
         // Programs send neither.
         guard origin != nil || site != nil else { return nil }
-        guard AccessRules.isForeign(origin, to: text(head.host), site: site) else { return nil }
+        guard RequestSource.isForeign(origin, to: text(head.host), site: site) else { return nil }
         guard head.asksForWebSocket || AccessRules.isSentUnasked(head.text(of: "content-type")) else { return nil }
         if let origin, origins.contains(where: { $0.name == origin }) { return nil }
         let deed =
             head.asksForWebSocket
             ? "opened a WebSocket, which any page can do: "
             : "sent this as a form or as plain text, which any page can do: send it as application/json, or "
-        return Failure.answer(7, "\(AccessRules.name(ofPage: origin)) \(deed)name the page's origin in --cors")
+        return Failure.answer(7, "\(RequestSource.name(ofPage: origin)) \(deed)name the page's origin in --cors")
     }
 
     /// For the v2 API, whose every write can be a form: a page writes only if `--cors` names its origin or `*`. The console has paths of its
@@ -83,19 +92,9 @@ package struct AccessRules {
     func refusal(ofWritingPage head: borrowing RequestHead) -> PlainAnswer? {
         guard accessV2 != .readAndWrite, !head.methodText.equals("GET"), !head.methodText.equals("HEAD") else { return nil }
         let origin = head.text(of: "origin")
-        guard origin != nil || AccessRules.isForeign(nil, to: "", site: head.text(of: "sec-fetch-site")) else { return nil }
+        guard origin != nil || RequestSource.isForeign(nil, to: "", site: head.text(of: "sec-fetch-site")) else { return nil }
         if let origin, origins.contains(where: { $0.name == origin }) { return nil }
-        return Failure.answer(7, "\(AccessRules.name(ofPage: origin)) may not write by the v2 API: name the page's origin in --cors")
-    }
-
-    package static func name(ofPage origin: String?) -> String { origin.map { "a web page of \($0)" } ?? "a web page of another site" }
-
-    package static func isForeign(_ origin: String?, to host: String, site: String?) -> Bool {
-        guard let origin else { return site == "cross-site" || site == "same-site" }
-        for scheme in ["http://", "https://"] where origin.hasPrefix(scheme) {
-            return origin.dropFirst(scheme.utf8.count).lowercased() != host.lowercased()
-        }
-        return true
+        return Failure.answer(7, "\(RequestSource.name(ofPage: origin)) may not write by the v2 API: name the page's origin in --cors")
     }
 
     /// The content types of Fetch's "CORS-safelisted request-header". A request without a content type is treated the same.

@@ -13,16 +13,19 @@ package struct GatewaySettings: Sendable {
     /// Of requests under `/v2/`.
     package var bodyLimitV2: BodyLimit?
     package var pageAccessV2: PageAccessV2
+    /// Pages and host names that these do not name reach no path. Nil: only the settings above count, as in etcd.
+    package var sites: SiteRules?
 
     package init(
         isEnabled: Bool = true, corsOrigins: [String] = [], hostWhitelist: [String] = [], bodyLimitV2: BodyLimit? = nil,
-        pageAccessV2: PageAccessV2 = .denied
+        pageAccessV2: PageAccessV2 = .denied, sites: SiteRules? = nil
     ) {
         self.isEnabled = isEnabled
         self.corsOrigins = corsOrigins
         self.hostWhitelist = hostWhitelist
         self.bodyLimitV2 = bodyLimitV2
         self.pageAccessV2 = pageAccessV2
+        self.sites = sites
     }
 }
 
@@ -53,8 +56,12 @@ package final class Gateway: RequestGate {
         bodyLimitV2 = settings.bodyLimitV2
     }
 
-    package func admit(_ head: borrowing RequestHead, isSecure: Bool) -> Admission {
-        if let refusal = refusal(ofHostOf: head, isSecure: isSecure) { return Admission(answer: refusal) }
+    package func admit(_ head: borrowing RequestHead, isSecure: Bool) -> Admission { admit(head, isSecure: isSecure, namedOrigin: nil) }
+
+    /// `namedOrigin` counts as named if the settings name none: a proxy then goes by its members.
+    package func admit(_ head: borrowing RequestHead, isSecure: Bool, namedOrigin: String?) -> Admission {
+        let rules: AccessRules = rules.naming(namedOrigin)
+        if let refusal = refusal(ofHostOf: head, isSecure: isSecure) ?? rules.refusal(ofForeignPage: head) { return Admission(answer: refusal) }
         if Gateway.isV2(head.target) { return admitV2(head) }
         let fields = rules.fields(for: head)
         if head.methodText.equals("OPTIONS") { return Admission(fields: fields, answer: PlainAnswer(status: 200)) }
@@ -79,7 +86,15 @@ package final class Gateway: RequestGate {
 
     /// A request without TLS must name one of the allowed hosts.
     package func refusal(ofHostOf head: borrowing RequestHead, isSecure: Bool) -> PlainAnswer? {
-        isSecure ? nil : rules.refusal(ofHost: head.host)
+        isSecure && head.text(of: "x-etcd-without-tls") == nil ? nil : rules.refusal(ofHostOf: head)
+    }
+
+    /// With this field, a proxy asks over TLS about a request that it has got without. It can only make a member stricter.
+    package static let withoutTLSHeader: String = "X-Etcd-Without-TLS"
+
+    /// For a gate that leaves all else to another server.
+    package func refusal(ofForeignPage head: borrowing RequestHead, namedOrigin: String?) -> PlainAnswer? {
+        rules.naming(namedOrigin).refusal(ofForeignPage: head)
     }
 
     /// The v2 API takes forms, which a browser sends for any page without asking.
@@ -89,7 +104,7 @@ package final class Gateway: RequestGate {
         return Admission(fields: fields, answer: rules.refusal(ofWritingPage: head), bodyLimit: bodyLimitV2)
     }
 
-    private static func isV2(_ target: RawSpan) -> Bool { target.byteCount >= 4 && target._extracting(unchecked: 0, count: 4).equals("/v2/") }
+    package static func isV2(_ target: RawSpan) -> Bool { target.byteCount >= 4 && target._extracting(unchecked: 0, count: 4).equals("/v2/") }
 
     /// The query says `text=1`, or the same in other words.
     private static func wantsText(_ target: RawSpan) -> Bool {

@@ -190,6 +190,9 @@ extension EtcdConfiguration {
         namesAllOrigins = flags.isSet("cors") && flags.list("cors").contains { $0.withoutOuterWhitespace == "*" }
         hostWhitelist = EtcdConfiguration.unlessAll(flags.list("host-whitelist"))
         enableUI = flags.bool("enable-ui")
+        givenOrigins = flags.isSet("cors") ? flags.list("cors").map(\.withoutOuterWhitespace) : []
+        givenHosts = flags.isSet("host-whitelist") ? flags.list("host-whitelist").map(\.withoutOuterWhitespace) : []
+        refusesForeignSites = enableUI || flags.bool("refuse-foreign-sites")
         isUIReadOnly = flags.bool("ui-read-only")
         knownHostNames =
             (listenClientURLs + listenClientHTTPURLs + advertiseClientURLs).filter { !$0.isUnix }.map(\.host)

@@ -160,6 +160,11 @@ package struct EtcdConfiguration: Sendable {
     package var isV2Open = false
     /// Empty: all hosts.
     package var hostWhitelist: [String] = []
+    /// `--cors` and `--host-whitelist` as they were given: empty by default, and with their stars.
+    package var givenOrigins: [String] = []
+    package var givenHosts: [String] = []
+    /// By its own flag, or by `--enable-ui`.
+    package var refusesForeignSites: Bool = false
     package var enableUI = false
     package var isUIReadOnly = false
     /// The hosts of the client URLs, and those that `--host-whitelist` names, also beside `*`.

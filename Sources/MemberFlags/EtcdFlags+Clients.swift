@@ -23,10 +23,15 @@ extension EtcdFlags {
     ]
 
     static let web: [FlagDefinition] = [
-        .init("cors", .strings, "*", "Clients", "Web pages' origins that may send requests and read the answers (* or empty: all; for /v2 say *)."),
+        .init(
+            "cors", .strings, "*", "Clients",
+            "Web pages' origins that may send requests and read the answers (not given: all, except for /v2 and with refuse-foreign-sites)."),
         .init(
             "host-whitelist", .strings, "*", "Clients",
-            "Host names that HTTP requests without TLS may be sent to (* or empty: all, except for the console)."),
+            "Host names that HTTP requests without TLS may be sent to (not given: all, except with refuse-foreign-sites)."),
+        .init(
+            "refuse-foreign-sites", .bool, "false", "Clients",
+            "Refuse web pages and public host names that cors and host-whitelist do not name; enable-ui implies it; ours alone."),
         .init("enable-ui", .bool, "false", "Clients", "Serve the console for browsers at /ui on the client URLs; ours alone."),
         .init("ui-read-only", .bool, "false", "Clients", "Refuse all changes made in the console; the API is not affected; ours alone."),
         .init(

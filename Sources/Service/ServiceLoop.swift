@@ -20,7 +20,8 @@ package final class ServiceLoop {
     package func serve(_ pages: PageService, on listeners: [Listener], registry: MetricsRegistry) throws(StartError) {
         let (group, limits) = (ServerGroup(), HTTPLimits.forScrapers(connections: try Listeners.descriptors().left))
         group.register(in: registry, listener: "metrics", limits)
-        let server = HTTPServer(loop: loop, limits: limits, group: group, http: pages, delegate: LoggingDelegate(loop, logger))
+        let server = HTTPServer(
+            loop: loop, limits: limits, group: group, http: pages, gate: SiteGate.ofEnvironment(), delegate: LoggingDelegate(loop, logger))
         pages.server = server
         pageServers.append(server)
         do throws(SystemError) { for listener in listeners { try server.serve(listener) } } catch { throw StartError("\(error)") }

@@ -173,7 +173,7 @@ def test_no_preflight_request_is_granted(console):
     asking = {"Origin": "http://other.example", "Access-Control-Request-Method": "POST", "Access-Control-Request-Headers": "x-etcd-console"}
     reply = ask(console, "OPTIONS", "/ui/api/v3/kv/put", headers=asking)
     assert reply.status == 403 and "Access-Control-Allow-Origin" not in reply.headers
-    assert ask(console, "OPTIONS", "/v3/kv/put", headers=asking).headers["Access-Control-Allow-Origin"] == "*"
+    assert ask(console, "OPTIONS", "/v3/kv/put", headers=asking).status == 403
 
 
 def test_the_own_page_may_ask_also_behind_a_reverse_proxy(console):
@@ -189,7 +189,7 @@ def test_only_addresses_and_known_host_names_reach_the_console(console):
         same_site = {"Host": host, "Origin": f"http://{host}"}
         for reply in (ask(console, "GET", "/ui/", headers=same_site), post(console, "v3/kv/range", same_site, key=b"a")):
             assert reply.status == 421 and f"--host-whitelist '*,{host.split(':')[0]}'" in reply.body.decode()
-        assert ask(console, "GET", "/version", headers={"Host": host}).status == 200
+        assert ask(console, "GET", "/version", headers={"Host": host}).status == 421
 
 
 @pytest.mark.parametrize("kind", ["member", "grpc"])

@@ -6,6 +6,8 @@ final class HTTP1Session {
     private enum Phase: Equatable {
         /// Waiting for a head or for the rest of one.
         case head
+        /// The gate has not decided yet. The body stays in the input.
+        case admitting
         case body(left: Int)
         case chunked
         /// The request is with its service or the response is being written.
@@ -47,7 +49,7 @@ final class HTTP1Session {
     // MARK: Reading
 
     /// Enough waits already; more is read after the present response.
-    var isFull: Bool { phase == .responding && input.count - inputOffset > server.limits.headerBytesMax }
+    var isFull: Bool { (phase == .responding || phase == .admitting) && input.count - inputOffset > server.limits.headerBytesMax }
 
     /// A service has its request.
     var isServed: Bool { phase == .responding }
@@ -66,7 +68,7 @@ final class HTTP1Session {
             case .head: more = readHead()
             case .body(let left): more = readBody(left)
             case .chunked: more = readChunks()
-            case .responding, .closing: more = false
+            case .admitting, .responding, .closing: more = false
             }
         }
         if inputOffset == input.count {
@@ -139,6 +141,19 @@ final class HTTP1Session {
         if request.upgradesToHTTP2 { return upgrade(stream) }
         stream.head.asksForWebSocket = request.upgradesToWebSocket
         server.admit(stream)
+        guard stream.awaitsGate else { return beginAdmitted(stream) }
+        phase = .admitting
+        return false
+    }
+
+    /// Goes on with a request that has waited for the gate.
+    func admitted(_ stream: ServerStream) {
+        guard phase == .admitting else { return }
+        phaseSince = server.loop.now
+        if beginAdmitted(stream) { process() }
+    }
+
+    private func beginAdmitted(_ stream: ServerStream) -> Bool {
         if request.upgradesToWebSocket, stream.kind == .translatedStreaming { return openWebSocket(stream) }
         if request.body != .length(0), let uploads = server.uploads {
             stream.isBodyStreamed = uploads.takesBody(of: stream.head.text(stream.head.path))
@@ -396,7 +411,7 @@ final class HTTP1Session {
         return switch phase {
         case .head: phaseSince + (isInHead || served == 0 ? limits.headTimeout : limits.idleTimeout)
         case .body, .chunked: isBidirectional ? .distantFuture : phaseSince + limits.bodyTimeout
-        case .responding, .closing: .distantFuture
+        case .admitting, .responding, .closing: .distantFuture
         }
     }
 

@@ -113,7 +113,7 @@ extension HTTP2Session {
     func endInput(_ stream: ServerStream) {
         guard !stream.remoteClosed else { return }
         stream.remoteClosed = true
-        guard !stream.ended else { return }
+        guard !stream.ended, !stream.awaitsGate else { return }
         switch stream.kind {
         case .unary: endUnary(stream)
         case .streaming:
@@ -129,6 +129,18 @@ extension HTTP2Session {
         case .translatedStreaming: stream.translation?.bodyEnded(TranslatedCall(stream, server))
         case .head, .refused, .free: break
         }
+    }
+
+    /// Goes on with a request that has waited for the gate. What has come of its body was held meanwhile.
+    func admitted(_ stream: ServerStream) {
+        let (handle, isComplete): (StreamHandle, Bool) = (stream.handle, stream.remoteClosed)
+        stream.remoteClosed = false
+        if stream.kind == .translatedStreaming {
+            let body: Bytes = Bytes(copying: stream.pending.span)
+            server.release(stream)
+            data(stream, body.span)
+        }
+        if isComplete, let stream = server.stream(handle) { endInput(stream) }
     }
 
     private func endUnary(_ stream: ServerStream) {

@@ -215,6 +215,17 @@ final class Connection: EventHandler, TimerHandler {
         server.due.connections.append(self)
     }
 
+    /// The gate has decided on a request that had to wait for it.
+    func admitted(_ stream: ServerStream) {
+        switch state {
+        case .http1(let session): session.admitted(stream)
+        case .http2(let session): session.admitted(stream)
+        case .webSocket, .sniffing, .closed: break
+        }
+        // Reading may have been paused.
+        if !isClosed { needsFlush() }
+    }
+
     /// Encodes and writes until everything is written, the socket takes no more, or the connection has had its share of the turn: so many
     /// times `HTTPLimits.writeAheadBytes`.
     func flush(roundsMax: Int) {

@@ -8,6 +8,10 @@ extension HTTPServer {
         stream.wasPlain = true
         guard let gate, let connection = stream.connection, connection.traffic != .grpc else { return }
         let admission = gate.admit(stream.head, isSecure: connection.isSecure)
+        if let wait = admission.wait {
+            stream.awaitsGate = true
+            return wait { [weak self, handle = stream.handle] in self?.admitAgain(handle) }
+        }
         stream.fields = admission.fields
         stream.answer = admission.answer
         stream.bodyLimit = admission.bodyLimit
@@ -35,6 +39,14 @@ extension HTTPServer {
         }
         stream.translation = translation
         if let timeout { setDeadline(stream, timeout) }
+    }
+
+    private func admitAgain(_ handle: StreamHandle) {
+        guard let stream = self.stream(handle), !stream.ended, let connection = stream.connection else { return }
+        stream.awaitsGate = false
+        admit(stream)
+        guard !stream.awaitsGate else { return }
+        connection.admitted(stream)
     }
 
     /// The longest body of this request that is kept; streams of messages may be longer.

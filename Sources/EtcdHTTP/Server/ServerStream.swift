@@ -87,6 +87,8 @@ final class ServerStream {
     var wasPlain = false
     /// A plain request whose body its service takes in pieces.
     var isBodyStreamed = false
+    /// The `RequestGate` has not decided yet, so no service may get it.
+    var awaitsGate = false
     /// What the `RequestGate` has said.
     var fields: ResponseFields?
     var answer: PlainAnswer?
@@ -119,7 +121,7 @@ final class ServerStream {
         case .streaming: true
         case .unary, .translatedUnary: isServed
         case .translatedStreaming: isStreaming
-        case .plain: remoteClosed || isBodyStreamed
+        case .plain: remoteClosed && !awaitsGate || isBodyStreamed
         case .free, .head, .refused: false
         }
     }
@@ -162,6 +164,7 @@ final class ServerStream {
     private func recyclePlain() {
         wasPlain = false
         isBodyStreamed = false
+        awaitsGate = false
         fields = nil
         answer = nil
         translation = nil

@@ -11,12 +11,14 @@ enum ProxyFlags {
         ]
 
     static let gateway =
-        members + [
+        members + connecting + [
             listenAddress,
             CommandFlag("trusted-ca-file", nil, .string, "", "authorities that may sign the certificates of members found by --discovery-srv"),
             CommandFlag("retry-delay", nil, .duration, "1m0s", "how long a member that cannot be reached is left out"),
             CommandFlag("enable-ui", nil, .bool, "false", "refused: this mode does not look into connections", isHidden: true),
             CommandFlag("ui-read-only", nil, .bool, "false", "refused: this mode does not look into connections", isHidden: true),
+            CommandFlag("cors", nil, .strings, "", "refused: this mode does not look into connections", isHidden: true),
+            CommandFlag("host-whitelist", nil, .strings, "", "refused: this mode does not look into connections", isHidden: true),
         ]
 
     private static let listenAddress = CommandFlag("listen-addr", nil, .string, "127.0.0.1:23790", "host and port at which to serve clients")
@@ -36,10 +38,11 @@ enum ProxyFlags {
 
     private static let connecting = [
         CommandFlag(
-            "endpoints-auto-sync-interval", nil, .duration, "0s", "how often to ask the cluster for its members; 0: use those that are given"),
-        CommandFlag("cacert", nil, .string, "", "authorities that may sign the members' certificates"),
-        CommandFlag("cert", nil, .string, "", "certificate with which the proxy connects to members"),
-        CommandFlag("key", nil, .string, "", "private key of --cert"),
+            "endpoints-auto-sync-interval", nil, .duration, "0s",
+            "how often to ask the cluster for its members; 0: never; not given: 5s, if members advertise the endpoints"),
+        CommandFlag("cacert", nil, .string, "", "authorities that may sign the members' certificates; also ETCD_PROXY_CACERT"),
+        CommandFlag("cert", nil, .string, "", "certificate with which the proxy connects to members; also ETCD_PROXY_CERT"),
+        CommandFlag("key", nil, .string, "", "private key of --cert; also ETCD_PROXY_KEY"),
         CommandFlag("insecure-skip-tls-verify", nil, .bool, "false", "accept every certificate of a member; for tests"),
     ]
 
@@ -89,13 +92,21 @@ enum ProxyFlags {
             "ui-read-only", nil, .bool, "false", "refuse all changes made in the console; the API is not affected; also ETCD_PROXY_UI_READ_ONLY"),
         CommandFlag(
             "host-whitelist", nil, .strings, "*",
-            "host names for HTTP requests without TLS (*: all, except for the console); also ETCD_PROXY_HOST_WHITELIST"),
+            "host names for HTTP requests without TLS (not given: those that the members allow); also ETCD_PROXY_HOST_WHITELIST"),
+        CommandFlag(
+            "cors", nil, .strings, "*", "origins of web pages that may send requests (not given: those that the members allow); also ETCD_PROXY_CORS"),
+        CommandFlag(
+            "refuse-foreign-sites", nil, .bool, "false",
+            "refuse web pages and public host names that are not named; --enable-ui implies it; also ETCD_PROXY_REFUSE_FOREIGN_SITES"),
     ]
 
-    /// `given`, with the flags of the console that only the environment sets. A Compose file uses the variables, which an earlier build ignores.
-    static func completed(_ given: CommandFlags, _ environment: [(name: String, value: String)]) throws(UsageError) -> CommandFlags {
+    /// `given`, with the flags that only the environment sets. A Compose file uses the variables, which an earlier build ignores. The gateway
+    /// has no use for those about the web, which a file may set for all modes.
+    static func completed(_ given: CommandFlags, _ environment: [(name: String, value: String)], isGateway: Bool = false) throws(UsageError)
+        -> CommandFlags
+    {
         var flags = given
-        for flag in web {
+        for flag in (isGateway ? [] : web) + connecting.filter({ ["cacert", "cert", "key"].contains($0.name) }) {
             let variable = "ETCD_PROXY_" + flag.name.replacing("-", with: "_").uppercased()
             guard let value = environment.first(where: { $0.name == variable })?.value, !value.isEmpty else { continue }
             if let fault = flags.supply(flag.name, value) { throw UsageError("\(variable) is \"\(value)\": \(fault)") }

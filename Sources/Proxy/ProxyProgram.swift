@@ -16,7 +16,7 @@ package enum ProxyProgram {
         Command(
             "etcd-proxy", "One address for all clients of an etcd cluster.",
             text: """
-                The proxy knows the members, and leaves out those that are down or have no leader; --endpoints-auto-sync-interval finds new ones. Clients
+                The proxy follows the cluster's members, and leaves out learners and those that are down or have no leader. Clients
                 sign in as themselves: their names and tokens reach the members.
                 """,
             examples: """
@@ -42,7 +42,10 @@ package enum ProxyProgram {
     static func gateway(named name: String) -> Command {
         Command(name, "Pass on connections without looking into them", flags: ProxyFlags.gateway) { input in
             let settings: TunnelSettings
-            do throws(UsageError) { settings = try TunnelSettings(input.flags) } catch { return ServiceProgram.refuse(error) }
+            do throws(UsageError) { settings = try TunnelSettings(ProxyFlags.completed(input.flags, ProcessEnvironment.all, isGateway: true)) } catch
+            {
+                return ServiceProgram.refuse(error)
+            }
             let logger = Logger()
             return ServiceProgram.run("the proxy", logger: logger) { () throws(StartError) in try TunnelServer.run(settings, logger: logger) }
         }

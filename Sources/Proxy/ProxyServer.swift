@@ -58,20 +58,23 @@ struct ProxyServer {
             connections.countMax = min(connectionsToMembers, connections.countMax)
             let dialer = try settings.members.dialer(for: nil, besides: own)
             func reverse() -> ReverseProxy { ReverseProxy(directory, loop, dialer, settings.times, connections, metrics: metrics) }
-            let pages = ProxyPages(settings, metrics, reverse())
+            let forwarding: ReverseProxy = reverse()
+            let pages = ProxyPages(settings, metrics, forwarding)
             let (group, scraperGroup) = (ServerGroup(), ServerGroup())
             group.register(in: metrics.registry, listener: "clients", limits)
             scraperGroup.register(in: metrics.registry, listener: "metrics", scraperLimits)
             let delegate = LoggingDelegate(loop, logger)
-            let ordinary = ProxyGate(settings.gateway)
-            let gate: any RequestGate = settings.console.map { ConsoleGate($0, gateway: ordinary.gateway, next: ordinary) } ?? ordinary
+            let gate: ProxyGate = ProxyGate(
+                settings.gateway, console: settings.console, members: MemberVerdicts(forwarding, dialer), named: settings.namedSites)
             let console = consoleSettings(channel.configuration, directory, dialer).map { ConsolePages($0, loop: loop, next: pages) }
             let server = HTTPServer(loop: loop, limits: limits, group: group, grpc: relay, http: console ?? pages, gate: gate, delegate: delegate)
             console?.server = server
             relay.server = server
             pages.server = server
             let pagesForScrapers = ProxyPages(settings, metrics, reverse(), isForScrapers: true)
-            let scrapers = HTTPServer(loop: loop, limits: scraperLimits, group: scraperGroup, http: pagesForScrapers, delegate: delegate)
+            let scrapers = HTTPServer(
+                loop: loop, limits: scraperLimits, group: scraperGroup, http: pagesForScrapers,
+                gate: settings.refusesForeignSites ? SiteGate(settings.namedSites) : nil, delegate: delegate)
             pagesForScrapers.server = scrapers
             directory.start()
             relay.start()

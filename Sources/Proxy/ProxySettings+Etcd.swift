@@ -31,6 +31,9 @@ extension ProxySettings {
         gateway = GatewaySettings(
             isEnabled: flags.enableGRPCGateway, corsOrigins: flags.corsOrigins, hostWhitelist: flags.hostWhitelist,
             pageAccessV2: PageAccessV2(namesAllOrigins: flags.namesAllOrigins, isV2Requested: true))
+        name(
+            SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames),
+            refusesOthers: flags.refusesForeignSites)
         if flags.enableUI { enableConsole(isReadOnly: flags.isUIReadOnly, hostNames: flags.knownHostNames) }
         limits.messageBytesMax = flags.maxRequestBytes + 524_288
         times.dial = role.dialTimeout

@@ -25,6 +25,10 @@ struct ProxySettings: Sendable {
     var members: MemberSource
     var relay = RelaySettings()
     var gateway = GatewaySettings()
+    /// What `--cors` and `--host-whitelist` name.
+    var namedSites: SiteRules = SiteRules(cors: [], hostWhitelist: [])
+    /// No other page or host name passes, also at the listeners for metrics.
+    var refusesForeignSites: Bool = false
     /// Nil: there is none.
     var console: ConsoleSettings?
     var times = ReverseProxy.Times()
@@ -66,12 +70,24 @@ struct ProxySettings: Sendable {
             relay.isReadOnly = flags.bool("readonly")
             relay.sharesWork = false
         }
-        let hosts = flags.list("host-whitelist").map(\.withoutOuterWhitespace)
+        func given(_ name: String) -> [String] { flags.isSet(name) ? flags.list(name).map(\.withoutOuterWhitespace) : [] }
+        let (origins, hosts): ([String], [String]) = (given("cors"), given("host-whitelist"))
+        gateway.corsOrigins = origins.contains("*") ? [] : origins
         gateway.hostWhitelist = hosts.contains("*") ? [] : hosts
-        guard flags.bool("enable-ui") else { return }
         let advertised = relay.advertisedAddress
         let advertisedHost = (try? TransportURL(advertised))?.host ?? HostAndPort(advertised[...])?.host ?? url.host
-        enableConsole(isReadOnly: flags.bool("ui-read-only"), hostNames: [url.host, advertisedHost] + hosts.filter { $0 != "*" })
+        let names: [String] = [url.host, advertisedHost] + hosts.filter { $0 != "*" }
+        name(
+            SiteRules(cors: origins, hostWhitelist: hosts, ownNames: names),
+            refusesOthers: flags.bool("enable-ui") || flags.bool("refuse-foreign-sites"))
+        if flags.bool("enable-ui") { enableConsole(isReadOnly: flags.bool("ui-read-only"), hostNames: names) }
+    }
+
+    /// Requires the origins in `gateway`. A list of them holds for every request: the members may be of the official etcd, which takes forms from all.
+    mutating func name(_ sites: SiteRules, refusesOthers: Bool) {
+        (namedSites, refusesForeignSites) = (sites, refusesOthers)
+        gateway.sites = refusesOthers || !gateway.corsOrigins.isEmpty ? sites : nil
+        if !refusesOthers { gateway.sites?.hostNames = nil }
     }
 
     /// Requires the settings of the relay.

@@ -346,8 +346,8 @@ def test_the_gateway_keeps_a_direction_open_when_the_other_has_ended(proxies):
     sent = bytes(range(256)) * (1 << 16)
     sender = threading.Thread(target=lambda: (client.sendall(sent), client.shutdown(socket.SHUT_WR)), daemon=True)
     sender.start()
-    # The proxy may also have passed on the connection that found out whether it is ready.
-    server = next(one for one, _ in iter(listener.accept, None) if one.recv(1, socket.MSG_PEEK))
+    # The gateway's own questions come too, and perhaps the connection that found out whether it is ready.
+    server = next(one for one, _ in iter(listener.accept, None) if one.recv(1, socket.MSG_PEEK) == sent[:1])
     server.settimeout(PATIENCE)
     # Nothing is read yet: the kernel's buffers fill, and the proxy's memory does not.
     until(lambda: proxy.rss_kib(), "memory")

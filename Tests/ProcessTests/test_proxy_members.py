@@ -71,7 +71,7 @@ def test_a_gateway_that_stops_lets_a_member_finish_what_it_has_only_confirmed():
         with Proxy("gateway", [f"127.0.0.1:{listener.getsockname()[1]}"]).start() as proxy:
             client = socket.create_connection((proxy.host, proxy.client_port), timeout=PATIENCE)
             client.sendall(b"request")
-            # The connections by which the test looks whether the gateway is ready come first.
+            # The gateway's own questions come first, and the connections by which the test looks whether it is ready.
             while True:
                 member, _ = listener.accept()
                 member.settimeout(PATIENCE)

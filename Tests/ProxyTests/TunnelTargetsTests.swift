@@ -14,6 +14,16 @@ import Testing
         return counts
     }
 
+    @Test func `an unfit member gets connections only when there is no other, and keeps them as long`() {
+        var targets = TunnelTargets([record("a"), record("b", priority: 1)], seed: 1)
+        #expect(!targets.hasBetter(than: record("a")))
+        for one in targets.records { targets.set(one, isFit: false) }
+        #expect(counts(&targets, 4) == ["a": 4] && !targets.hasBetter(than: record("a")))
+        targets.set(record("b", priority: 1), isFit: true)
+        #expect(counts(&targets, 4) == ["b": 4] && targets.next(after: [record("b", priority: 1)]) == record("a"))
+        #expect(targets.hasBetter(than: record("a")) && targets.hasBetter(than: record("removed")) && !targets.hasBetter(than: record("b")))
+    }
+
     @Test func `members without weights take turns`() {
         var targets = TunnelTargets([record("a"), record("b"), record("c")], seed: 1)
         #expect(counts(&targets, 30) == ["a": 10, "b": 10, "c": 10])

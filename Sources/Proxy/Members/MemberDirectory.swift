@@ -8,12 +8,14 @@ import EtcdWire
 ///
 /// Asks each member twice a second for its status, and has the channel leave out those that do not answer, have no leader, are learners or
 /// have a stalled disk.
-/// They get calls again with their next good answer. Follows DNS records and the cluster's own list of members, if it is told to. Which
+/// They get calls again with their next good answer. Follows DNS records and the cluster's own list of members. Which
 /// member gets the next call is for `Channel`. Loop's thread.
 final class MemberDirectory: TimerHandler {
     enum State: String {
-        /// Not asked yet, or it answers and knows no such question.
+        /// Not asked yet.
         case unknown
+        /// It knows no such question, or wants a login for it.
+        case answers
         case leads = "leads"
         case follows = "follows a leader"
         case learner = "is a learner"
@@ -24,18 +26,31 @@ final class MemberDirectory: TimerHandler {
 
         var takesCalls: Bool {
             switch self {
-            case .unknown, .leads, .follows: true
+            case .unknown, .answers, .leads, .follows: true
             case .learner, .leaderless, .stalled, .away: false
             }
         }
+
+        /// It takes calls, and has shown that.
+        var isFit: Bool { takesCalls && self != .unknown }
     }
 
     private(set) var members: [(endpoint: Endpoint, state: State)] = []
     /// Is called with the endpoints of all members when they have changed.
     var onChange: (([Endpoint]) -> Void)?
+    /// Is called when `members` has changed in any way.
+    var onState: (() -> Void)?
+    /// Grows when a member may have been started anew, or begins to get calls.
+    private(set) var generation: Int = 0
 
     /// Where the members are, as the cluster or DNS says; empty before that is known.
     private var listed: [Endpoint] = []
+    /// What the cluster has said last.
+    private var ofCluster: [Endpoint] = []
+    /// From the flags, or from DNS.
+    private var given: [Endpoint]
+    /// An operator has taken these out of DNS, so the cluster's list does not bring them back.
+    private var withdrawn: [Endpoint] = []
 
     private let channel: Channel
     private let source: MemberSource
@@ -47,6 +62,8 @@ final class MemberDirectory: TimerHandler {
     private var asked: Set<Endpoint> = []
     private var follower: RecordsFollower?
     private var peers: PooledHTTPClient?
+    private var pages: PooledHTTPClient?
+    private var hasWarnedOfLogin: Bool = false
     /// Where the members for each other are, as they said last.
     private var peerURLs: [TransportURL]
     private var refreshAt = Instant(nanoseconds: .min)
@@ -64,6 +81,7 @@ final class MemberDirectory: TimerHandler {
         self.source = source
         self.own = own
         self.logger = logger
+        given = channel.configuration.endpoints
         peerURLs = source.peers?.urls ?? []
         if let dialer = source.peers?.dialer { peers = PooledHTTPClient(channel.loop, dialer: dialer) }
         usable = metrics.registry.gauge("etcd_swift_proxy_members_serving", help: "Members that get calls.")
@@ -72,12 +90,16 @@ final class MemberDirectory: TimerHandler {
         count()
     }
 
-    func start() {
-        channel.onReady = { [weak self] endpoint in if self?.asked.insert(endpoint).inserted == true { self?.ask(endpoint, Clock.now) } }
+    /// `readsRecords`: false if the caller does, and tells them by `use(recorded:)`.
+    func start(readsRecords: Bool = true) {
+        channel.onReady = { [weak self] endpoint in
+            self?.generation += 1
+            if self?.asked.insert(endpoint).inserted == true { self?.ask(endpoint, Clock.now) }
+        }
         timerFired(0, now: Clock.now)
-        guard let records = source.records else { return }
+        guard readsRecords, let records = source.records else { return }
         // Records that cannot be read are no reason to forget the members.
-        follower = RecordsFollower(records, channel.loop) { [weak self] found in self?.use(records.usable(found).map { Endpoint($0) }) }
+        follower = RecordsFollower(records, channel.loop) { [weak self] found in self?.use(recorded: records.usable(found).map { Endpoint($0) }) }
         follower?.look()
     }
 
@@ -109,9 +131,9 @@ final class MemberDirectory: TimerHandler {
     // MARK: How the members are
 
     private func ask(_ endpoint: Endpoint, _ now: Instant) {
-        let question = StatusQuestion { [weak self] state, callIndex in
+        let question = StatusQuestion { [weak self] state, callIndex, isOurs in
             if let callIndex { self?.channel.note(callIndex: callIndex, of: endpoint) }
-            self?.answered(endpoint, state)
+            if state.takesCalls, !isOurs { self?.confirm(state, of: endpoint) } else { self?.answered(endpoint, state) }
         }
         // With authentication on, etcd gives its status only to users. That it has no leader it says to all who want one.
         let call = GRPCClientCall(GRPCMethod.status.path, metadata: ["hasleader": "true"], deadline: now + Self.pulse, question)
@@ -123,6 +145,19 @@ final class MemberDirectory: TimerHandler {
         answered(endpoint, isNew && channel.isConnecting(to: endpoint) ? .unknown : .away)
     }
 
+    /// The official etcd names a leader that it hears and cannot reach, and may hide from strangers that it is a learner. A read shows both.
+    private func confirm(_ state: State, of endpoint: Endpoint) {
+        let question: ReadQuestion = ReadQuestion { [weak self] fault in self?.answered(endpoint, fault ?? state) }
+        let call: GRPCClientCall = GRPCClientCall(
+            GRPCMethod.memberList.path, metadata: ["hasleader": "true"], deadline: Clock.now + Self.pulse + Self.pulse, question)
+        call.send(Self.listRequest)
+        call.closeSend()
+        if !channel.start(call, at: endpoint) { answered(endpoint, .away) }
+    }
+
+    /// Linearizable: a member that is behind would list those that are gone.
+    private static var listRequest: Bytes { Etcdserverpb.MemberListRequest.with { $0.linearizable = true }.encoded() }
+
     private func answered(_ endpoint: Endpoint, _ state: State) {
         asked.remove(endpoint)
         guard let index = members.firstIndex(where: { $0.endpoint == endpoint }), members[index].state != state else { return }
@@ -131,6 +166,9 @@ final class MemberDirectory: TimerHandler {
         channel.leaveOut(endpoint, !state.takesCalls)
         count()
         if state.takesCalls != earlier.takesCalls {
+            if state.takesCalls { generation += 1 }
+            // The membership may be the reason.
+            if source.followsIfAdvertised { refreshAt = min(refreshAt, Clock.now + Self.pulse) }
             let message = state.takesCalls ? "a member gets calls again" : "a member gets no calls while others can take them"
             logger.info(message, ["endpoint": .string(endpoint.text), "reason": .string(state.rawValue)])
         }
@@ -142,19 +180,20 @@ final class MemberDirectory: TimerHandler {
         known.set(Double(members.count))
         usable.set(Double(count))
         emptySince = count > 0 ? nil : emptySince ?? Clock.now
+        onState?()
     }
 
     // MARK: Which members there are
 
     private func refresh(_ now: Instant) {
-        guard source.records == nil, source.refreshInterval > .zero else {
+        guard source.refreshInterval > .zero else {
             refreshAt = .distantFuture
             return
         }
         refreshAt = now + (members.isEmpty ? min(source.refreshInterval, .seconds(1)) : source.refreshInterval)
         isRefreshing = true
         if let peers { return ask(peers) }
-        channel.unary(.memberList, Etcdserverpb.MemberListRequest().encoded(), deadline: now + .seconds(5)) { [weak self] outcome in
+        channel.unary(.memberList, Self.listRequest, deadline: now + .seconds(5)) { [weak self] outcome in
             self?.isRefreshing = false
             self?.use(outcome)
         }
@@ -176,24 +215,71 @@ final class MemberDirectory: TimerHandler {
                 guard response.status == 200, let found = try? MemberAddresses(json: response.body.span) else { return }
                 let urls = found.peerURLs.compactMap { try? TransportURL($0) }
                 if !urls.isEmpty { peerURLs = urls }
-                use(found.clientURLs.map { Endpoint($0) })
+                use(ofCluster: found.clientURLs.map { Endpoint($0) })
             }
         }
     }
 
     private func use(_ outcome: Result<Bytes, GRPCStatus>) {
         switch outcome {
+        case .failure(let status) where status.message == GRPCError.userEmpty.text: askWithoutLogin()
         case .failure(let status): logger.debug("the cluster gives no list of its members", ["error": .string(status.message)])
         case .success(let bytes):
             guard let list = try? Etcdserverpb.MemberListResponse(decoding: bytes) else { return }
-            // A member without a name has not started yet.
-            let urls = list.members.filter { !$0.isLearner && !$0.name.isEmpty }.flatMap(\.clientURLs)
-            use(urls.map { Endpoint($0) })
+            use(ListedMembers(list.members, isTLSDefault: channel.configuration.security.isDefault))
         }
     }
 
+    /// With authentication on, members give their list only to users. That of the v2 API needs none, and does not say who is a learner: the
+    /// members tell that themselves.
+    private func askWithoutLogin() {
+        guard let client = pages ?? (try? PooledHTTPClient(channel.loop, dialer: source.dialer(for: nil, besides: own))) else { return }
+        pages = client
+        let isTLSDefault: Bool = channel.configuration.security.isDefault
+        // The leader's list is the newest.
+        let fit: [Endpoint] = (members.filter { $0.state == .leads } + members.filter { $0.state.isFit && $0.state != .leads }).map(\.endpoint)
+        guard !fit.isEmpty else { return refreshAt = min(refreshAt, Clock.now + Self.pulse) }
+        var request: HTTP1ClientRequest = HTTP1ClientRequest("GET", "/v2/members")
+        request.deadline = .seconds(5)
+        isRefreshing = true
+        client.send(request, to: fit.compactMap { $0.url(isTLSDefault: isTLSDefault) }) { [weak self] outcome in
+            guard let self else { return }
+            isRefreshing = false
+            guard let response = try? outcome.get() else { return }
+            if response.status == 200, let list = try? ListedMembers(v2: response.body.span, isTLSDefault: isTLSDefault) { return use(list) }
+            if !hasWarnedOfLogin { logger.warn("the cluster lists its members only to users and has no v2 API, so new voters get no calls") }
+            hasWarnedOfLogin = true
+        }
+    }
+
+    private func use(_ list: ListedMembers) {
+        if list.isIncomplete { refreshAt = min(refreshAt, Clock.now + .seconds(1)) }
+        guard source.followsIfAdvertised || source.records != nil else { return use(ofCluster: list.voters) }
+        // An endpoint that no member advertises may be a tunnel, or a proxy with a namespace. This proxy must not go around it.
+        let serving: [Endpoint] = members.filter(\.state.takesCalls).map(\.endpoint)
+        guard !ofCluster.isEmpty || !source.followsIfAdvertised || !serving.isEmpty && serving.allSatisfy(list.advertises) else { return }
+        use(ofCluster: list.endpoints(known: members.map(\.endpoint), like: given))
+    }
+
+    private func use(ofCluster found: [Endpoint]) {
+        guard !found.isEmpty else { return }
+        ofCluster = found
+        combine()
+    }
+
+    /// What DNS lists now.
+    func use(recorded found: [Endpoint]) {
+        guard !found.isEmpty else { return }
+        withdrawn = (withdrawn + given).filter { !found.contains($0) }.suffix(Self.withdrawnMax)
+        given = found
+        combine()
+    }
+
+    private static let withdrawnMax: Int = 64
+
     /// Members may advertise the address of the proxy.
-    private func use(_ found: [Endpoint]) {
+    private func combine() {
+        let found: [Endpoint] = (source.records == nil ? [] : given) + ofCluster.filter { one in !withdrawn.contains { isSame($0, one) } }
         var endpoints: [Endpoint] = []
         for endpoint in found where !own.contain(endpoint) {
             // A member may be known by another spelling of its address. Its connections are kept.
@@ -213,7 +299,7 @@ final class MemberDirectory: TimerHandler {
     /// What members advertise may be out of the proxy's reach. Those that were known before stay until one of the listed ones takes calls.
     private func adoptListed() {
         guard !listed.isEmpty else { return }
-        let isReached = members.contains { listed.contains($0.endpoint) && [.leads, .follows].contains($0.state) }
+        let isReached = members.contains { listed.contains($0.endpoint) && $0.state.isFit }
         let earlier = isReached ? [] : members.map(\.endpoint).filter { !listed.contains($0) }
         let endpoints = listed + earlier
         guard Set(endpoints) != Set(members.map(\.endpoint)) else { return }
@@ -237,32 +323,5 @@ final class MemberDirectory: TimerHandler {
         logger.warn(
             "no member answers at the addresses that the cluster gives; trying the given ones too", ["endpoints": .strings(missing.map(\.text))])
         replace(members.map(\.endpoint) + missing)
-    }
-}
-
-/// One question to one member about its status.
-private final class StatusQuestion: GRPCClientCallHandler {
-    /// With the index for tracked calls, if the member has answered.
-    private let done: (MemberDirectory.State, UInt64?) -> Void
-    private var response: Bytes?
-
-    init(_ done: @escaping (MemberDirectory.State, UInt64?) -> Void) { self.done = done }
-
-    func received(_ message: Bytes, on call: GRPCClientCall) { response = message }
-
-    func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
-        guard status.isOK, let response, let answer = try? Etcdserverpb.StatusResponse(decoding: response) else {
-            if status.message == GRPCError.noLeader.text { return done(.leaderless, nil) }
-            let isAway = [GRPCCode.unavailable, GRPCCode.deadlineExceeded, GRPCCode.cancelled].contains(status.code)
-            return isAway ? done(.away, nil) : done(.unknown, 0)
-        }
-        done(Self.state(answer), TrackedCall.index(inStatusResponse: response.span))
-    }
-
-    private static func state(_ answer: Etcdserverpb.StatusResponse) -> MemberDirectory.State {
-        if answer.isLearner { return .learner }
-        if answer.leader == 0 { return .leaderless }
-        if answer.errors.contains(Etcdserverpb.StatusResponse.diskStalled) { return .stalled }
-        return answer.leader == answer.header?.memberID ? .leads : .follows
     }
 }

@@ -14,6 +14,8 @@ struct MemberSource: Sendable {
     var peers: Peers?
     /// How often the cluster is asked for its members; zero: never.
     var refreshInterval = Interval.zero
+    /// Nobody has asked for that. So the cluster's list counts only if the endpoints are addresses that members advertise.
+    var followsIfAdvertised: Bool = false
 
     struct Peers: Sendable {
         var urls: [TransportURL]
@@ -48,7 +50,8 @@ struct MemberSource: Sendable {
             records = Records(domain: domain, suffix: flags.text("discovery-srv-name"), allowsPlain: flags.bool("insecure-discovery"))
         }
         guard records != nil || !client.endpoints.isEmpty else { throw UsageError("--endpoints is empty: name at least one member") }
-        refreshInterval = flags.duration("endpoints-auto-sync-interval")
+        followsIfAdvertised = !flags.isSet("endpoints-auto-sync-interval")
+        refreshInterval = followsIfAdvertised ? .seconds(5) : flags.duration("endpoints-auto-sync-interval")
     }
 }
 
@@ -57,15 +60,21 @@ extension MemberSource {
     /// them.
     func connectable(besides own: OwnAddresses, logger: Logger) throws(StartError) -> ClientConfiguration {
         try checkCertificate()
-        var configuration = client
+        var endpoints: [Endpoint] = client.endpoints
         if let records {
             let found = try records.find()
             logger.info("discovered cluster from SRV", ["srv-server": .string(records.domain), "endpoints": .strings(found)])
-            configuration.endpoints = found.map { Endpoint($0) }
+            endpoints = found.map { Endpoint($0) }
         }
-        try own.check(configuration.endpoints)
-        if configuration.endpoints.first?.isTLS == true { configuration.security.isDefault = true }
-        configuration.dialer = try dialer(for: "h2", besides: own)
+        try own.check(endpoints)
+        return configuration(endpoints, try dialer(for: "h2", besides: own))
+    }
+
+    func configuration(_ endpoints: [Endpoint], _ dialer: Dialer) -> ClientConfiguration {
+        var configuration: ClientConfiguration = client
+        configuration.endpoints = endpoints
+        if endpoints.first?.isTLS == true { configuration.security.isDefault = true }
+        configuration.dialer = dialer
         configuration.redialPauseMax = .milliseconds(500)
         configuration.queueBound = CallQueueBound()
         return configuration

@@ -15,7 +15,8 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     private let method: String
     private var request: HTTP1ClientRequest
     private let began: Instant
-    private let isOfConsole: Bool
+    /// The member says which pages may read the answer. Outside the v2 API the gate has, and a browser refuses the fields if they come twice.
+    private let passesAccessFields: Bool
 
     private var members: [Endpoint] = []
     private var endpoint: Endpoint?
@@ -38,7 +39,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         self.client = client
         method = request.method
         began = proxy.context.loop.now
-        isOfConsole = request.isOfConsole
+        passesAccessFields = !request.isOfConsole && request.path.hasPrefix("/v2/")
         var fields = ForwardedFields.request(request.headers, client: client).filter { $0.name != HTTPRequest.consoleHeader }
         if proxy.connections.showsName, request.path.hasPrefix("/v2/") { fields = ForwardedFields.named(fields) }
         // The server leaves the body out of its answer to HEAD, and says how long it is.
@@ -105,7 +106,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     }
 
     private func headers(of response: HTTP1ClientResponse) -> [(String, String)] {
-        ForwardedFields.response(isOfConsole ? response.headers.filter { !$0.name.hasPrefix("access-control-") } : response.headers)
+        ForwardedFields.response(response.headers.filter { passesAccessFields || !$0.name.hasPrefix("access-control-") })
     }
 
     func responseBody(_ connection: HTTP1ClientConnection, _ bytes: RawSpan) {

@@ -90,12 +90,5 @@ final class ReverseProxy {
         idle[endpoint, default: []].append(connection)
     }
 
-    func url(_ endpoint: Endpoint) -> TransportURL? {
-        let isSecure = endpoint.isTLS || endpoint.isIndifferentToTLS && connections.isTLSDefault
-        switch endpoint.place {
-        case .tcp(let host, let port): return try? TransportURL("\(isSecure ? "https" : "http")://\(HostAndPort(host, port).urlText)")
-        case .unix(let path): return try? TransportURL("\(isSecure ? "unixs" : "unix")://\(path)")
-        case .malformed: return nil
-        }
-    }
+    func url(_ endpoint: Endpoint) -> TransportURL? { endpoint.url(isTLSDefault: connections.isTLSDefault) }
 }

@@ -11,6 +11,9 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     private var client: TunnelEnd!
     /// Nil until a member has taken the connection.
     private var member: TunnelEnd?
+    private var target: ServiceRecord?
+    /// Since when another member would serve the client better.
+    private var misplacedSince: Instant?
     /// In the order of their start.
     private var attempts: [(target: ServiceRecord, connector: Connector)] = []
     private var tried: [ServiceRecord] = []
@@ -47,6 +50,12 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
         return [client, member].contains { now - ($0?.blockedSince ?? now) >= limits.writeStallTimeout }
     }
 
+    /// Its member has been unfit for a while, and another fit. Is asked regularly.
+    func shouldMove(_ now: Instant) -> Bool {
+        misplacedSince = target.map(server.targets.hasBetter) == true ? misplacedSince ?? now : nil
+        return misplacedSince.map { now - $0 >= TunnelServer.unfitTime } ?? false
+    }
+
     // MARK: Finding a member
 
     func tryNext() {
@@ -81,6 +90,7 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
         for attempt in attempts {
             let reason = attempt.connector.isLookingUp ? "lookup: timed out" : "connect: timed out"
             server.note(attempt.target, isReachable: attempt.connector === connector, reason)
+            target = attempt.target
             if attempt.connector === connector { break }
         }
         stopConnecting()

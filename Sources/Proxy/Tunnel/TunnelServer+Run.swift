@@ -18,13 +18,18 @@ extension TunnelServer {
             MemoryLimit.adopt(logger)
             // The kernel's buffers of both sockets may be full.
             let tunnelsMax = MemoryLimit.ofProcess.bound(descriptors.take(part: 2), part: 512 << 10, atLeast: 64)
+            let members: TunnelMembers = try TunnelMembers(settings.members, loop, own, logger: logger)
             let server = TunnelServer(
-                loop, listeners, settings.targets, own, retryDelay: settings.retryDelay, tunnelsMax: tunnelsMax, logger: logger)
+                loop, listeners, settings.targets, members, own, retryDelay: settings.retryDelay, tunnelsMax: tunnelsMax, logger: logger)
             let discovery = try settings.records.map { records in
                 try TunnelDiscovery(records, authoritiesFile: settings.authoritiesFile, loop, logger: logger) { server.use($0) }
             }
             if let discovery { try server.waitForMembers(discovery) }
             try own.check(server.targets.records.map { Endpoint("\($0)") })
+            if discovery == nil { members.use(settings.targets) }
+            // The first clients should not reach a learner either.
+            let limit: Instant = Clock.now + .milliseconds(500)
+            while !members.isSettled, Clock.now < limit { loop.turn(until: limit) }
             try server.start()
             logger.info("ready to proxy client requests", ["endpoints": .strings(server.targets.records.map(\.description))])
             try service.run { _ in server.beginDrain() }

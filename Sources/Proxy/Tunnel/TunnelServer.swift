@@ -6,19 +6,22 @@ import EtcdPlatform
 
 /// The gateway: accepts connections, and passes each on to a member without looking into it.
 ///
-/// Decides which connections there may be, by the rules of `Occupant`, and when a member that could not be reached is tried again. Leaves the choice
-/// among members to `TunnelTargets`, and the bytes to `Tunnel`. Loop's thread.
+/// Decides which connections there may be, by the rules of `Occupant`, and when a member that could not be reached is tried again. Leaves the state
+/// of the members to `TunnelMembers`, the choice among them to `TunnelTargets`, and the bytes to `Tunnel`. Loop's thread.
 @safe
 final class TunnelServer: EventHandler, TimerHandler {
     /// How long a client waits while no member can be reached.
     static let patience = Interval.seconds(3)
     static let connectTimeout = Interval.seconds(1)
+    /// How long connections stay at an unfit member. Ending them fails their calls, which one late answer must not cause.
+    static let unfitTime: Interval = .seconds(2)
     private static let drainTime = Interval.seconds(5)
     private static let drainSilence = Interval.seconds(2)
 
     let loop: EventLoop
     let own: OwnAddresses
     var targets: TunnelTargets
+    let members: TunnelMembers
     /// Every tunnel reads into it; what the other side does not take at once is copied.
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 128 << 10, alignment: 16)
 
@@ -33,24 +36,28 @@ final class TunnelServer: EventHandler, TimerHandler {
     let hosts = ConnectionHosts()
     private var tunnels: [ObjectIdentifier: Tunnel] = [:]
     private var probes: [ServiceRecord: Connector] = [:]
+    private var silent: Set<ServiceRecord> = []
+    private var hasReachedMember: Bool = false
     /// Nil while the gateway takes connections.
     private var drainsUntil: Instant?
 
     private enum Timer: UInt64 { case probe, accept, drain }
 
     init(
-        _ loop: EventLoop, _ listeners: [Listener], _ targets: [ServiceRecord], _ own: OwnAddresses, retryDelay: Interval, tunnelsMax: Int,
-        logger: Logger
+        _ loop: EventLoop, _ listeners: [Listener], _ targets: [ServiceRecord], _ members: TunnelMembers, _ own: OwnAddresses, retryDelay: Interval,
+        tunnelsMax: Int, logger: Logger
     ) {
         self.loop = loop
         self.listeners = listeners
         self.targets = TunnelTargets(targets, seed: Entropy.number())
+        self.members = members
         self.own = own
         self.retryDelay = retryDelay
         self.tunnelsMax = tunnelsMax
         self.logger = logger
         turnedAway = TurnedAwayLog(logger, endpoint: "client")
         resolver = Resolver(loop)
+        members.onChange = { [unowned self] in use(states: $0) }
     }
 
     deinit { unsafe buffer.deallocate() }
@@ -129,7 +136,12 @@ final class TunnelServer: EventHandler, TimerHandler {
     }
 
     func note(_ target: ServiceRecord, isReachable: Bool, _ reason: String) {
-        guard targets.set(target, isReachable: isReachable) else { return }
+        let isNews: Bool = targets.set(target, isReachable: isReachable)
+        if isReachable, isNews || !hasReachedMember {
+            hasReachedMember = true
+            members.noteArrival()
+        }
+        guard isNews else { return }
         // As etcd's gateway words it.
         if isReachable { return logger.info("activated", ["address": .string(target.description)]) }
         logger.warn(
@@ -138,21 +150,32 @@ final class TunnelServer: EventHandler, TimerHandler {
     }
 
     func use(_ records: [ServiceRecord]) {
-        guard !records.isEmpty, Set(records) != Set(targets.records) else { return }
+        guard !records.isEmpty else { return }
+        members.use(records)
+        guard !members.isInformed, Set(records) != Set(targets.records) else { return }
         logger.info(
             "the members have changed",
             ["from": .strings(targets.records.map(\.description)), "to": .strings(records.map(\.description))])
         targets.replace(with: records)
     }
 
+    private func use(states: [(record: ServiceRecord, state: MemberDirectory.State)]) {
+        targets.replace(with: states.map(\.record))
+        for (record, state) in states { targets.set(record, isFit: state.isFit) }
+        // No client tries these, so a probe finds out whether they still take connections.
+        let away: Set<ServiceRecord> = Set(states.filter { $0.state == .away }.map(\.record))
+        probe(Array(away.subtracting(silent)))
+        silent = away
+    }
+
     /// A member that is back gets connections within a second, and sooner with a shorter `--retry-delay`.
     private var pauseBetweenProbes: Interval { retryDelay > .zero ? min(retryDelay, .seconds(1)) : .seconds(1) }
 
-    private func probe() {
-        for target in targets.unreachable where probes[target] == nil {
-            let probe = TunnelProbe { [unowned self] isReachable in
+    private func probe(_ records: [ServiceRecord]) {
+        for target in records where probes[target] == nil {
+            let probe = TunnelProbe { [unowned self] failure in
                 probes[target] = nil
-                if isReachable { note(target, isReachable: true, "") }
+                note(target, isReachable: failure == nil, failure ?? "")
             }
             let connector = connector(to: target)
             probes[target] = connector
@@ -160,12 +183,21 @@ final class TunnelServer: EventHandler, TimerHandler {
         }
     }
 
+    /// The gateway cannot move a connection, but its client connects again.
+    private func moveClients(_ now: Instant) {
+        let moving: [Tunnel] = tunnels.values.filter { $0.shouldMove(now) }
+        guard !moving.isEmpty else { return }
+        logger.info("closing connections to members that get no calls", ["connections": .int(Int64(moving.count))])
+        for tunnel in moving { tunnel.end(isBroken: true) }
+    }
+
     // MARK: Time
 
     func timerFired(_ tag: UInt64, now: Instant) {
         switch Timer(rawValue: tag) {
         case .probe?:
-            probe()
+            probe(targets.unreachable)
+            moveClients(now)
             for tunnel in Array(tunnels.values) where tunnel.isOverdue(limits) { tunnel.end(isBroken: false) }
             _ = loop.schedule(now + pauseBetweenProbes, self, tag: tag)
         case .accept?:
@@ -196,10 +228,10 @@ final class TunnelServer: EventHandler, TimerHandler {
 
 /// Finds out whether a member takes connections again.
 private final class TunnelProbe: ConnectorDelegate {
-    private let done: (_ isReachable: Bool) -> Void
+    private let done: (_ failure: String?) -> Void
 
-    init(_ done: @escaping (Bool) -> Void) { self.done = done }
+    init(_ done: @escaping (String?) -> Void) { self.done = done }
 
-    func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) { done(true) }
-    func connector(_ connector: Connector, failed failure: Connector.Failure) { done(false) }
+    func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) { done(nil) }
+    func connector(_ connector: Connector, failed failure: Connector.Failure) { done(failure.description) }
 }

@@ -11,6 +11,8 @@ struct TunnelSettings: Sendable {
     var records: MemberSource.Records?
     /// Authorities that may sign the certificates of members found through DNS; nil: those that the system trusts.
     var authoritiesFile: String?
+    /// How the gateway asks the members how they are. Clients' connections do not depend on it.
+    var members: MemberSource
     /// The longest pause before a member that could not be reached is tried again.
     var retryDelay: Interval
 
@@ -19,6 +21,11 @@ struct TunnelSettings: Sendable {
         if let flag = ["enable-ui", "ui-read-only"].first(where: { flags.bool($0) }) {
             throw UsageError(
                 "--\(flag): the gateway passes on connections without looking into them, and has no console of its own. Give the flag to the members, "
+                    + "or use etcd-proxy grpc")
+        }
+        if let flag = ["cors", "host-whitelist"].first(where: flags.isSet) {
+            throw UsageError(
+                "--\(flag): the gateway passes on connections without looking into them, so the members decide. Give the flag to them, "
                     + "or use etcd-proxy grpc")
         }
         let address = flags.text("listen-addr")
@@ -39,6 +46,16 @@ struct TunnelSettings: Sendable {
         }
         guard records != nil || !targets.isEmpty else { throw UsageError("no endpoints found: name the members in --endpoints") }
         authoritiesFile = flags.text("trusted-ca-file").isEmpty ? nil : flags.text("trusted-ca-file")
+        members = try MemberSource(flags)
+        authoritiesFile = authoritiesFile ?? members.client.security.authoritiesFile
+        let isVerified: Bool = records?.allowsPlain == false
+        if isVerified {
+            members.client.security.isDefault = true
+            members.client.security.authoritiesFile = members.client.security.authoritiesFile ?? authoritiesFile
+        } else if members.client.security.authoritiesFile == nil {
+            // The questions hold no secret, and each client verifies the member that it reaches.
+            members.client.security.trustsAnyServer = true
+        }
         retryDelay = flags.duration("retry-delay")
     }
 }

@@ -3,12 +3,14 @@ import EtcdPlatform
 
 /// The members that a gateway passes connections on to, and which of them gets the next one.
 ///
-/// Among those that can be reached, the lowest priority number comes first, and within it the weights decide (RFC 2782). Members without
+/// Among those that can be reached and are fit, the lowest priority number comes first, and within it the weights decide (RFC 2782). Members without
 /// weights take turns. Does no I/O.
 struct TunnelTargets {
     private struct Target {
         let record: ServiceRecord
         var isReachable = true
+        /// Nil as long as the members cannot be asked.
+        var isFit: Bool?
     }
 
     private var targets: [Target]
@@ -30,16 +32,27 @@ struct TunnelTargets {
         return true
     }
 
+    mutating func set(_ record: ServiceRecord, isFit: Bool) {
+        for index in targets.indices where targets[index].record == record { targets[index].isFit = isFit }
+    }
+
+    /// Whether a connection to this member should end: it is unfit or no longer listed, and another is known to be fit.
+    func hasBetter(than record: ServiceRecord) -> Bool {
+        let fit: [Target] = targets.filter { $0.isFit == true }
+        return fit.contains(where: \.isReachable) && !fit.contains { $0.record.target == record.target && $0.record.port == record.port }
+    }
+
     /// Replaces the members; what is known of those that stay is kept.
     mutating func replace(with records: [ServiceRecord]) {
         targets = records.map { record in targets.first { $0.record == record } ?? Target(record: record) }
     }
 
-    /// The member for a connection that `tried` could not take. Those that were unreachable come last: they may be back.
+    /// The member for a connection that `tried` could not take. Those that were unfit or unreachable come last: they may be back.
     mutating func next(after tried: [ServiceRecord]) -> ServiceRecord? {
         let left = targets.filter { !tried.contains($0.record) }
         let reachable = left.filter(\.isReachable)
-        return choose((reachable.isEmpty ? left : reachable).map(\.record))
+        let fit: [Target] = reachable.filter { $0.isFit != false }
+        return choose(([fit, reachable].first { !$0.isEmpty } ?? left).map(\.record))
     }
 
     private mutating func choose(_ records: [ServiceRecord]) -> ServiceRecord? {

@@ -9,7 +9,7 @@ THROUGH = os.environ.get("THROUGH")
 
 # What a proxy cannot answer as a member: the test, the modes and the reason.
 PROXY_S_OWN = {
-    "test_listed_origins_and_hosts": (("grpc", "http"), "etcd's proxy has no flags for this either"),
+    "test_listed_origins_and_hosts": (("grpc", "http"), "refuses the requests of other pages, whose answers a member only keeps from them"),
     "test_transport.py::test_metrics": (("http",), "shows the proxy's own metrics, as etcd's proxy for the v2 API did"),
 }
 

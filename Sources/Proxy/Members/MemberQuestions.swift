@@ -1,0 +1,46 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdWire
+
+/// One question to one member about its status.
+final class StatusQuestion: GRPCClientCallHandler {
+    /// With the index for tracked calls, if the member has answered, and whether it has given the short answer that ours have for proxies.
+    private let done: (MemberDirectory.State, UInt64?, _ isOurs: Bool) -> Void
+    private var response: Bytes?
+
+    init(_ done: @escaping (MemberDirectory.State, UInt64?, Bool) -> Void) { self.done = done }
+
+    func received(_ message: Bytes, on call: GRPCClientCall) { response = message }
+
+    func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
+        guard status.isOK, let response, let answer = try? Etcdserverpb.StatusResponse(decoding: response) else {
+            if status.message == GRPCError.noLeader.text { return done(.leaderless, nil, false) }
+            let isAway = [GRPCCode.unavailable, GRPCCode.deadlineExceeded, GRPCCode.cancelled].contains(status.code)
+            return isAway ? done(.away, nil, false) : done(.answers, 0, false)
+        }
+        done(Self.state(answer), TrackedCall.index(inStatusResponse: response.span), answer.version.isEmpty)
+    }
+
+    private static func state(_ answer: Etcdserverpb.StatusResponse) -> MemberDirectory.State {
+        if answer.isLearner { return .learner }
+        if answer.leader == 0 { return .leaderless }
+        if answer.errors.contains(Etcdserverpb.StatusResponse.diskStalled) { return .stalled }
+        return answer.leader == answer.header?.memberID ? .leads : .follows
+    }
+}
+
+/// A linearizable read at one member.
+final class ReadQuestion: GRPCClientCallHandler {
+    /// With the member's state if the read shows that it is unfit.
+    private let done: (MemberDirectory.State?) -> Void
+
+    init(_ done: @escaping (MemberDirectory.State?) -> Void) { self.done = done }
+
+    func received(_ message: Bytes, on call: GRPCClientCall) {}
+
+    func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
+        guard status.message != GRPCError.notSupportedForLearner.text else { return done(.learner) }
+        done([GRPCCode.unavailable, GRPCCode.deadlineExceeded].contains(status.code) ? .leaderless : nil)
+    }
+}

@@ -1,0 +1,117 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import Gateway
+
+/// What the members say to a web page or a host name. The proxy turns JSON into gRPC calls, in which they see neither.
+///
+/// Asks as a browser does, by a preflight request, which the official etcd answers too. One member that refuses is enough. Loop's thread.
+final class MemberVerdicts {
+    enum Verdict {
+        /// `namesOrigin`: all have the page's origin in `--cors`, and not just a star.
+        case allowed(namesOrigin: Bool)
+        case refused(PlainAnswer)
+        /// None has answered, or their ports serve only gRPC.
+        case unknown
+    }
+
+    struct Question: Hashable {
+        var host: String
+        var origin: String?
+        var site: String?
+        var isSecure: Bool
+    }
+
+    private let reverse: ReverseProxy
+    private let client: PooledHTTPClient
+    private var known: [Question: (verdict: Verdict, until: Instant, generation: Int)] = [:]
+    private var waiting: [Question: [() -> Void]] = [:]
+
+    /// Clients choose the questions.
+    private static let knownMax: Int = 256
+    private static let waitingMax: Int = 32
+    private static let patience: Interval = .seconds(2)
+
+    init(_ reverse: ReverseProxy, _ dialer: Dialer) {
+        self.reverse = reverse
+        client = PooledHTTPClient(reverse.context.loop, dialer: dialer)
+    }
+
+    /// Nil: the members are being asked, and `wait` tells when they have answered.
+    func verdict(on question: Question, of source: RequestSource) -> Verdict? {
+        if let verdict = kept(question) { return verdict }
+        guard waiting[question] == nil else { return nil }
+        guard waiting.count < Self.waitingMax else {
+            return .refused(Failure.answer(GRPCCode.unavailable, "too many requests of unknown pages and host names wait: try again"))
+        }
+        ask(question, source)
+        return kept(question)
+    }
+
+    func wait(for question: Question, _ done: @escaping () -> Void) { waiting[question]?.append(done) }
+
+    /// A member changes these settings only by a restart, which the directory notices.
+    private func kept(_ question: Question) -> Verdict? {
+        guard let entry = known[question], entry.generation == reverse.directory.generation, client.context.loop.now < entry.until else { return nil }
+        return entry.verdict
+    }
+
+    private func ask(_ question: Question, _ source: RequestSource) {
+        let members: [(endpoint: Endpoint, state: MemberDirectory.State)] = reverse.directory.members
+        let serving: [Endpoint] = members.filter(\.state.takesCalls).map(\.endpoint)
+        let urls: [TransportURL] = (serving.isEmpty ? members.map(\.endpoint) : serving).compactMap(reverse.url)
+        let generation: Int = reverse.directory.generation
+        var verdicts: [Verdict] = []
+        waiting[question] = []
+        guard !urls.isEmpty else { return conclude(question, [], isComplete: false) }
+        for url in urls {
+            client.send(Self.request(question), to: [url], bodyBytesMax: 64 << 10, isRepeatable: true) { [self] outcome in
+                verdicts.append((try? outcome.get()).map { Self.verdict($0, question, source) } ?? .unknown)
+                if verdicts.count == urls.count { conclude(question, verdicts, isComplete: generation == reverse.directory.generation) }
+            }
+        }
+    }
+
+    private static func request(_ question: Question) -> HTTP1ClientRequest {
+        var request: HTTP1ClientRequest = HTTP1ClientRequest("OPTIONS", "/version")
+        request.host = question.host.isEmpty ? nil : question.host
+        if let origin = question.origin { request.headers.append(("Origin", origin)) }
+        if let site = question.site { request.headers.append(("Sec-Fetch-Site", site)) }
+        if !question.isSecure { request.headers.append((Gateway.withoutTLSHeader, "1")) }
+        (request.lookupTimeout, request.deadline) = (patience, patience)
+        return request
+    }
+
+    private static func verdict(_ response: PooledHTTPClient.Response, _ question: Question, _ source: RequestSource) -> Verdict {
+        let refusalOfPage: Verdict = .refused(SiteRules.refusal(ofPage: source, advice: "name its origin in the members' --cors"))
+        switch response.status {
+        case 421:
+            let text: String = "a member refuses the host name \"\(source.hostName)\": add it to the members' --host-whitelist\n"
+            let headers: [(String, String)] = [("Content-Type", "text/plain; charset=utf-8"), ("X-Content-Type-Options", "nosniff")]
+            return .refused(PlainAnswer(status: 421, headers: headers, body: Bytes(text)))
+        case 403: return refusalOfPage
+        case 200:
+            guard let origin = question.origin, source.isForeign else { return .allowed(namesOrigin: false) }
+            let allowed: String? = response.header("access-control-allow-origin")
+            return allowed == "*" || allowed == origin ? .allowed(namesOrigin: allowed != "*") : refusalOfPage
+        default: return .unknown
+        }
+    }
+
+    /// `isComplete`: the members have not changed meanwhile.
+    private func conclude(_ question: Question, _ verdicts: [Verdict], isComplete: Bool) {
+        var (result, isComplete): (Verdict, Bool) = (.unknown, isComplete)
+        for verdict in verdicts {
+            switch (result, verdict) {
+            case (_, .unknown): isComplete = false
+            case (.refused, _): break
+            case (.allowed(let one), .allowed(let other)): result = .allowed(namesOrigin: one && other)
+            case (.unknown, _), (.allowed, .refused): result = verdict
+            }
+        }
+        if known.count >= Self.knownMax { known.removeAll() }
+        known[question] = (result, client.context.loop.now + .seconds(isComplete ? 30 : 1), reverse.directory.generation)
+        for done in waiting.removeValue(forKey: question) ?? [] { done() }
+    }
+}

@@ -174,6 +174,19 @@ def test_a_founder_whose_place_is_taken_comes_back_as_a_learner(clusters, tmp_pa
     assert replaced.call("Status").isLearner
 
 
+def test_a_learner_with_the_data_of_an_earlier_cluster_is_not_added_until_that_is_kept_aside(clusters, tmp_path):
+    earlier, cluster = clusters("ours"), clusters("ours")
+    leftover = earlier.join("ours", learner=True)
+    earlier.members[0].kill()
+    admin = Admin(cluster, tmp_path)
+    admin.joiners.append(leftover)
+    for command in ("add-learner", "promote"):
+        assert f"admin restore-member {leftover.name}" in admin(command, leftover.name, code=1).stderr
+    assert len(cluster.any().call("MemberList").members) == 1
+    assert "It is a learner" in admin("restore-member", leftover.name).stdout
+    assert leftover.name in admin("kept").stdout and "a learner already" in admin("add-learner", leftover.name).stdout
+
+
 def test_a_snapshot_of_another_history_with_the_same_ids_and_keys_is_not_continued(admin, three):
     snapshot = admin.save(three.any())
     for member in three.members:

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdWire
 import MemberFlags
+import Offline
 
 /// `etcd-admin add-learner` and `promote`.
 enum LearnerCommands {
@@ -13,6 +14,7 @@ enum LearnerCommands {
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
             let member = try admin.member(admin.argument("the member"))
+            try checkData(of: member, admin)
             let sentence = try admin.patiently("add \(member.name)") { client throws(ClientError) in
                 if let listed = try client.memberList().find(member) {
                     return Array("\(member.name) is \(listed.isLearner ? "a learner" : "a voting member") already\n".utf8)
@@ -31,6 +33,7 @@ enum LearnerCommands {
             let admin = try AdminContext(invocation)
             let name = try admin.argument("the learner")
             let described = try? admin.member(name)
+            if let described { try checkData(of: described, admin) }
             let sentence = try admin.patiently("promote \(name)") { client throws(ClientError) -> [UInt8]? in
                 let list = try client.memberList()
                 guard let listed = described.flatMap(list.find) ?? list.members.first(where: { $0.name == name }) else { return nil }
@@ -42,5 +45,22 @@ enum LearnerCommands {
             }
             Terminal.print(sentence)
         }
+    }
+
+    /// A member with data starts as the one that it was, whatever is announced. Without `--data-dirs` that cannot be seen.
+    private static func checkData(of member: EtcdConfiguration.Member, _ admin: AdminContext) throws(ExitError) {
+        guard let directories = try? admin.directories(), let owner = directories.owner(ofLog: member.name) else { return }
+        let list: Etcdserverpb.MemberListResponse = try admin.patiently("ask for the members") { client throws(ClientError) in try client.memberList()
+        }
+        guard list.find(member)?.id != owner.member.rawValue || list.header?.clusterID != owner.cluster.rawValue else { return }
+        throw ExitError(
+            ExitError.Status.error,
+            """
+            \(member.name) has the data of member \(GoText.hex(owner.member.rawValue)), which is of an earlier cluster or was removed, and cannot join \
+            with it. Nothing was changed. (`docker compose down --volumes` leaves a service of a profile running, with its volume.)
+            `restore-member \(member.name)` stops it, keeps that data aside, and adds it to this cluster. With Docker Compose:
+                docker compose run --rm admin restore-member \(member.name)
+                docker compose up --detach \(member.name)
+            """)
     }
 }

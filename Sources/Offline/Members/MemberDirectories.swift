@@ -26,6 +26,12 @@ package struct MemberDirectories {
 
     package var hasData: Bool { names.contains { (try? Files.kind(path($0) + "/member")) != nil } }
 
+    /// Whose log is in the member's folder; nil without one. The member may be running.
+    package func owner(ofLog name: String) -> (member: MemberID, cluster: ClusterID)? {
+        guard let log = try? LogSurvey(path(name) + "/member/wal", from: LogIndex(.max)), log.member != .zero else { return nil }
+        return (log.member, log.cluster)
+    }
+
     func path(_ name: String) -> String { "\(root)/\(name)" }
     func keptFolder(_ name: String) -> String { path(name) + "/.before-restore" }
 

@@ -7,6 +7,13 @@
 x-direct: &direct
   NO_PROXY: etcd0,etcd1,etcd2,etcd3,proxy,discovery,metad,.etcd.test,${NO_PROXY:-}
 
+# A browser on this machine reaches the ports too. So no web page and no public host name gets an answer unless these two variables name it.
+# Addresses, localhost, the names of services and containers, and gRPC always work. The star is for images that know only etcd's meaning of the list.
+x-sites: &sites
+  ETCD_REFUSE_FOREIGN_SITES: "true"
+  ETCD_HOST_WHITELIST: "*,proxy,${ETCD_HOSTS:-}"
+  ETCD_CORS: ${ETCD_CORS:-}
+
 x-program: &program
   image: ${ETCD_IMAGE:-etcd-swift:latest}
   # Also after the machine has started again.
@@ -16,7 +23,7 @@ x-program: &program
   # The root file system is not read-only, so that /tmp is an ordinary folder from which `docker compose cp` can copy; it cannot from a tmpfs.
   # The image's user may write only /tmp, /etcd-data, /etc/etcd and /var/lib/confd.
   cap_drop: [ALL]
-  environment: *direct
+  environment: {<<: [*direct, *sites]}
   security_opt: ["no-new-privileges:true"]
   logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
 
@@ -30,7 +37,7 @@ x-member: &member
   deploy: {resources: {limits: {memory: "${ETCD_MEMORY:-4G}", pids: 200}}}
 
 x-settings: &settings
-  <<: *direct
+  <<: [*direct, *sites]
   ETCD_DATA_DIR: /etcd-data
   ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
@@ -48,8 +55,6 @@ x-settings: &settings
   # The console at /ui. An image without one warns of these two variables, and starts.
   ETCD_ENABLE_UI: ${ETCD_ENABLE_UI:-true}
   ETCD_UI_READ_ONLY: ${ETCD_UI_READ_ONLY:-false}
-  # The API answers under every host name, the console only under those that it knows.
-  ETCD_HOST_WHITELIST: "*,${ETCD_HOSTS:-}"
 
 services:
   # Any other program of the suite.
@@ -108,7 +113,7 @@ services:
       ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380}
       ETCD_INITIAL_CLUSTER_STATE: existing
 
-  # The one address for clients. It follows the members, and leaves out those that are down.
+  # The one address for clients. It follows the members, and leaves out learners and those that are down.
   proxy:
     <<: *program
     # If there is no such image, it is pulled, or else built, for all services. `make image` builds it without a registry.
@@ -125,7 +130,9 @@ services:
       <<: *direct
       ETCD_PROXY_ENABLE_UI: ${ETCD_ENABLE_UI:-true}
       ETCD_PROXY_UI_READ_ONLY: ${ETCD_UI_READ_ONLY:-false}
+      ETCD_PROXY_REFUSE_FOREIGN_SITES: "true"
       ETCD_PROXY_HOST_WHITELIST: "*,proxy,${ETCD_HOSTS:-}"
+      ETCD_PROXY_CORS: ${ETCD_CORS:-}
     ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
     # It keeps nothing. Otherwise the image would give it a volume.
     tmpfs: ["/etcd-data"]
@@ -138,7 +145,7 @@ services:
 
   # Adds and promotes the learner, and restores members: `docker compose run --rm admin --help`.
   admin:
-    <<: *program
+    extends: {service: program}
     profiles: [admin]
     restart: "no"
     healthcheck: {disable: true}
@@ -152,14 +159,14 @@ services:
     command: [--help]
     env_file: *restored
     environment:
-      <<: *direct
-      ETCDCTL_ENDPOINTS: http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
-      # With authentication on: root:PASSWORD. It is taken from where the command runs.
-      ETCDCTL_USER:
+      - ETCDCTL_ENDPOINTS=http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
+      # With authentication on: root:PASSWORD. This form sets a variable only if it has a value. Compose looks up a bare name in another place than
+      # ${…}, and would miss compose/.env when compose.yaml includes this file.
+      - ETCDCTL_USER${ETCDCTL_USER:+=}${ETCDCTL_USER:-}
     # It reads a snapshot that only its owner may read, whatever its SELinux label, and gives the restored files to the members' user.
     user: "0:0"
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
-    security_opt: ["no-new-privileges:true", "label:disable"]
+    security_opt: ["label:disable"]
     working_dir: /snapshots
     volumes:
       # The folder in which the command is typed. Without a PWD, as with sudo or on Windows, it is the root of the repository.

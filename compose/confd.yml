@@ -15,11 +15,11 @@ services:
     profiles: [confd]
     command: [/usr/local/bin/etcd-confd, --backend=etcdv3, --watch, "--metrics-addr=0.0.0.0:2381"]
     environment:
-      CONFD_NODE: http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
-      # Without a value here, these are taken from where this command runs, if they are set there.
-      CONFD_PREFIX:
-      CONFD_USERNAME:
-      CONFD_PASSWORD:
+      - CONFD_NODE=http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
+      # These are set only if they have a value; common.yml explains the form.
+      - CONFD_PREFIX${CONFD_PREFIX:+=}${CONFD_PREFIX:-}
+      - CONFD_USERNAME${CONFD_USERNAME:+=}${CONFD_USERNAME:-}
+      - CONFD_PASSWORD${CONFD_PASSWORD:+=}${CONFD_PASSWORD:-}
     volumes:
       - {type: bind, source: "${ETCD_CONFD_FOLDER:-../Configs/confd}", target: /etc/confd, read_only: true}
       - "${ETCD_CONFD_OUTPUT:-confd}:${ETCD_CONFD_DEST:-/var/lib/confd}"

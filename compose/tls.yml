@@ -12,8 +12,9 @@
 # Clients on other machines reach the proxy by a name or an address that the certificates have to hold: ETCD_HOSTS=etcd.example.com,10.0.0.1
 # They also need the port to be published there: ETCD_BIND_ADDRESS=0.0.0.0
 #
-# The proxy passes connections on without looking into them. So a member sees the certificate of each client, and knows its user by the name in it;
-# and the proxy needs no key. docs/compose.md describes the ports, the fourth member and restores.
+# The proxy passes connections on without looking into them. So a member sees the certificate of each client, and knows its user by the name in it.
+# With its own certificate, which needs no user, the proxy only asks which members should get clients.
+# docs/compose.md describes the ports, the fourth member and restores.
 #
 # The members know each other's addresses, as in static.yml. In tls-discovery.yml and tls-dns.yml they find each other. All three have the same
 # project, so each of them can start a cluster that has data. The clusters without TLS keep theirs apart, since their members have other addresses.
@@ -58,6 +59,7 @@ services:
       - etcd1
       - etcd2
       - etcd3
+      - proxy
       # The service of tls-discovery.yml.
       - discovery
     restart: "no"
@@ -67,6 +69,11 @@ services:
 
   proxy:
     extends: {file: common.yml, service: proxy}
+    <<: *certificates
+    environment:
+      ETCD_PROXY_CACERT: /etc/etcd/ca.pem
+      ETCD_PROXY_CERT: /etc/etcd/proxy.pem
+      ETCD_PROXY_KEY: /etc/etcd/proxy-key.pem
     command: ["/usr/local/bin/etcd-proxy", "gateway", "--listen-addr=0.0.0.0:2379", "--endpoints=etcd0:2379,etcd1:2379,etcd2:2379", "--retry-delay=1s"]
     healthcheck: {test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=https://127.0.0.1:2379"]}
 

@@ -89,10 +89,14 @@ class Discovery(Process):
 class Proxy(Process):
     """The one address for clients."""
 
-    def __init__(self, binary: pathlib.Path, topology: Topology, directory: pathlib.Path):
+    def __init__(self, binary: pathlib.Path, topology: Topology, directory: pathlib.Path, security: Security | None):
         super().__init__(binary, Place("proxy", topology.port, topology.port, False, topology.scheme), directory, None)
         self.topology = topology
         self.environment |= console_variables(settings(os.environ), "ETCD_PROXY")
+        # With this, the gateway asks the members how they are.
+        if security and security.client:
+            files = {"CACERT": security.authority.certificate, "CERT": security.client.certificate, "KEY": security.client.key}
+            self.environment |= {f"ETCD_PROXY_{name}": str(file) for name, file in files.items()}
 
     def arguments(self) -> list[str]:
         # As in compose/tls.yml, TLS passes through.
@@ -124,7 +128,7 @@ class Processes:
                 for place in topology.founders:
                     # The authority of the service's certificate, as in compose/tls-discovery.yml.
                     self.members[place].environment["SSL_CERT_FILE"] = str(security.authority.certificate)
-        self.proxy = Proxy(programs / "etcd-proxy", topology, directory / "proxy")
+        self.proxy = Proxy(programs / "etcd-proxy", topology, directory / "proxy", self._security("root"))
         self._etcdctl, self._suite = programs / "etcdctl", programs / "etcd-suite"
 
     def _security(self, name: str) -> Security | None:

@@ -94,8 +94,26 @@ def all_four_agree(engine, shell, compose):
     assert sorted(published) == [f"127.0.0.1:{port}" for port in (12379, 22379, 2379, 32379, 42379)]
     if scheme == "http":
         for port in (2379, 12379):
+            for field, status in (("Origin: http://localhost:8000", "403"), ("Host: rebound.example", "421"), ("Host: etcd-proxy-1", "200")):
+                words = ["--silent", "--noproxy", "*", "--output", "/dev/null", "--write-out", "%{http_code}", "--header", field, "--json", '{"key": "YQ=="}']
+                assert engine.do("curl", *words, f"http://127.0.0.1:{port}/v3/kv/range") == status
             assert "<!doctype html>" in engine.do("curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{port}/ui/").lower()
     return True
+
+
+@pytest.mark.parametrize("has_file", [True, False])
+def test_a_bare_docker_compose_gives_the_services_the_variables_of_the_env_file(shell, tmp_path, has_file):
+    text = "".join(path.read_text() for path in (tmp_path / "compose").glob("*.yml"))
+    assert not re.findall(r"(?m)^ +(?:- [A-Z]\w*_\w+|[A-Z]\w*_\w+:)$", text), "Compose does not look up a bare name in compose/.env"
+    given = {"ETCDCTL_USER": "root:a=b c", "AWS_REGION": "north", "CONFD_PREFIX": "/app", "ETCD_CORS": "http://a.test"} if has_file else {}
+    (tmp_path / "compose/.env").unlink()
+    if has_file:
+        (tmp_path / "compose/.env").write_text("".join(f"{name}={value}\n" for name, value in given.items()))
+    bare, named = (json.loads(shell(f"docker compose {file} --profile '*' config --format json"))["services"] for file in ("", "-f compose/static.yml"))
+    assert {name: service["environment"] for name, service in bare.items() if "environment" in service} == {
+        name: service["environment"] for name, service in named.items() if "environment" in service}
+    for service, name in (("admin", "ETCDCTL_USER"), ("backup", "AWS_REGION"), ("confd", "CONFD_PREFIX")):
+        assert bare[service]["environment"].get(name) == given.get(name)
 
 
 @pytest.mark.bounded(900)

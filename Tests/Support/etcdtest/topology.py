@@ -152,8 +152,9 @@ def failover_variables(settings: Mapping[str, str], place: Place) -> dict[str, s
 
 
 def console_variables(settings: Mapping[str, str], prefix: str) -> dict[str, str]:
-    """The same for the console. `prefix` is ETCD for a member, and ETCD_PROXY for the proxy."""
+    """The same for the console and for web pages. `prefix` is ETCD for a member, and ETCD_PROXY for the proxy."""
     found = {name: settings.get(f"ETCD_{name}", "") for name in ("ENABLE_UI", "UI_READ_ONLY")}
+    found |= {"REFUSE_FOREIGN_SITES": "true", "HOST_WHITELIST": f"*,localhost,*.{DOMAIN},{settings.get('ETCD_HOSTS', '')}", "CORS": settings.get("ETCD_CORS", "")}
     return {f"{prefix}_{name}": value for name, value in found.items() if value not in ("", "false")}
 
 

@@ -95,8 +95,8 @@ def all_four_agree(engine, shell, compose):
     if scheme == "http":
         for port in (2379, 12379):
             for field, status in (("Origin: http://localhost:8000", "403"), ("Host: rebound.example", "421"), ("Host: etcd-proxy-1", "200")):
-                words = ["--silent", "--noproxy", "*", "--output", "/dev/null", "--write-out", "%{http_code}", "--header", field, "--json", '{"key": "YQ=="}']
-                assert engine.do("curl", *words, f"http://127.0.0.1:{port}/v3/kv/range") == status
+                words = ["--silent", "--noproxy", "*", "--output", "/dev/null", "--write-out", "%{http_code}", "--header", field]
+                assert engine.do("curl", *words, "--json", '{"key": "YQ=="}', f"http://127.0.0.1:{port}/v3/kv/range") == status
             assert "<!doctype html>" in engine.do("curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{port}/ui/").lower()
     return True
 
@@ -109,7 +109,8 @@ def test_a_bare_docker_compose_gives_the_services_the_variables_of_the_env_file(
     (tmp_path / "compose/.env").unlink()
     if has_file:
         (tmp_path / "compose/.env").write_text("".join(f"{name}={value}\n" for name, value in given.items()))
-    bare, named = (json.loads(shell(f"docker compose {file} --profile '*' config --format json"))["services"] for file in ("", "-f compose/static.yml"))
+    files = ("", "-f compose/static.yml")
+    bare, named = (json.loads(shell(f"docker compose {file} --profile '*' config --format json"))["services"] for file in files)
     assert {name: service["environment"] for name, service in bare.items() if "environment" in service} == {
         name: service["environment"] for name, service in named.items() if "environment" in service}
     for service, name in (("admin", "ETCDCTL_USER"), ("backup", "AWS_REGION"), ("confd", "CONFD_PREFIX")):

@@ -25,7 +25,7 @@ REQUESTS = [
     ("POST", "/v3beta/kv/put", KEY, FORM), ("POST", "/v2/keys/dir", b"value=1", FORM), ("GET", "/v2/keys/", None, {}), ("GET", "/metrics", None, {}),
     ("GET", "/version", None, {}),
 ]
-CONTAINERS = ["proxy", "etcd-etcd0-1:2379", "etcd0.etcd_default", "host.docker.internal", "etcd.shop.svc.cluster.local", "localhost", "[::1]:1", "10.0.0.1"]
+CONTAINERS = ["proxy", "etcd-etcd0-1:2379", "etcd0.etcd_default", "host.docker.internal", "etcd.svc.local", "localhost", "[::1]:1", "10.0.0.1"]
 
 
 def statuses(server: Server, fields: dict) -> set[int]:
@@ -48,7 +48,8 @@ def before(member: Server, mode: str, *flags: str) -> Proxy:
     if mode == "etcd grpc-proxy":
         proxy.binary, proxy.words = paths.OURS, ["grpc-proxy", "start"]
     elif mode == "etcd --proxy":
-        words = ["--name=p", f"--data-dir={proxy.data}", "--proxy=on", f"--listen-client-urls={proxy.endpoint}", f"--initial-cluster=m={member.peer_url}"]
+        words = ["--name=p", f"--data-dir={proxy.data}", "--proxy=on", f"--listen-client-urls={proxy.endpoint}",
+                 f"--initial-cluster=m={member.peer_url}"]
         proxy.arguments = lambda: [str(paths.OURS), *words, *flags]
     return proxy
 
@@ -72,7 +73,8 @@ def plain():
 def test_only_what_a_member_with_a_console_names_gets_in_by_any_way(closed, way):
     with contextlib.ExitStack() as stack:
         server = closed if way == "member" else serving(stack.enter_context(before(closed, way)).start())
-        assert statuses(server, {"Origin": FOREIGN}) == statuses(server, {"Origin": "null"}) == statuses(server, {"Sec-Fetch-Site": "same-site"}) == {403}
+        assert statuses(server, {"Origin": FOREIGN}) == statuses(server, {"Origin": "null"}) == {403}
+        assert statuses(server, {"Sec-Fetch-Site": "same-site"}) == {403}
         assert statuses(server, rebound("foreign.test")) == statuses(server, {"Host": "foreign.test"}) == statuses(server, rebound("nas")) == {421}
         assert statuses(server, {"Origin": GOOD}) == {200}
         assert http(server.endpoint + "/v3/kv/put", "OPTIONS", None, {"Origin": GOOD})[1]["Access-Control-Allow-Origin"] == GOOD
@@ -83,7 +85,8 @@ def test_only_what_a_member_with_a_console_names_gets_in_by_any_way(closed, way)
 
 
 def test_a_listener_for_metrics_refuses_them_too(closed):
-    assert [http(closed.metrics_url, headers=fields)[0] for fields in ({"Host": "etcd0:2381"}, {"Host": "foreign.test"}, {"Origin": FOREIGN})] == [200, 421, 403]
+    asked = ({"Host": "etcd0:2381"}, {"Host": "foreign.test"}, {"Origin": FOREIGN})
+    assert [http(closed.metrics_url, headers=fields)[0] for fields in asked] == [200, 421, 403]
 
 
 def test_another_site_may_link_to_the_console_and_load_nothing_of_it(closed):
@@ -120,7 +123,8 @@ def test_the_lists_of_an_official_member_hold_and_so_do_those_after_its_restart(
             def put(fields):
                 return http(proxy.endpoint + "/v3/kv/put", "POST", KEY, JSON | fields)[0]
             serving(proxy.start())
-            assert [put({"Origin": GOOD + ":80"}), put({"Origin": FOREIGN}), put(rebound("foreign.test")), put({"Host": "10.0.0.1"})] == [200, 403, 421, 200]
+            assert [put({"Origin": GOOD + ":80"}), put({"Origin": FOREIGN})] == [200, 403]
+            assert [put(rebound("foreign.test")), put({"Host": "10.0.0.1"})] == [421, 200]
             member.stop()
             member.flags = ["--cors", "http://other.test:80"]
             member.start()

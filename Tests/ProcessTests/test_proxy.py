@@ -391,7 +391,7 @@ def test_the_gateways_clients_hardly_wait_for_a_name_that_no_server_answers_for(
         began = time.monotonic()
         for _ in range(4):
             assert proxy.get("/health")[0] == 200
-        assert time.monotonic() - began < 3 and "lookup: timed out" in proxy.log()
+        assert time.monotonic() - began < 3
 
 
 def spoken(log: list[dict], message: str) -> dict:

@@ -10,6 +10,7 @@ import pytest
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import patiently
 from etcdtest.dns import Names
+from etcdtest.metrics import scrape, values
 from etcdtest.proxy import Proxy
 from etcdtest.waiting import PATIENCE, is_readable, until
 
@@ -75,13 +76,13 @@ def test_all_modes_follow_a_voter_that_replaces_another(clusters, authority, pro
         proxies = [stack.enter_context(made(mode, [first.address], *(flags if root or mode != "gateway" else []))).start() for mode in MODES]
         proxies.append(stack.enter_context(Proxy("gateway", cluster, *(flags if root else []))).start())
         for proxy in proxies:
-            until(lambda: in_use(proxy, security) == {first.id}, proxy.log_tail)
+            until(lambda proxy=proxy: in_use(proxy, security) == {first.id}, proxy.log_tail)
         patiently(lambda: first.call("MemberPromote", ID=spare.id))
         for proxy in proxies:
-            until(lambda: in_use(proxy, security) == {first.id, spare.id}, proxy.log_tail)
+            until(lambda proxy=proxy: in_use(proxy, security) == {first.id, spare.id}, proxy.log_tail)
         cluster.remove(first)
         for proxy in proxies:
-            until(lambda: in_use(proxy, security) == {spare.id}, proxy.log_tail)
+            until(lambda proxy=proxy: in_use(proxy, security) == {spare.id}, proxy.log_tail)
 
 
 @pytest.mark.parametrize("kind", ["ours", "3.5.16"])
@@ -92,7 +93,7 @@ def test_no_mode_uses_a_learner_among_its_endpoints_when_logins_are_on(clusters,
     enable_users(voter)
     for mode in MODES:
         with made(mode, cluster, "--endpoints-auto-sync-interval=0").start() as proxy:
-            until(lambda: "is a learner" in proxy.log(), proxy.log_tail)
+            until(lambda proxy=proxy: "is a learner" in proxy.log(), proxy.log_tail)
             assert in_use(proxy) == {voter.id}
 
 
@@ -127,7 +128,8 @@ def test_a_proxy_does_not_go_around_an_endpoint_that_no_member_advertises(cluste
     member = clusters("ours").any()
     with Proxy("grpc", [member.address], "--namespace=inner/", "--advertise-client-url=").start() as inner, Proxy("grpc", [inner.address]) as outer:
         def lists():
-            return member.metric('grpc_server_handled_total{grpc_code="OK",grpc_method="MemberList",grpc_service="etcdserverpb.Cluster",grpc_type="unary"}')
+            counts = values(scrape(member), "grpc_server_handled_total")
+            return sum(count for labels, count in counts.items() if ("grpc_method", "MemberList") in labels)
         outer.start()
         until(lambda: lists() >= 2, outer.log_tail)
         with contextlib.closing(outer.connect()) as client:
@@ -148,4 +150,4 @@ def test_voters_that_dns_does_not_list_get_calls(clusters):
             with made(mode, [], "--discovery-srv=etcd.test", "--insecure-discovery") as proxy:
                 proxy.prefix = names.prefix
                 proxy.start()
-                until(lambda: in_use(proxy) == {member.id for member in cluster.members}, proxy.log_tail)
+                until(lambda proxy=proxy: in_use(proxy) == {member.id for member in cluster.members}, proxy.log_tail)

@@ -25,13 +25,14 @@ extension TunnelServer {
                 try TunnelDiscovery(records, authoritiesFile: settings.authoritiesFile, loop, logger: logger) { server.use($0) }
             }
             if let discovery { try server.waitForMembers(discovery) }
-            try own.check(server.targets.records.map { Endpoint("\($0)") })
+            let given: [String] = server.targets.records.map(\.description)
+            try own.check(given.map { Endpoint($0) })
             if discovery == nil { members.use(settings.targets) }
             // The first clients should not reach a learner either.
             let limit: Instant = Clock.now + .milliseconds(500)
             while !members.isSettled, Clock.now < limit { loop.turn(until: limit) }
             try server.start()
-            logger.info("ready to proxy client requests", ["endpoints": .strings(server.targets.records.map(\.description))])
+            logger.info("ready to proxy client requests", ["endpoints": .strings(given)])
             try service.run { _ in server.beginDrain() }
             return 0
         } catch { throw StartError("\(error)") }

@@ -1,0 +1,1 @@
+"""The bad day: the whole suite runs at once, two things go wrong together, and four rules have to hold (CONTRIBUTING.md)."""

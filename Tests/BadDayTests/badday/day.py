@@ -1,0 +1,90 @@
+"""The course of one day: a world starts, two operations overlap, the cluster is made whole, and the rules are checked in between."""
+
+import pathlib
+import time
+import traceback
+
+from . import repair
+from .clients import Clients
+from .operation import Operation
+from .rules import complete, honest, last_copy, serving
+from .table import TABLE, Plan
+from .verdict import Rule, Verdict
+from .world import World
+
+
+class Day:
+    def __init__(self, plan: Plan, directory: pathlib.Path, verdict: Verdict) -> None:
+        self.plan, self.verdict = plan, verdict
+        self.world, self.copies = World(plan.shape, directory, verdict), last_copy.Copies()
+        self.operations = [TABLE[name][0](self.world, self.copies, plan.dice(f"{place} {name}")) for place, name in enumerate(plan.pair)]
+        self.begun: list[Operation] = []
+
+    def run(self) -> None:
+        try:
+            clients = self.morning()
+            self.trouble()
+            self.evening()
+            clients.stop()
+        except Exception:
+            self.verdict.violate(Rule.SCRIPT, "the day was broken off", traceback.format_exc(limit=-6))
+
+    def morning(self) -> Clients:
+        world = self.world
+        for operation in self.operations:
+            operation.prepare()
+        world.found()
+        if world.shape.logins:
+            world.enable_logins()
+        world.start_services()
+        if not world.fourth.is_stray:
+            world.join(world.fourth)
+            world.fourth.wait_ready()
+        if world.shape.official:
+            world.make_leader(world.founders[0 if world.shape.official_leads else 1])
+        clients = Clients(world)
+        clients.start()
+        world.look()
+        if backup := complete.check_backup(world, is_current=False):
+            self.copies.backups.append(backup)
+        return clients
+
+    def trouble(self) -> None:
+        dice = self.plan.dice("course")
+        # The second operation meets a cluster that has settled, or one that is still reacting to the first.
+        pause = dice.choice([None, None, 0, 0.5])
+        for name, operation in zip(self.plan.pair, self.operations, strict=True):
+            self.verdict.note(f"=== {name} begins")
+            serving.check_exits(self.world)
+            operation.begin()
+            self.begun.append(operation)
+            if pause is None or operation is self.operations[-1]:
+                self.check()
+            else:
+                time.sleep(pause)
+        for place in dice.sample(range(2), 2):
+            self.verdict.note(f"=== {self.plan.pair[place]} ends")
+            had_majority = self.world.has_majority
+            self.operations[place].end()
+            # The other operation has not been seen alone, or beside a majority.
+            if self.world.has_majority and not had_majority and any(machine.troubles for machine in self.world.machines):
+                self.check()
+
+    def check(self) -> None:
+        for rule in (serving, complete, honest):
+            self.verdict.note(f"checking {rule.__name__.rpartition('.')[2]}; {self.world.healthy_voters} of {self.world.voters} are healthy")
+            rule.check(self.world)
+        for operation in self.begun:
+            operation.check()
+
+    def evening(self) -> None:
+        world = self.world
+        self.verdict.note("=== the cluster is made whole")
+        repair.make_whole(world, self.copies)
+        assert world.healthy_voters == world.voters and len(world.listed) == 4, f"{world.healthy_voters} are healthy of {world.listed}"
+        self.check()
+        self.verdict.note("checking the whole cluster and its copies")
+        serving.side_by_side([
+            complete.check_commands, complete.check_hashes, lambda _: complete.check_backup(world, is_current=True), honest.check_whole,
+            lambda _: last_copy.check(world, self.copies)], world)
+        serving.check_exits(world)

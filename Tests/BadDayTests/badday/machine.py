@@ -1,0 +1,95 @@
+"""A member with the machine that it runs on: its network namespace, its firewall and its disk."""
+
+import contextlib
+import enum
+import pathlib
+import shutil
+import subprocess
+
+from etcdtest.server import Server
+from etcdtest.topology import static_bootstrap
+
+CLIENT_PORT, PEER_PORT = 2379, 2380
+
+
+class Trouble(enum.Enum):
+    DOWN = "is kept down"
+    FROZEN = "is frozen"
+    CUT = "has a firewall towards its peers"
+    HIDDEN = "has a firewall towards its clients"
+    FULL = "has a full disk"
+
+
+class Machine(Server):
+    """It also knows what the day has done to it, from which the rules tell what to expect of it."""
+
+    def __init__(self, program: pathlib.Path, name: str, disk: pathlib.Path, is_official: bool) -> None:
+        super().__init__(program, label=name, name=name, directory=disk.parent, ports=(CLIENT_PORT, PEER_PORT), security=False)
+        self.is_official = is_official
+        self.disk, self.data, self.log_path = disk, disk / "data", disk.parent / f"{name}.log"
+        # In memory, so that it can be filled at once, and a build beside the test cannot stall it.
+        disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1g", "tmpfs", disk], check=True)
+        self.data.mkdir(mode=0o700)
+        self.initial_cluster, self.state = "", "new"
+        # By the operation that causes each.
+        self.troubles: dict[object, Trouble] = {}
+        self.was_troubled = False
+        # Its data is damaged, or is not that of a present member. It may end, and then an operator replaces it.
+        self.is_spoiled = False
+        # It belongs to an earlier cluster, so that no client of this one is sent to it.
+        self.is_stray = False
+        # It has been started, and the test has not ended it.
+        self.should_run = False
+
+    def __repr__(self) -> str:
+        return f"{self.name} (official)" if self.is_official else self.name
+
+    def founding_flags(self) -> list[str]:
+        return static_bootstrap(self.initial_cluster, self.state, "bad-day")
+
+    def has(self, *troubles: Trouble) -> bool:
+        return any(trouble in troubles for trouble in list(self.troubles.values()))
+
+    @property
+    def is_healthy(self) -> bool:
+        return self.running() and not self.troubles and not self.is_spoiled
+
+    def afflict(self, cause: object, trouble: Trouble) -> None:
+        self.troubles[cause] = trouble
+        self.was_troubled = True
+
+    def relieve(self, cause: object) -> None:
+        del self.troubles[cause]
+
+    def boot(self) -> None:
+        """Starts the member, unless it runs or an operation keeps it down."""
+        if not self.running() and not self.has(Trouble.DOWN):
+            self.spawn()
+            self.should_run = True
+
+    def kill(self) -> None:
+        self.should_run = False
+        super().kill()
+
+    def wipe(self) -> None:
+        self.kill()
+        shutil.rmtree(self.data)
+        self.data.mkdir(mode=0o700)
+
+    def firewall(self, action: str, rules: list[str]) -> None:
+        """Appends (-A) or deletes (-D) rules of iptables, all in one step."""
+        text = "".join(f"{line}\n" for line in ("*filter", *(f"{action} {rule}" for rule in rules), "COMMIT"))
+        subprocess.run([*self.prefix, "iptables-restore", "--noflush"], input=text, text=True, check=True)
+
+    def fill_disk(self, bytes_left: int) -> None:
+        """Shrinks the disk first, so that little memory is needed to fill it."""
+        self._resize(str(shutil.disk_usage(self.disk).used + (8 << 20)))
+        with open(self.disk / "ballast", "ab", buffering=0) as file, contextlib.suppress(OSError):
+            file.write(bytes(max(0, shutil.disk_usage(self.disk).free - bytes_left)))
+
+    def free_disk(self) -> None:
+        self._resize("1g")
+
+    def _resize(self, size: str) -> None:
+        subprocess.run(["mount", "-o", f"remount,size={size}", self.disk], check=True)

@@ -1,0 +1,161 @@
+"""A client's connection to a member or a proxy, with its login, over gRPC and over HTTP."""
+
+import base64
+import contextlib
+import http.client
+import json
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, Any
+
+import grpc
+
+from etcdtest.cluster import RECONNECT
+from etcdtest.rpc import Client, lease, maintenance, watch
+from etcdtest.server import Server
+
+from .machine import Machine
+from .record import Record, Write, new_key, value_of
+from .verdict import Rule
+
+if TYPE_CHECKING:
+    from .world import World
+
+STALE_TOKEN = ("invalid auth token", "revision of auth store is old", "user name is empty")
+
+
+class Failed(Exception):
+    """A call has failed. Its text has the status and the reason."""
+
+
+def b64(data: bytes) -> str:
+    return base64.b64encode(data).decode()
+
+
+class Session:
+    """It is the user root, and logs in again when its token is refused. Every write that it makes goes into the world's record."""
+
+    def __init__(self, world: "World", server: Server) -> None:
+        self.world, self.server = world, server
+        self.client = Client(server.address, options=RECONNECT, credentials=world.client_security and world.client_security.credentials)
+        self.token = world.token
+
+    def __enter__(self) -> "Session":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.client.close()
+
+    def _logged_in(self, call: Callable[[list], Any], timeout: float) -> Any:
+        try:
+            return call([("token", self.token)] if self.token else [])
+        except (grpc.RpcError, Failed) as error:
+            if not any(text in str(error) for text in STALE_TOKEN):
+                raise
+        self.world.token = self.token = self.client.call("Authenticate", name="root", password="root", timeout=timeout).token
+        return call([("token", self.token)])
+
+    @contextlib.contextmanager
+    def _failures(self) -> Iterator[None]:
+        try:
+            yield
+        except grpc.RpcError as error:
+            raise Failed(f"{error.code().name}: {error.details()}") from None
+
+    def _run(self, call: Callable[[list], Any], timeout: float) -> Any:
+        with self._failures():
+            return self._logged_in(call, timeout)
+
+    def call(self, method: str, timeout: float, **fields: Any) -> Any:
+        return self._run(lambda login: self.client.call(method, timeout=timeout, metadata=login, **fields), timeout)
+
+    def call_as(self, token: str, method: str, timeout: float, **fields: Any) -> Any:
+        with self._failures():
+            return self.client.call(method, timeout=timeout, metadata=[("token", token)] if token else [], **fields)
+
+    def put(self, timeout: float) -> Write:
+        record, key = self.world.record, new_key()
+        header = self.call("Put", timeout, key=key, value=value_of(key)).header
+        return self._acknowledged(record, key, header.revision, header.member_id)
+
+    def put_json(self, timeout: float) -> Write:
+        record, key = self.world.record, new_key()
+        header = self.json("/v3/kv/put", timeout, {"key": b64(key), "value": b64(value_of(key))})["header"]
+        return self._acknowledged(record, key, int(header["revision"]), int(header["member_id"]))
+
+    def _acknowledged(self, record: Record, key: bytes, revision: int, member: int) -> Write:
+        write = Write(key, revision, member if isinstance(self.server, Machine) else 0)
+        if not record.is_closed and (earlier := record.add(write)) != write:
+            self.world.verdict.violate(Rule.COMPLETE, "a revision is given out twice", f"{self.server.label} acknowledged {write} after {earlier}")
+        return write
+
+    def renew(self, lease_id: int, timeout: float) -> int:
+        """Returns the time to live that the holder is told."""
+        request = lease.LeaseKeepAliveRequest(ID=lease_id)
+        answers = self._stream("/etcdserverpb.Lease/LeaseKeepAlive", request, lease.LeaseKeepAliveResponse, timeout)
+        with contextlib.closing(answers):
+            return next((answer.TTL for answer in answers), 0)
+
+    def watch(self, timeout: float, start_revision: int = 0) -> Iterator[Any]:
+        """The responses of a watch on all keys, which fails when the time is over."""
+        request = watch.WatchRequest(create_request={"key": b"\0", "range_end": b"\0", "start_revision": start_revision})
+        return self._stream("/etcdserverpb.Watch/Watch", request, watch.WatchResponse, timeout)
+
+    def snapshot(self, timeout: float) -> bytes:
+        parts = self._stream("/etcdserverpb.Maintenance/Snapshot", maintenance.SnapshotRequest(), maintenance.SnapshotResponse, timeout)
+        return b"".join(part.blob for part in parts)
+
+    def _stream(self, path: str, request: Any, response: Any, timeout: float) -> Iterator[Any]:
+        def begin(login: list) -> tuple[Any, Any]:
+            method = self.client.channel.unary_stream(path, type(request).SerializeToString, response.FromString)
+            call = method(request, timeout=timeout, metadata=login)
+            first = next(call, None)
+            if getattr(first, "cancel_reason", ""):
+                call.cancel()
+                raise Failed(first.cancel_reason)
+            return first, call
+
+        first, call = self._run(begin, timeout)
+        try:
+            with self._failures():
+                if first is not None:
+                    yield first
+                    yield from call
+        finally:
+            call.cancel()
+
+    def http(self, path: str, timeout: float, body: dict | None = None, headers: dict[str, str] | None = None) -> tuple[int, str]:
+        """Each request has a connection of its own."""
+        if security := self.world.client_security:
+            connection = http.client.HTTPSConnection(self.server.address, timeout=timeout, context=security.context)
+        else:
+            connection = http.client.HTTPConnection(self.server.address, timeout=timeout)
+        try:
+            connection.request("GET" if body is None else "POST", path, None if body is None else json.dumps(body), headers or {})
+            response = connection.getresponse()
+            return response.status, response.read().decode()
+        except (OSError, http.client.HTTPException) as error:
+            raise Failed(repr(error)) from None
+        finally:
+            connection.close()
+
+    def json(self, path: str, timeout: float, body: dict | None = None, headers: dict[str, str] | None = None) -> dict:
+        def ask(login: list) -> dict:
+            status, text = self.http(path, timeout, body, (headers or {}) | ({"Authorization": self.token} if login else {}))
+            if status != 200:
+                raise Failed(f"{status}: {text.strip()[:300]}")
+            return json.loads(text)
+
+        return self._run(ask, timeout)
+
+    def metric(self, name: str, timeout: float) -> float:
+        lines = self.http("/metrics", timeout)[1].splitlines()
+        return next(float(line.split()[1]) for line in lines if line.startswith(f"{name} "))
+
+
+def failure(call: Callable[..., object], *arguments: object, **fields: object) -> str | None:
+    """Why the call fails, if it does."""
+    try:
+        call(*arguments, **fields)
+    except Failed as error:
+        return str(error)
+    return None

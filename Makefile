@@ -2,12 +2,13 @@
 # reference etcd under .build) and says so.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long test-dist test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references screenshots library-docs check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references screenshots library-docs check-generated clean setup
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
 CLUSTER := command -v python3 >/dev/null || .ci/setup.sh packages; python3 .ci/cluster
 PYTEST := $(PYTHON) -m pytest -c Tests/pytest.ini --rootdir Tests
+BAD_DAY := PYTHONPATH=Tests/Support:Tests/BadDayTests $(PYTHON) -m badday
 
 help: ## show this text
 	@echo "make TARGET, where TARGET is one of"
@@ -104,7 +105,12 @@ test-library: release ## test the Swift library from a package outside the check
 	@.ci/setup.sh tests
 	OTHER_PACKAGES=1 $(PYTEST) Tests/LibraryTests
 
-test-long: release ## test for about two hours: random operations in a mixed cluster, rounds of kill -9, 500 failovers, 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
+bad-day: release ## run the whole suite through pairs of faults and operators' actions, with new seeds for ten minutes (MINUTES=n; SEED=n: only that seed, with its diary; PAIR=kill+restore; KEEP_GOING=1; JOBS=n)
+	@.ci/setup.sh tests
+	@[ -n "$$SEED$$PAIR" ] || MINUTES=$${MINUTES:-10}; \
+	$(BAD_DAY) $${SEED:+--seed "$$SEED"} $${PAIR:+--pair "$$PAIR"} $${MINUTES:+--minutes "$$MINUTES"} $${JOBS:+--jobs "$$JOBS"} $${KEEP_GOING:+--keep-going}
+
+test-long: release ## test for about four hours: two hours of bad days, random operations in a mixed cluster, rounds of kill -9, 500 failovers, 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
 	@.ci/setup.sh tests
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/test_mixed_cluster.py Tests/ProcessTests/test_crash.py
 	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/test_crash.py
@@ -115,6 +121,7 @@ test-long: release ## test for about two hours: random operations in a mixed clu
 	HISTORIES=$${HISTORIES:-300} $(PYTEST) Tests/ProcessTests/test_backup_continuous.py -k random_revision
 	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/test_tls_chains.py
 	SECURE=1 $(PYTEST) Tests/ConformanceTests/test_ctl_differential.py
+	$(BAD_DAY) --minutes $${MINUTES:-120} --jobs 2
 	SIM_SEEDS=1999 .ci/sim.sh test
 	LARGE_VALUES=1000 $(PYTEST) Tests/ProcessTests/test_long_ranges.py
 	@.ci/setup.sh docker

@@ -23,10 +23,10 @@ build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev 
 # Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, xz unpacks the stored formats,
 # mmdebstrap makes a minimal Debian, systemd-nspawn boots it, groff reads the manual pages, strace makes syncs slow,
 # Go renders templates for comparison, nginx is configured by etcd-confd, gpg encrypts values for it, patch applies its diffs,
-# age and zstd pack and unpack backups, and Chromium shows the console.
+# age and zstd pack and unpack backups, Chromium shows the console, and iptables makes the firewalls of the bad day.
 test_packages="python3-venv openssl iproute2 nghttp2-client mount util-linux e2fsprogs zsh fish systemd dnsmasq-base curl
     golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base strace golang-go nginx-light gnupg patch
-    age zstd chromium"
+    age zstd chromium iptables"
 
 say() { echo "setup: $*"; }
 

@@ -10,7 +10,7 @@ from etcdtest.certificates import Authority
 from etcdtest.rpc import authpb
 
 from .machine import Machine, Trouble
-from .operation import Operation
+from .operation import EFFECT_SECONDS, Operation
 from .record import Record
 from .rules import complete, serving
 from .session import Failed, failure
@@ -38,10 +38,23 @@ class AddLeftover(Operation):
         world.listed = {}
 
     def begin(self) -> None:
+        # This command can see the stray's data, and may refuse. The call below cannot.
         self.world.admin("add-learner", self.world.fourth.name)
+        self.add()
+
+    def end(self) -> None:
+        """The cluster takes no member while a voter is missing, so the operator tries again when that may be over."""
+        if self.add():
+            time.sleep(EFFECT_SECONDS)
+
+    def add(self) -> bool:
+        world, stray = self.world, self.world.fourth
+        serving.check_exits(world)
+        if is_due := stray not in world.look() and stray.is_stray and world.healthy_voters == world.voters:
+            world.insist("MemberAdd", peerURLs=[stray.peer_url], isLearner=True, done="already exists")
         # Its supervisor starts it again if it has ended.
-        self.world.fourth.boot()
-        time.sleep(2)
+        stray.boot()
+        return is_due
 
 
 class PromoteTwice(Operation):
@@ -183,6 +196,7 @@ class RaiseQuota(Operation):
         world.look()
         if world.has_majority:
             self.fill(world.healthy_voters[0])
+        world.short_of_space += [machine.process for machine in world.machines if machine.running()]
         world.set_quota(1 << 30)
         for machine in world.machines:
             # A member that is still starting may not have its handler yet.
@@ -196,7 +210,7 @@ class RaiseQuota(Operation):
             errors = (failure(session.call, "Put", 5, key=b"ballast", value=bytes(size)) for _ in range(4 * SMALL_QUOTA_BYTES // size))
             error = next((error for error in errors if error), None)
             self.note(f"the database is filled: {error}")
-            if "database space exceeded" not in (error or ""):
+            if serving.NO_SPACE not in (error or ""):
                 return
 
             def complaint(timeout: float) -> str | None:
@@ -307,6 +321,5 @@ class JoinWithWrongCertificate(Operation):
     @staticmethod
     def complaint(machine: Machine) -> str | None:
         """An operator reads the last thing that it complains about."""
-        complaints = [entry for entry in machine.log_entries() if entry.get("level") in ("warn", "error", "fatal")]
-        last = str(complaints[-1]) if complaints else machine.log_tail(1)
+        last = machine.last_complaint()
         return None if any(words in last for words in ("certificate", "unknown ca")) else f"{machine} says: {last}"

@@ -6,7 +6,7 @@ import traceback
 
 from . import repair
 from .clients import Clients
-from .operation import Operation
+from .operation import EFFECT_SECONDS, Operation
 from .rules import complete, honest, last_copy, serving
 from .table import TABLE, Plan
 from .verdict import Rule, Verdict
@@ -59,6 +59,7 @@ class Day:
             operation.begin()
             self.begun.append(operation)
             if pause is None or operation is self.operations[-1]:
+                time.sleep(EFFECT_SECONDS)
                 self.check()
             else:
                 time.sleep(pause)
@@ -80,7 +81,8 @@ class Day:
     def evening(self) -> None:
         world = self.world
         self.verdict.note("=== the cluster is made whole")
-        repair.make_whole(world, self.copies)
+        if not repair.make_whole(world, self.copies):
+            return
         assert world.healthy_voters == world.voters and len(world.listed) == 4, f"{world.healthy_voters} are healthy of {world.listed}"
         self.check()
         self.verdict.note("checking the whole cluster and its copies")

@@ -55,6 +55,10 @@ class Machine(Server):
     def is_healthy(self) -> bool:
         return self.running() and not self.troubles and not self.is_spoiled
 
+    def last_complaint(self, levels: tuple[str, ...] = ("warn", "error", "fatal")) -> str:
+        complaints = [entry for entry in self.log_entries() if entry.get("level") in levels]
+        return str(complaints[-1]) if complaints else self.log_tail(1)
+
     def afflict(self, cause: object, trouble: Trouble) -> None:
         self.troubles[cause] = trouble
         self.was_troubled = True

@@ -8,6 +8,9 @@ from .rules.last_copy import Copies
 from .session import Failed
 from .world import World
 
+# A rule passes as soon as all is well, so a fault first gets three election timeouts to take effect. A slow machine can only hide it.
+EFFECT_SECONDS = 3
+
 
 class Operation:
     """Something that goes wrong, or that an operator does. The other operation of its pair may have come first, or may come in between.

@@ -1,21 +1,25 @@
 """The end of a day: with all causes gone, an operator makes the cluster whole by the procedures of docs/recovery.md."""
 
 import contextlib
+import functools
 
 from .machine import Machine
 from .record import PREFIX
 from .rules import serving
 from .rules.last_copy import Copies
 from .session import Failed
+from .verdict import Rule
 from .world import World
 
 
-def make_whole(world: World, copies: Copies) -> None:
+def make_whole(world: World, copies: Copies) -> bool:
+    """Returns false if the cluster has not recovered, which is a violation."""
     serving.check_exits(world)
     for machine in world.machines:
         if not machine.is_spoiled:
             machine.boot()
-    world.wait(lambda: _has_settled(world), "every member that was not damaged has caught up or was removed")
+    if not world.verdict.eventually(Rule.SERVING, "the undamaged members recover", functools.partial(_unsettled, world)):
+        return False
     # The cluster takes no new member while another one is missing.
     broken = [machine for machine in world.machines if machine.is_spoiled or machine not in world.listed]
     for machine in broken:
@@ -31,7 +35,7 @@ def make_whole(world: World, copies: Copies) -> None:
         world.join(machine)
         machine.wait_ready(world.verdict.patience)
     _fill_vacancy(world)
-    world.wait(lambda: _has_settled(world), "all members have caught up")
+    return world.verdict.eventually(Rule.SERVING, "the replaced members catch up", functools.partial(_unsettled, world))
 
 
 def _fill_vacancy(world: World) -> None:
@@ -40,21 +44,25 @@ def _fill_vacancy(world: World) -> None:
         world.promote(learners[0])
 
 
-def _has_settled(world: World) -> bool:
+def _unsettled(world: World, timeout: float) -> str | None:
     """A spoiled member that has caught up has mended itself, and stays."""
     serving.check_exits(world)
-    world.look()
+    world.look(timeout)
+    if not world.healthy_voters:
+        return f"none of {world.voters} is left"
     with world.session(world.healthy_voters[0]) as session:
-        revision = session.call("Range", 5, key=PREFIX).header.revision
-    behind = [machine for machine in world.listed if not _has_applied(world, machine, revision)]
+        try:
+            revision = session.call("Range", timeout, key=PREFIX).header.revision
+        except Failed as error:
+            return f"{session.server}: {error}"
+    behind = [machine for machine in world.listed if not _has_applied(world, machine, revision, timeout)]
     for machine in set(world.listed) - set(behind):
         machine.is_spoiled = False
-    assert all(machine.is_spoiled for machine in behind), f"{behind} lack revision {revision}"
-    return True
+    return "; ".join(f"{one} lacks revision {revision}: {one.last_complaint()}" for one in behind if not one.is_spoiled)
 
 
-def _has_applied(world: World, machine: Machine, revision: int) -> bool:
+def _has_applied(world: World, machine: Machine, revision: int, timeout: float) -> bool:
     with world.session(machine) as session, contextlib.suppress(Failed):
-        header = session.call("Range", 2, key=PREFIX, serializable=machine not in world.voters).header
+        header = session.call("Range", timeout, key=PREFIX, serializable=machine not in world.voters).header
         return not machine.is_stray and header.member_id == world.listed[machine].ID and header.revision >= revision
     return False

@@ -60,6 +60,8 @@ class World:
         # The member list as it was last seen: the entry of each machine that has one.
         self.listed: dict[Machine, Any] = {}
         self.cluster_id = self.restores = 0
+        # The processes that may have raised the alarm NOSPACE.
+        self.short_of_space: list[subprocess.Popen] = []
         self.proxies: list[Proxy] = []
         self.backups = directory / "backups"
         self.settings = directory / "settings"
@@ -112,12 +114,16 @@ class World:
     def start_services(self) -> None:
         """They know the founders alone, as they do in the compose files."""
         endpoints = [machine.endpoint for machine in self.founders]
-        serving = []
+        serving, asking = [], {}
         if security := self.client_security:
+            # For the gateway's questions to the members. An earlier build ignores the variables, and would refuse the flags.
+            files = {"CACERT": security.authority.certificate, "CERT": security.client.certificate, "KEY": security.client.key}
+            asking = {f"ETCD_PROXY_{name}": str(file) for name, file in files.items()}
             serving = [f"--cert-file={security.identity.certificate}", f"--key-file={security.identity.key}", *self.tls_flags]
         for mode in ("grpc", "http"):
-            self.proxies.append(Proxy(mode, endpoints, "--endpoints-auto-sync-interval=1s", *serving))
+            self.proxies.append(Proxy(mode, endpoints, *serving))
         self.proxies.append(Proxy("gateway", [machine.address for machine in self.founders], "--retry-delay=1s"))
+        self.proxies[-1].environment = asking
         login = ["--user=root", "--password=root"] * self.has_logins
         self.recorder = Recorder(",".join(machine.endpoint for machine in self.machines), self.backups, *self.tls_flags, *login)
         for name, service in (*((f"proxy-{proxy.mode}", proxy) for proxy in self.proxies), ("backup", self.recorder)):
@@ -248,6 +254,11 @@ class World:
         outcome = self.etcdctl(self.healthy_voters or self.founders, *words, timeout=3, program=program)
         self.verdict.note(f"{program.name} {' '.join(map(str, words))}: {outcome}")
         return outcome
+
+    def disarm_if_left_behind(self) -> None:
+        """The alarm NOSPACE ends by itself only while the process that has raised it runs (docs/recovery.md)."""
+        if any(process.poll() is not None for process in self.short_of_space):
+            self.command("alarm", "disarm")
 
     def admin(self, *words: object) -> Outcome:
         founders, joiners = (initial_cluster((one.name, one.peer_url) for one in some) for some in (self.founders, [self.fourth]))

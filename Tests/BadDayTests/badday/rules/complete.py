@@ -5,6 +5,7 @@ The clients judge single answers all day. Here the whole content is compared: th
 
 import contextlib
 import dataclasses
+import functools
 import itertools
 import json
 import pathlib
@@ -12,11 +13,12 @@ import shutil
 import time
 
 from etcdtest import paths
+from etcdtest.server import Server
 
 from ..clients import OwnWrites
 from ..machine import Machine
-from ..record import PREFIX, PREFIX_END, lacking
-from ..session import Failed, Session, failure
+from ..record import PREFIX, PREFIX_END, lacking, value_of
+from ..session import Failed, failure
 from ..verdict import Rule
 from ..world import GO_ETCDCTL, World
 
@@ -24,19 +26,23 @@ _numbers = itertools.count(1)
 
 
 def check(world: World) -> None:
-    if not world.has_majority:
-        return
     for server in (*world.healthy_voters, *world.proxies):
-        with world.session(server) as session:
-            world.verdict.eventually(Rule.SERVING, f"all keys can be read at {server.label}", lambda timeout, session=session: (
-                failure(_read_all, session, timeout) if world.has_majority and getattr(session.server, "is_healthy", True) else None))
+        world.verdict.eventually(Rule.SERVING, f"all keys can be read at {server.label}", functools.partial(_read_all, world, server))
 
 
-def _read_all(session: Session, timeout: float) -> None:
-    writes = session.world.record.writes()
-    rows = {row.key: row.mod_revision for row in session.call("Range", timeout, key=PREFIX, range_end=PREFIX_END, keys_only=True).kvs}
-    if evidence := lacking(writes, {write.key for write in writes if rows.get(write.key) == write.revision}):
-        session.world.verdict.violate(Rule.COMPLETE, "acknowledged writes are lost", f"{session.server.label} {evidence}")
+def _read_all(world: World, server: Server, timeout: float) -> str | None:
+    if not world.has_majority or server not in (*world.healthy_voters, *world.proxies):
+        return None
+    writes = world.record.writes()
+    with world.session(server) as session:
+        try:
+            rows = {row.key: (row.mod_revision, row.value) for row in session.call("Range", timeout, key=PREFIX, range_end=PREFIX_END).kvs}
+        except Failed as error:
+            world.look()
+            return str(error)
+    if evidence := lacking(writes, {write.key for write in writes if rows.get(write.key) == (write.revision, value_of(write.key))}):
+        world.verdict.violate(Rule.COMPLETE, "acknowledged writes are lost", f"{server.label} {evidence}")
+    return None
 
 
 def check_commands(world: World) -> None:

@@ -20,6 +20,7 @@ from ..world import GO_ETCDCTL, World
 
 # Enough that each member behind a proxy gets some.
 CLIENTS_OF_A_PROXY = 12
+NO_SPACE = "database space exceeded"
 
 
 def check(world: World) -> None:
@@ -50,6 +51,8 @@ def _expect(world: World, subject: str, clients: Callable[[], list[Callable[[flo
         outcomes = side_by_side(clients(), timeout)
         if not (errors := [outcome for outcome in outcomes if outcome and not _is_excused(world, outcome)]):
             return None
+        if any(NO_SPACE in error for error in errors):
+            world.disarm_if_left_behind()
         # A spare may have stepped in meanwhile.
         check_exits(world)
         world.look()
@@ -60,7 +63,7 @@ def _expect(world: World, subject: str, clients: Callable[[], list[Callable[[flo
 
 def _is_excused(world: World, error: str) -> bool:
     """One full disk raises the alarm NOSPACE, which stops the writes of all members (docs/recovery.md)."""
-    return "database space exceeded" in error and any(machine.has(Trouble.FULL) for machine in world.machines)
+    return NO_SPACE in error and any(machine.has(Trouble.FULL) for machine in world.machines)
 
 
 def _write(world: World, server: Server, timeout: float, is_json: bool = False) -> str | None:
@@ -87,10 +90,11 @@ def check_exits(world: World) -> None:
     for machine in world.machines:
         if machine.should_run and not machine.running():
             machine.should_run = False
-            world.verdict.note(f"{machine} has ended with {machine.process.returncode}: {machine.log_tail(1)}")
+            evidence = f"{machine} has ended with {machine.process.returncode}: {machine.last_complaint(('error', 'fatal', 'panic'))}"
+            world.verdict.note(evidence)
             if machine.process.returncode < 0 or not _may_end(machine):
                 subject = "a member crashes" if machine.process.returncode < 0 else "a healthy member ends"
-                world.verdict.violate(Rule.SERVING, subject, f"{machine}, status {machine.process.returncode}: {machine.log_tail(2)}")
+                world.verdict.violate(Rule.SERVING, subject, evidence)
     for service in (*world.proxies, world.recorder):
         if not service.running():
             world.verdict.violate(Rule.SERVING, f"{service.label} ends", service.log_tail(2))

@@ -16,7 +16,7 @@ DROP, RESET = "DROP", "REJECT --reject-with tcp-reset"
 class Wall:
     """Rules in the firewall of one machine. In `matches`, {clients} stands for the address of all clients and proxies."""
 
-    FROM_PEERS, TO_PEERS = "INPUT -p tcp ! -s {clients}", "OUTPUT -p tcp ! -d {clients}"
+    FROM_PEERS, TO_PEERS = "INPUT ! -i lo -p tcp ! -s {clients}", "OUTPUT ! -o lo -p tcp ! -d {clients}"
 
     def __init__(self, world: World, machine: Machine, matches: list[str], target: str, trouble: Trouble = Trouble.CUT) -> None:
         self.machine = machine
@@ -168,7 +168,7 @@ class CloseWayToPeers(Firewall):
 
 
 class CloseClientPort(Firewall):
-    choices = [[f"INPUT -p tcp --dport {CLIENT_PORT}"]]
+    choices = [[f"INPUT ! -i lo -p tcp --dport {CLIENT_PORT}"]]
     trouble = Trouble.HIDDEN
 
 

@@ -123,7 +123,7 @@ STAGES = [
             pytest_step("crashes without shared turns", *CRASH_TESTS, before=["env", "SHARED_TURNS=false"]),
         ],
         # Its days mostly wait. The common conftest.py would draw a new seed for each run.
-        [pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "2", "--dist", "load")],
+        [pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "3", "--dist", "load")],
         [Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "test"], sim_counts)],
         # With the same build, which holds the planted bugs switched off.
         [pytest_step("planted bugs", "Tests/SimulatorTests", "--noconftest", before=YIELDING)],

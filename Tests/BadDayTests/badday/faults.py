@@ -20,9 +20,9 @@ class Wall:
 
     def __init__(self, world: World, machine: Machine, matches: list[str], target: str, trouble: Trouble = Trouble.CUT) -> None:
         self.machine = machine
-        # The resets that the wall itself sends have to pass it.
-        passing = "" if target == DROP else " ! --tcp-flags RST RST"
-        self.rules = [f"{match.format(clients=world.network.machine.host)}{passing} -j {target}" for match in matches]
+        # The resets that the wall itself sends have to get out. Those of the peers stay outside, so the member keeps half-open connections.
+        matches = [f"{match} ! --tcp-flags RST RST" if target == RESET and match.startswith("OUTPUT") else match for match in matches]
+        self.rules = [f"{match.format(clients=world.network.machine.host)} -j {target}" for match in matches]
         machine.afflict(self, trouble)
         machine.firewall("-A", self.rules)
         world.verdict.note(f"firewall of {machine}: {self.rules}")

@@ -5,6 +5,7 @@ import enum
 import pathlib
 import shutil
 import subprocess
+import time
 
 from etcdtest.server import Server
 from etcdtest.topology import static_bootstrap
@@ -41,6 +42,8 @@ class Machine(Server):
         self.is_stray = False
         # It has been started, and the test has not ended it.
         self.should_run = False
+        # When it was last started, afflicted or relieved, by the monotonic clock.
+        self.changed_at = 0.0
 
     def __repr__(self) -> str:
         return f"{self.name} (official)" if self.is_official else self.name
@@ -61,16 +64,17 @@ class Machine(Server):
 
     def afflict(self, cause: object, trouble: Trouble) -> None:
         self.troubles[cause] = trouble
-        self.was_troubled = True
+        self.was_troubled, self.changed_at = True, time.monotonic()
 
     def relieve(self, cause: object) -> None:
         del self.troubles[cause]
+        self.changed_at = time.monotonic()
 
     def boot(self) -> None:
         """Starts the member, unless it runs or an operation keeps it down."""
         if not self.running() and not self.has(Trouble.DOWN):
             self.spawn()
-            self.should_run = True
+            self.should_run, self.changed_at = True, time.monotonic()
 
     def kill(self) -> None:
         self.should_run = False

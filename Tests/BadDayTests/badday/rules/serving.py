@@ -7,9 +7,12 @@ import concurrent.futures
 import functools
 import json
 import pathlib
+import threading
+import time
 from collections.abc import Callable
 
 from etcdtest import paths
+from etcdtest.proxy import Proxy
 from etcdtest.server import Server
 
 from ..machine import Machine, Trouble
@@ -20,6 +23,8 @@ from ..world import GO_ETCDCTL, World
 
 # Enough that each member behind a proxy gets some.
 CLIENTS_OF_A_PROXY = 12
+# The time in which a proxy has to leave a broken member, on a machine that is not busy.
+AVOIDING_SECONDS = 10
 NO_SPACE = "database space exceeded"
 
 
@@ -28,10 +33,7 @@ def check(world: World) -> None:
     world.look()
     if not _expect(world, "the healthy voters serve", lambda: [functools.partial(_write, world, one) for one in world.healthy_voters]):
         return
-    checks = [
-        functools.partial(_expect, world, f"etcd-proxy {proxy.mode} serves", lambda proxy=proxy: [
-            functools.partial(_write, world, proxy, is_json=number % 4 == 3) for number in range(CLIENTS_OF_A_PROXY)])
-        for proxy in world.proxies]
+    checks = [functools.partial(_check_proxy, world, proxy) for proxy in world.proxies]
     for name, program in (("our", paths.ETCDCTL), ("the official", GO_ETCDCTL)):
         checks.append(functools.partial(
             _expect, world, f"{name} etcdctl is served", lambda program=program: [functools.partial(_etcdctl, world, program)] * 3))
@@ -45,20 +47,56 @@ def side_by_side(calls: list[Callable], *arguments: object) -> list:
 
 
 def _expect(world: World, subject: str, clients: Callable[[], list[Callable[[float], str | None]]]) -> bool:
-    def complaint(timeout: float) -> str | None:
-        if not world.has_majority:
-            return None
-        outcomes = side_by_side(clients(), timeout)
-        if not (errors := [outcome for outcome in outcomes if outcome and not _is_excused(world, outcome)]):
-            return None
-        if any(NO_SPACE in error for error in errors):
-            world.disarm_if_left_behind()
-        # A spare may have stepped in meanwhile.
-        check_exits(world)
-        world.look()
-        return f"{len(errors)} of {len(outcomes)} writes fail, with {world.healthy_voters} healthy of {world.voters}: {sorted(set(errors))[:3]}"
+    return world.verdict.eventually(Rule.SERVING, subject, lambda timeout: _round(world, clients(), timeout)) and world.has_majority
 
-    return world.verdict.eventually(Rule.SERVING, subject, complaint) and world.has_majority
+
+def _round(world: World, clients: list[Callable[[float], str | None]], timeout: float) -> str | None:
+    if not world.has_majority:
+        return None
+    outcomes = side_by_side(clients, timeout)
+    if not (errors := [outcome for outcome in outcomes if outcome and not _is_excused(world, outcome)]):
+        return None
+    if any(NO_SPACE in error for error in errors):
+        world.disarm_if_left_behind()
+    # A spare may have stepped in meanwhile.
+    check_exits(world)
+    world.look()
+    return f"{len(errors)} of {len(outcomes)} writes fail, with {world.healthy_voters} healthy of {world.voters}: {sorted(set(errors))[:3]}"
+
+
+def _check_proxy(world: World, proxy: Proxy) -> None:
+    """Some faults end when TCP gives up a connection, long before a rule's patience does. So a proxy has less time whenever the voters prove
+    that the machine is quick: it may not fail two rounds in a row, during which they answer each direct write at once."""
+    subject, rounds_lost = f"etcd-proxy {proxy.mode} serves", 0
+    clients = [functools.partial(_write, world, proxy, is_json=number % 4 == 3) for number in range(CLIENTS_OF_A_PROXY)]
+
+    def complaint(timeout: float) -> str | None:
+        nonlocal rounds_lost
+        began, is_over = time.monotonic(), threading.Event()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            were_quick = pool.submit(_voters_are_quick, world, is_over)
+            try:
+                evidence = _round(world, clients, timeout)
+            finally:
+                is_over.set()
+        rounds_lost = rounds_lost + 1 if evidence and were_quick.result() else 0
+        if rounds_lost >= 2 and (seconds := began - max(machine.changed_at for machine in world.machines)) > AVOIDING_SECONDS:
+            world.verdict.violate(Rule.SERVING, subject, f"{seconds:.0f} s after the last change, while the voters answer at once: {evidence}")
+            return None
+        return evidence
+
+    world.verdict.eventually(Rule.SERVING, subject, complaint)
+
+
+def _voters_are_quick(world: World, is_over: threading.Event) -> bool:
+    while True:
+        began = time.monotonic()
+        if any(_write(world, machine, 0.5) for machine in world.healthy_voters):
+            return False
+        if is_over.wait(0.2):
+            return True
+        if time.monotonic() - began > 0.7:
+            return False
 
 
 def _is_excused(world: World, error: str) -> bool:

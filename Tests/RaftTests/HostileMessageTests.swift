@@ -20,11 +20,11 @@ import Testing
         #expect(refused(.snapshot) == [.snapshotMissing])
         #expect(refused(.heartbeat) { $0.commit = LogIndex(9) } == [.commitBeyondLog(commit: LogIndex(9), last: LogIndex(3))])
         let conflict = Entry(term: Term(5), index: LogIndex(2), data: Bytes())
-        // Below the commit index the entries are not examined; at it, the committed entry is kept.
+        // The committed entry is kept.
         #expect(
             refused(.append) {
                 $0.index = LogIndex(1); $0.logTerm = Term(1); $0.entries = [conflict]
-            } == [])
+            } == [.conflictWithCommitted(at: LogIndex(2), commit: LogIndex(2))])
         #expect(one.terms == [1, 1, 1])
         #expect(
             refused(.append) {

@@ -11,8 +11,9 @@ import Testing
     /// The member has acknowledged `a = new`, and is killed before its log says that this is committed.
     private func killedAfterWrite(_ cluster: TestCluster) throws -> TestMember {
         let leader = cluster.elect()
-        _ = try #require(try cluster.call(leader, .put, put("a", "old"), Etcdserverpb.PutResponse.self))
         cluster.advance(.seconds(2))
+        // This one reaches the database at once, and the next a second later.
+        _ = try #require(try cluster.call(leader, .put, put("a", "old"), Etcdserverpb.PutResponse.self))
         _ = try #require(try cluster.call(leader, .put, put("a", "new"), Etcdserverpb.PutResponse.self))
         try #require(leader.state.commit < leader.entries.last?.index ?? .zero)
         cluster.crash(leader)

@@ -42,9 +42,11 @@ struct Accusers {
         return true
     }
 
-    /// Forgets the peers that have ceased to repeat their word, and those that were removed.
-    mutating func age(removed: Set<MemberID>, now: Instant) {
-        records = records.filter { now - $0.value.renewedAt < Self.lifetime && !removed.contains($0.key) }
+    /// Forgets the peers that have ceased to repeat their word, those that were removed, and contradictions of terms before `term`.
+    mutating func age(removed: Set<MemberID>, term: Term, now: Instant) {
+        records = records.filter { peer, record in
+            now - record.renewedAt < Self.lifetime && !removed.contains(peer) && (record.term == .zero || record.term == term)
+        }
     }
 
     /// Whether the log is to be told of this peer again.
@@ -72,7 +74,7 @@ extension Replica {
     /// Part of every turn.
     mutating func weighAccusations(into effects: inout Effects) {
         guard !accusers.isEmpty, leadership.stopsAt != .distantFuture else { return }
-        accusers.age(removed: state.membership.removed, now: now)
+        accusers.age(removed: state.membership.removed, term: raft.term, now: now)
         let (standing, peers, accusations) = (standing, accusers.peers, accusers.accusations)
         if let believed = accusations.first(where: { standing.believes($0, accusers: peers) }) { return end(for: believed, into: &effects) }
         for accusation in accusations where accusers.takeLine(about: accusation.peer, now: now) {

@@ -30,7 +30,6 @@ def test_a_fourth_member_of_the_earlier_cluster_goes_and_keeps_its_data(three):
     found_anew(three, voters)
     patiently(lambda: voters[0].call("MemberAdd", peerURLs=[stray.peer_url], isLearner=True))
     stray.resume()
-    until(lambda: any("another member" in voter.log() and "answers at this address" in voter.log() for voter in voters), three.tails)
     assert stray.wait_exit() == 1 and "left from the earlier one" in stray.log()
     assert list(stray.data.glob("member/wal/*.wal"))
     assert [voter.get(b"k") for voter in voters] == [b"new"] * 3

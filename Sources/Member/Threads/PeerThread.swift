@@ -50,6 +50,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     private var drainedWork: [PeerWork] = []
     private var drainedAnswers: [ResponseBatch] = []
     private var deliveredBytes = 0
+    private var hasNamedSpare = false
 
     /// `index`: which of the replica's loops this one is.
     init(
@@ -191,7 +192,13 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         requests.append(Request(ticket: request.token, method: request.question, range: range))
     }
 
-    func accused(_ accusation: Accusation) { replica.post(.input(.accused(accusation))) }
+    func accused(_ accusation: Accusation) {
+        if case .removed(let spare?) = accusation.charge, !exchange(&hasNamedSpare, with: true) {
+            logger.warn(
+                "a member says that a spare has taken this one's place", ["told-by": .string(accusation.peer.hex), "spare-id": .string(spare.hex)])
+        }
+        replica.post(.input(.accused(accusation)))
+    }
 
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? {
         keeper.giveUp()

@@ -58,7 +58,8 @@ extension PeerTransport {
         guard header("x-etcd-cluster-id") == identity.clusterID.hex, link(to: id)?.isConfirmed != false else { return nil }
         let answerer = header(PeerHeaders.memberName.lowercased())
         guard answerer.map({ $0 == id.hex }) ?? (text != "to field mismatch") else {
-            return "another member\(answerer.map { " (\($0.prefix(16)))" } ?? "") answers at this address. If it is left from an earlier cluster or "
+            return
+                "to field mismatch: another member\(answerer.map { " (\($0.prefix(16)))" } ?? "") answers at this address. If it is left from an earlier cluster or "
                 + "was removed, stop it, and start the new member there with an empty data directory. Otherwise check the address and its DNS record"
         }
         let hasQuorum = header(PeerHeaders.quorumName.lowercased()) != nil

@@ -29,7 +29,8 @@ struct Accusers {
     var accusations: [Accusation] { records.values.map(\.accusation).sorted { $0.peer < $1.peer } }
 
     mutating func note(_ accusation: Accusation, term: Term = .zero, now: Instant) {
-        let nextLine = records[accusation.peer]?.nextLine ?? now
+        // Where the charge is true, the other peers soon repeat it.
+        let nextLine = records[accusation.peer]?.nextLine ?? (term == .zero ? now + .seconds(2) : now)
         records[accusation.peer] = Record(accusation: accusation, since: now, renewedAt: now, term: term, nextLine: nextLine)
     }
 

@@ -113,9 +113,10 @@ extension Replica {
 
     /// Why a proposal would only wait for its timeout, if it would.
     var obstacleToProposals: CallError? {
+        // A stalled disk comes first: it also holds back this member's answers to a new leader.
+        if disk.isStalled, disk.hasWaited(for: configuration.patience, now: now) { return .diskStalled }
         if isLeaderless { return .noLeader }
-        if isStuckBehindSnapshot { return .notCaughtUp }
-        return disk.isStalled && disk.hasWaited(for: configuration.patience, now: now) ? .diskStalled : nil
+        return isStuckBehindSnapshot ? .notCaughtUp : nil
     }
 
     /// Throws that obstacle, and counts a failed proposal.
@@ -127,8 +128,8 @@ extension Replica {
 
     /// The same for a read barrier. A member is not ready as soon as its disk stalls, although it may still serve reads.
     func checkMayRead(_ method: RequestMethod) throws(CallError) {
-        if isLeaderless { throw .noLeader }
-        if isStuckBehindSnapshot { throw .notCaughtUp }
         if isLeftBehind || method == .probeLinearizable && (disk.isStalled || disk.isDatabaseStalled) { throw .diskStalled }
+        if isLeaderless { throw disk.isStalled ? .diskStalled : .noLeader }
+        if isStuckBehindSnapshot { throw .notCaughtUp }
     }
 }

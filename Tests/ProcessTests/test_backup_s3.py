@@ -277,6 +277,31 @@ def test_a_bucket_is_followed_to_its_region_as_by_botocore(user, answer):
     assert user.seen() == expected
 
 
+def page(*numbers: int, more: str = "") -> Answer:
+    rows = "".join(
+        f"<Contents><Key>etcd-2026-01-0{n}T00-00-00Z-cluster-cdf818194e3a8c32-revision-{n}.db</Key><Size>9</Size></Contents>" for n in numbers)
+    return Answer(body=f"<ListBucketResult>{more}{rows}</ListBucketResult>".encode())
+
+
+def following(token: str, is_truncated: str = "true") -> str:
+    return f"<IsTruncated>{is_truncated}</IsTruncated><NextContinuationToken>{token}</NextContinuationToken>"
+
+
+def test_a_listing_has_all_of_its_pages(user):
+    pages = {None: page(1, 2, more=following("a")), "a": page(more=following("b")), "b": page(3, more=following("", "false"))}
+    user.mock.script = lambda request: pages[request.parameters.get("continuation-token")]
+    assert [row["revision"] for row in json.loads(user.has(A).run("list", "-w", "json").stdout)] == [1, 2, 3]
+
+
+@pytest.mark.parametrize(("answer", "words"), [
+    (page(1, more="<IsTruncated>true</IsTruncated>"), "cut short"), (page(1, more=following("")), "cut short"),
+    (page(1, more="<KeyCount>2</KeyCount>"), "1 of its 2 objects"), (page(more=following("a")), "loop"), (page(1, 1), "loop"),
+    (page(more="<Contents><Key>k</Key></Contents>"), "without a name or a size"), (Answer(body=b"<html>Sign in</html>"), "no list of objects")])
+def test_a_listing_that_may_lack_objects_is_an_error(user, answer, words):
+    user.mock.script = lambda request: answer
+    assert words in user.has(A).run("list", code=1).stderr
+
+
 def test_redirects_without_an_end_are_an_error(user):
     user.mock.script = lambda request: error(301, "PermanentRedirect", x_amz_bucket_region=f"eu-west-{len(user.mock.requests)}")
     assert "--s3-region" in user.has(A).run("list", code=1).stderr

@@ -32,20 +32,13 @@ final class S3Bucket: BackupStorage {
     }
 
     private func objects(in prefix: String) throws(BackupFailure) -> [(name: String, bytes: Int)] {
-        var objects: [(name: String, bytes: Int)] = []
+        var listing: S3Listing = S3Listing(prefix: prefix, place: place)
         var token: String?
         repeat {
             let query = [("list-type", "2"), ("prefix", prefix)] + (token.map { [("continuation-token", $0)] } ?? [])
-            let text = try client.send(S3Client.Request("GET", "", query)).text[...]
-            for object in S3Text.elements("Contents", in: text) {
-                guard let key = S3Text.value("Key", in: object), key.hasPrefix(prefix),
-                    let bytes = S3Text.value("Size", in: object).flatMap({ Int($0) })
-                else { continue }
-                objects.append((String(key.dropFirst(prefix.count)), bytes))
-            }
-            token = S3Text.value("NextContinuationToken", in: text)
+            token = try listing.add(page: try client.send(S3Client.Request("GET", "", query)).text[...])
         } while token != nil
-        return objects
+        return listing.objects
     }
 
     func store(_ path: String, as backup: Backup) throws(BackupFailure) {

@@ -38,6 +38,8 @@ def test_calls_are_recorded_with_their_user_and_outcome(stopped):
             response_deserializer=watch.WatchResponse.FromString)(requests, metadata=alice)
         assert next(call).canceled == (key == b"foreign")
         call.cancel()
+    # What a proxy asks twice a second.
+    assert client.channel.unary_unary("/etcdserverpb.Maintenance/Status")(bytes([0xC0, 0x3E, 1]))
     client.close()
     assert stopped.stop() == 0
 

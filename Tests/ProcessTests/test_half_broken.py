@@ -38,6 +38,10 @@ def test_a_follower_that_hears_the_leader_and_cannot_reach_it_says_so(parted):
     assert member.call("Status").leader == 0 and member.metric("etcd_server_has_leader") == 0
     assert http(member.endpoint + "/readyz")[0] == 503
     until(lambda: member.metric("etcd_server_proposals_failed_total") > 0, "the count of refused writes")
+    before = member.metric("etcd_server_proposals_failed_total")
+    for _ in range(20):
+        assert member.answer("Put", key=b"k", metadata=[("hasleader", "true")]).details == "etcdserver: no leader"
+    until(lambda: member.metric("etcd_server_proposals_failed_total") >= before + 20, "the count of writes that demand a leader")
     leader.put(b"k", b"v")
 
 

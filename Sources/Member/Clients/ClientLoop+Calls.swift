@@ -14,7 +14,10 @@ extension ClientLoop: GRPCService {
     func unary(_ stream: StreamHandle, method: UInt8, message: RawSpan, _ metadata: borrowing CallMetadata) {
         let handler = ServedMethod(rawValue: method)!.handler
         guard case .replica(let method) = handler else { return serve(stream, handler, message, metadata) }
-        if metadata.hasLeader, !shared.expectsLeader { return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
+        if metadata.hasLeader, !shared.expectsLeader {
+            if method.isTrackable { replicaMetrics.countRefusedWrite() }
+            return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader)
+        }
         link.add(stream, method, message, token: metadata.tokenBytes)
     }
 

@@ -34,6 +34,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
     let answers: Mailbox<ResponseBatch>
     let commands: Mailbox<Command>
     let shared: SharedStatus
+    let replicaMetrics: ReplicaMetrics
     let services = ServiceTable()
 
     let link: ReplicaLink
@@ -57,6 +58,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
     ) {
         self.loop = loop
         self.shared = shared
+        replicaMetrics = metrics.replica
         self.onDrained = onDrained
         link = ReplicaLink(index: index, loop: loop, replica: replica, signedTokens: signedTokens)
         calls = OpenCalls(link)

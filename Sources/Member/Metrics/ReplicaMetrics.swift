@@ -16,6 +16,7 @@ final class ReplicaMetrics: Sendable {
     }
 
     private let latest = Mutex(Latest())
+    private let refusedWrites: Atomic<UInt64> = Atomic(0)
 
     private struct Row {
         var name: String
@@ -59,8 +60,13 @@ final class ReplicaMetrics: Sendable {
     }
 
     func update(_ counters: ReplicaCounters, _ status: ReplicaStatus) {
+        var counters: ReplicaCounters = counters
+        counters.failedProposals += refusedWrites.load(ordering: .relaxed)
         latest.withLock { ($0.counters, $0.status) = (counters, status) }
     }
+
+    /// A client loop has refused a write that demands a leader. The replica never sees it.
+    func countRefusedWrite() { refusedWrites.add(1, ordering: .relaxed) }
 
     func update(watchers: [(host: String, use: WatchUse)]) { latest.withLock { $0.watchers = watchers } }
 
@@ -146,7 +152,7 @@ final class ReplicaMetrics: Sendable {
             Double($0.appliedIndex)
         },
         Row(name: "etcd_server_proposals_pending", help: "Writes that wait until the cluster has agreed on them.") { Double($0.pendingProposals) },
-        Row(name: "etcd_server_proposals_failed_total", help: "Writes on which the cluster has not agreed in time.", isCounter: true) {
+        Row(name: "etcd_server_proposals_failed_total", help: "Writes that timed out, or that this member could not propose.", isCounter: true) {
             Double($0.failedProposals)
         },
         Row(

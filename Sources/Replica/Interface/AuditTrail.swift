@@ -63,6 +63,8 @@ extension Replica {
     /// Notes the beginning of a call, if there is an audit log.
     mutating func audit(_ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder) {
         guard let audit = responses.audit, request.method.isAudited else { return }
+        // A proxy's health check.
+        if request.method == .status, Self.isFromProxy(status: request, batch) { return }
         let caller = batch.caller(of: request)
         guard !request.method.isV2 else { return audit.begin(request, batch, user: nameV2(caller, batch.block)) }
         let proved = try? user(caller, in: batch.block)

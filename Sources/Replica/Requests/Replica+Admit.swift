@@ -84,7 +84,7 @@ extension Replica {
                 if error == .earlyToken, !batch.hasWaited, !isLeaderless {
                     postpone(request, batch)
                 } else {
-                    responses.fail(request.ticket, request.method, error == .earlyToken && !batch.hasWaited ? .noLeader : error)
+                    responses.fail(request.ticket, request.method, error == .earlyToken && !batch.hasWaited ? refusing(request, .noLeader) : error)
                 }
             }
         }

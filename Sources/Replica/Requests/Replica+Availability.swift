@@ -66,7 +66,7 @@ extension Replica {
     }
 
     /// Counts a write that is refused as a failed proposal.
-    private mutating func refusing(_ request: Request, _ error: CallError) -> CallError {
+    mutating func refusing(_ request: Request, _ error: CallError) -> CallError {
         if request.method.isTrackable, request.tracking != .inquire { counted.failedProposals += 1 }
         return error
     }

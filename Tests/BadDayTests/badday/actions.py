@@ -322,4 +322,4 @@ class JoinWithWrongCertificate(Operation):
     def complaint(machine: Machine) -> str | None:
         """An operator reads the last thing that it complains about."""
         last = machine.last_complaint()
-        return None if any(words in last for words in ("certificate", "unknown ca")) else f"{machine} says: {last}"
+        return None if any(words in last for words in ("certificate", "unknown CA")) else f"{machine} says: {last}"

@@ -6,6 +6,7 @@ itself healthy. Each report gets time to notice.
 
 import functools
 import json
+import time
 from collections.abc import Callable
 
 from ..machine import Machine, Trouble
@@ -18,6 +19,7 @@ from .serving import side_by_side
 # Findings that are true of this world, or of a busy machine.
 ACCEPTED = "open-cluster,open-peer-port,mixed-versions,slow-disk,slow-link"
 REFUSALS = ("etcdserver: no leader", "etcdserver: request timed out")
+COUNT_ATTEMPTS = 25
 
 
 def check(world: World) -> None:
@@ -102,10 +104,13 @@ def _check_refusals_count(world: World, machine: Machine) -> None:
             return f"{machine} refused {refused} writes, and {name} rose by {counted:.0f}" if counted < refused else None
 
         world.verdict.note(f"{machine} refuses {refused} of {len(errors)} writes")
+        # A member publishes its counts with a delay. The clients' writes that time out are counted too, and would make up the number in a long wait.
+        for _ in range(COUNT_ATTEMPTS if refused else 0):
+            if not (evidence := complaint(world.verdict.patience)):
+                return
+            time.sleep(0.2)
         if refused:
-            # The clients' writes that time out are counted too, and would make up the number in the end.
-            if evidence := complaint(5) and complaint(world.verdict.patience):
-                world.verdict.violate(Rule.HONEST, "refused writes do not count as failed proposals", evidence)
+            world.verdict.violate(Rule.HONEST, "refused writes do not count as failed proposals", evidence)
 
 
 def _check_view(world: World, name: str, view: Callable) -> None:

@@ -15,7 +15,7 @@ from etcdtest import paths
 from etcdtest.proxy import Proxy
 from etcdtest.server import Server
 
-from ..machine import Machine, Trouble
+from ..machine import Machine
 from ..record import Write, new_key, value_of
 from ..session import failure
 from ..verdict import Rule
@@ -54,7 +54,7 @@ def _round(world: World, clients: list[Callable[[float], str | None]], timeout: 
     if not world.has_majority:
         return None
     outcomes = side_by_side(clients, timeout)
-    if not (errors := [outcome for outcome in outcomes if outcome and not _is_excused(world, outcome)]):
+    if not (errors := [outcome for outcome in outcomes if outcome]):
         return None
     if any(NO_SPACE in error for error in errors):
         world.disarm_if_left_behind()
@@ -97,11 +97,6 @@ def _voters_are_quick(world: World, is_over: threading.Event) -> bool:
             return True
         if time.monotonic() - began > 0.7:
             return False
-
-
-def _is_excused(world: World, error: str) -> bool:
-    """One full disk raises the alarm NOSPACE, which stops the writes of all members (docs/recovery.md)."""
-    return NO_SPACE in error and any(machine.has(Trouble.FULL) for machine in world.machines)
 
 
 def _write(world: World, server: Server, timeout: float, is_json: bool = False) -> str | None:

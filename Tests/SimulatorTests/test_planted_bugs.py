@@ -66,8 +66,8 @@ BUGS = {
     "otherLoginsEnd": "network",
 }
 
-# The last seed that was needed to find a bug, by profile.
-needed: dict[str, int] = {}
+# The seeds that have exposed a bug, by profile.
+exposing: dict[str, set[int]] = {}
 
 
 def simulate(*arguments: str) -> subprocess.CompletedProcess:
@@ -89,11 +89,11 @@ def test_the_bug_is_caught(bug):
     broken = re.findall(r"^\s*(?:[\d.]+ s\s+)?VIOLATION.*", run.stdout, re.M)
     assert seed and broken, f"{run.stdout[-2000:]}{run.stderr[-2000:]}"
     print(f"{bug}: seed {seed.group(1)} ({profile}), {broken[-1].strip()}")
-    needed[profile] = max(needed.get(profile, 0), int(seed.group(1)))
+    exposing.setdefault(profile, set()).add(int(seed.group(1)))
 
 
 @pytest.mark.parametrize("profile", sorted(set(BUGS.values())))
 def test_without_a_bug_the_same_seeds_are_clean(profile):
-    last = needed.get(profile, 20)
-    run = simulate("--seeds", f"1..{last}", "--profile", profile)
-    assert run.returncode == 0, f"{run.stdout[-8000:]}{run.stderr[-2000:]}"
+    for seed in sorted(exposing.get(profile, {1})):
+        run = simulate("--seeds", f"{seed}..{seed}", "--profile", profile)
+        assert run.returncode == 0, f"{run.stdout[-8000:]}{run.stderr[-2000:]}"

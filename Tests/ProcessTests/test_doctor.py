@@ -216,7 +216,9 @@ def test_a_member_with_a_changed_value_is_named(clusters, kind):
     # Our member also compares the database with the log since the last snapshot.
     until(lambda: m1.put(b"later") and m2.log().count("saved snapshot") > 2, "snapshots after the put", pause=0)
     cluster.same_hash()
-    cluster.stop()
+    # Members that stop in order hand the leadership on. If m2 missed that entry, a snapshot of the next leader could mend it.
+    for member in cluster.members:
+        member.kill()
     assert change(m2.data / "member/snap/db", SECRET, SECRET.upper())
     for member in cluster.members:
         member.binary = PROGRAMS[kind]

@@ -178,7 +178,9 @@ class LoseTwoLeaders(Operation):
     def begin(self) -> None:
         world = self.world
         world.look()
-        if world.has_majority and (official := next((one for one in world.healthy_voters if one.is_official), None)):
+        # Only the leader takes the call that moves the leadership.
+        can_move = world.has_majority and world.leader() in world.healthy_voters
+        if can_move and (official := next((one for one in world.healthy_voters if one.is_official), None)):
             world.make_leader(official)
             # A new leader gives the leases more time, which would hide an early end.
             time.sleep(2)

@@ -51,8 +51,15 @@ class Session:
         except (grpc.RpcError, Failed) as error:
             if not any(text in str(error) for text in STALE_TOKEN):
                 raise
-        self.world.token = self.token = self.client.call("Authenticate", name="root", password="root", timeout=timeout).token
+        self.world.token = self.token = self._new_token(timeout)
         return call([("token", self.token)])
+
+    def _new_token(self, timeout: float) -> str:
+        """A learner gives out no tokens, and does not know those from before its start."""
+        if self.server in self.world.listed and self.server not in self.world.voters and self.world.healthy_voters:
+            with Session(self.world, self.world.healthy_voters[0]) as voter:
+                return voter._new_token(timeout)
+        return self.client.call("Authenticate", name="root", password="root", timeout=timeout).token
 
     @contextlib.contextmanager
     def _failures(self) -> Iterator[None]:

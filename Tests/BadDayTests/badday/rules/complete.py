@@ -131,7 +131,8 @@ def fetch(world: World, cluster: int, *flags: str) -> Fetched | str:
             return f"{command[0].name} {command[1]}: {outcome}"
     keys = keys_in(world, restored)
     shutil.rmtree(restored)
-    return Fetched(path, cluster, json.loads(outcome.output)["revision"], keys)
+    # As in etcd, the status is that of the newest key, and 0 for a store that nobody has written to.
+    return Fetched(path, cluster, max(json.loads(outcome.output)["revision"], 1), keys)
 
 
 def check_backup(world: World, is_current: bool) -> Fetched | None:

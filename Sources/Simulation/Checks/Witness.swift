@@ -56,7 +56,7 @@ package final class Witness: WorldObserver {
 
     package func started(_ slot: Int, id: MemberID, at now: Instant) {
         members[slot] = id
-        restarts.started(id)
+        restarts.started(id, at: now)
         logins.forgotten(slot, at: now)
     }
 
@@ -143,7 +143,7 @@ package final class Witness: WorldObserver {
         operations[number].answered = now
         let operation = operations[number]
         guarding { () throws(Violation) in
-            try restarts.answered(outcome.header, at: now)
+            try restarts.answered(operation, at: now)
             do throws(Wrong) {
                 switch outcome {
                 case .unknown: return

@@ -18,10 +18,17 @@ struct Invocation: Sendable {
     func text(_ name: String) -> String { flags.text(name) }
     func int(_ name: String) -> Int64 { flags.int(name) }
     func list(_ name: String) -> [String] { flags.list(name) }
+    func uses(_ name: String) -> [String] { flags.uses(name) }
     func seconds(_ name: String) -> Double { duration(name).seconds }
     func duration(_ name: String) -> Interval { flags.duration(name) }
     func printed(_ name: String) -> String { flags.printed(name) }
     func isGiven(_ name: String) -> Bool { flags.isSet(name) }
+
+    /// Go's flags read a number with a leading zero as octal, which nobody means by a revision.
+    func checkRevision(_ name: String) throws(ExitError) {
+        guard text(name).first == "0", let decimal = Int64(text(name)), decimal != int(name) else { return }
+        throw .arguments("--\(name) \(text(name)) would be read as the octal number \(int(name)); write \(decimal)")
+    }
 
     /// Sets a flag from the environment. Returns why the value is invalid, or nil.
     mutating func supply(_ name: String, _ text: String) -> String? { flags.supply(name, text) }

@@ -6,6 +6,7 @@ import Glibc
 enum Terminal {
     static func print(_ text: String) { StandardStreams.output(text) }
     static func print(_ bytes: [UInt8]) { StandardStreams.write(bytes, to: 1) }
+    static func warn(_ text: String) { error("Warning: \(text)\(text.last == "?" ? "" : ".")\n") }
     static func error(_ text: String) { StandardStreams.error(text) }
 
     /// Columns of the terminal on standard output; nil if it is not a terminal.

@@ -15,12 +15,14 @@ extension FuzzTarget {
                 ExportFile.Entry(key: [0x2F, 0x61], value: [0xFF, 0], lease: 75, line: 1), .init(key: [0x2F, 0xC3], value: [0x0A], line: 2),
             ]
             return [
-                written(entries, prefix: [0x2F]), Array(edited.utf8), Array(get.utf8),
+                written(entries, prefix: [0x2F]), Array(edited.utf8), Array(get.utf8), Array(#"[{"key": "a/", "flags": 1, "value": "/wA="}]"#.utf8),
                 [0xFF, 0xFE] + edited.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] },
             ]
         },
-        words: ["etcd_export", "prefix", "prefix_base64", "keys", "kvs", "key", "key_base64", "value", "value_base64", "lease", "header", "more"]
-            .map { "\"\($0)\": " } + [#"\u0000"#, #"\ud800"#, "null", "-8000000000000000", "\u{FEFF}", "\r\n", "//"],
+        words: [
+            "etcd_export", "prefix", "prefix_base64", "keys", "kvs", "key", "key_base64", "value", "value_base64", "lease", "header", "more", "flags",
+        ]
+        .map { "\"\($0)\": " } + [#"\u0000"#, #"\ud800"#, "null", "-8000000000000000", "\u{FEFF}", "\r\n", "//"],
         check: { (input) throws(Finding) in
             let whole = read([input])
             try require(content(whole) == content(read(input.cut(into: 5))), "a file in pieces is read in another way")

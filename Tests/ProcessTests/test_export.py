@@ -146,6 +146,65 @@ def test_the_output_of_get_is_read_unless_it_lacks_the_values(store):
     assert store.pairs == PAIRS and store.leases[b"/app/leased"] == LEASE
 
 
+@pytest.mark.parametrize("flags", [["--hex"], ["--order=DESCEND"], ["--stream"], ["--sort-by=VALUE", "--consistency=s", "--limit=100"]])
+def test_the_output_of_get_is_read_with_its_flags(store, flags):
+    store.run("import", FIXTURE)
+    saved = store.run("get", "/app/", "--prefix", "-w", "json", *flags).encode()
+    store.emptied().put({b"/app/surplus": b""})
+    store.run("import", "-", "--source-prefix=/app", "--prune", stdin=saved)
+    assert store.pairs == PAIRS and store.leases[b"/app/leased"] == LEASE
+
+
+def test_empty_values_of_a_get_are_taken_if_the_history_confirms_them(store):
+    revision = store.put({b"/app/a": b"full"})
+    store.put({b"/app/a": b""})
+    empty, bare = (store.run("get", "/app/a", "-w", "json", *more).encode() for more in ([], ["--keys-only", f"--rev={revision}"]))
+    assert "--keys-only" in store.emptied().run("import", "-", stdin=bare, status=3)
+    store.run("import", "-", stdin=empty)
+    assert store.pairs == {b"/app/a": b""}
+
+
+def test_nothing_is_pruned_by_a_get_of_a_part(store):
+    first = store.put({b"/app/a": b"1"})
+    revision = store.put({b"/app/b": b"2"})
+    words = ("import", "-", "--source-prefix=/app/", "--prune")
+    for part in (["/app/", "--prefix", f"--min-mod-rev={revision}"], ["/app/", "--prefix", f"--rev={first}"], ["/app/a", "/app/b"], ["/app/a"]):
+        saved = store.run("get", *part, "-w", "json").encode()
+        store.run(*words, stdin=saved, status=128)
+    assert "it has 1 of 2" in store.warnings("import", "-", stdin=store.run("get", "/app/", "--prefix", "--limit=1", "-w", "json").encode())
+    assert store.revision == revision
+    store.run(*words, "--whole-prefix", stdin=saved)
+    assert store.pairs == {b"/app/a": b"1"}
+
+
+def test_an_export_of_consul_is_read(store):
+    saved = json.dumps([{"key": "app/", "flags": 0, "value": ""}, {"key": "app/a", "flags": 42, "value": "/wA="}], indent="\t").encode()
+    store.put({b"/app/b": b""})
+    assert "flags" in store.warnings("import", "-", "--prefix=/", stdin=saved)
+    assert "--whole-prefix" in store.run("import", "-", "--source-prefix=app", "--prefix=/app", "--prune", stdin=saved, status=128)
+    assert store.pairs == {b"/app/": b"", b"/app/a": b"\xff\0", b"/app/b": b""}
+
+
+def test_a_missing_slash_prunes_no_neighbour(store):
+    store.put({b"/config": b"0", b"/config/color": b"1"})
+    folder, both = store.run("export", "/config/").encode(), store.run("export", "/config").encode()
+    store.put({b"/staging/old": b"", b"/staging2/db": b"2", b"/config2": b"3"})
+    store.run("import", "-", "--prefix=/staging", "--prune", stdin=folder)
+    assert '"/config2"' in store.run("import", "-", "--prune", stdin=both, status=128)
+    assert store.pairs == {b"/config": b"0", b"/config/color": b"1", b"/config2": b"3", b"/staging/color": b"1", b"/staging2/db": b"2"}
+    assert '"/staging2/db"' in store.warnings("export", "/staging")
+
+
+def test_an_export_of_nothing_says_so_and_replaces_no_keys(store, tmp_path):
+    file = tmp_path / "app.json"
+    store.put({b"/app/a": b"1"})
+    for _ in range(2):
+        assert 'did you mean "/app/"?' in store.warnings("export", "app/", "--output", file)
+    store.run("export", "/app/", "--output", file)
+    assert "no wildcards" in store.run("export", "/app/*", "--output", file, status=1)
+    assert list(tmp_path.iterdir()) == [file] and keys(json.loads(file.read_text())["keys"]) == ["/app/a"]
+
+
 def test_a_value_that_is_too_large_is_named_and_the_others_are_written(store):
     entries = [{"key": "a", "value": "1"}, {"key": "b", "value": "x" * 2_200_000}, {"key": "c", "value": "3"}]
     assert re.search("too large  b\n.*--max-request-bytes", store.run("import", "-", stdin=json.dumps({"keys": entries}).encode(), status=1), re.S)

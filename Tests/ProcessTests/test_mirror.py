@@ -87,6 +87,26 @@ def test_it_copies_everything_again_after_a_compaction(ends, mirror):
     assert "all keys are copied again" in mirror.errors()
 
 
+@pytest.mark.parametrize("resumes", [False, True])
+def test_at_its_start_it_names_the_keys_whose_deletion_it_may_have_missed(ends, tmp_path, resumes):
+    source, destination = ends
+    for end in ends:
+        end.put(missed="1", later="2", stays="3")
+    source.client.call("DeleteRange", key=b"m/missed")
+    later = source.client.call("DeleteRange", key=b"m/later").header.revision
+    words = ["make-mirror", "--endpoints", source.address, "--prefix=m/", f"--rev={later if resumes else 0}", destination.address]
+    errors = tmp_path / "errors"
+    with open(errors, "w") as file, subprocess.Popen([paths.ETCDCTL, *words], env=ctl.environment(), stderr=file) as process:
+        try:
+            until(lambda: "may have been missed" in errors.read_text(), "the warning")
+            source.put(new="4")
+            until(lambda: "new" in destination.pairs, "a change after the warning")
+        finally:
+            process.kill()
+    left = ["missed"] if resumes else ["later", "missed"]
+    assert re.findall(r'"m/(\w+)"', errors.read_text()) == left and set(destination.pairs) == {"stays", "new", *left}
+
+
 def test_a_mistake_ends_it_at_once(ends):
     source, destination = ends
 

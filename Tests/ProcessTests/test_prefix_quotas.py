@@ -335,6 +335,18 @@ def test_invalid_rules_and_too_many_are_refused(one):
     one.put(b"/998/a")
 
 
+def test_a_prefix_that_may_not_be_the_one_meant_is_questioned(one):
+    one.put(b"/teams/blue/a", b"")
+    for prefix in ("/teams/*", "/teams/blue/,/teams/red/"):
+        assert "for one prefix" in quota(one, "set", prefix, "--keys=5", status=128).stderr
+    assert quota(one, "set", "/teams/blue/", "--keys=5").stderr == ""
+    assert "--keys 5 is gone" in quota(one, "set", "/teams/blue/", "--bytes=1MB").stderr
+    for command in ("get", "delete"):
+        assert 'did you mean "/teams/blue/"?' in quota(one, command, "/teams/blue", status=1).stderr
+    assert 'did you mean "/teams/blue/"?' in quota(one, "set", "teams/blue/", "--keys=5").stderr
+    assert 'the folder alone is "/teams/blue/"' in quota(one, "set", "/teams/blue", "--keys=5").stderr
+
+
 def test_the_commands(one):
     assert (quota(one, "list").stdout, quota(one, "list", "-w", "json").stdout) == ("", "[]\n")
     done = quota(one, "set", "/a/", "--keys", "2", "--bytes", "10MB")

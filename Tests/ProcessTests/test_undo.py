@@ -77,6 +77,72 @@ def test_newer_keys_can_be_kept(store):
     assert store.pairs == wanted | {b"/app/new": b"4"}
 
 
+@pytest.mark.parametrize("flag, changed", [("--keep-new", b"2"), ("--only-missing", b"secret")])
+@pytest.mark.parametrize("from_file", [False, True])
+def test_a_key_that_was_created_anew_is_kept(store, tmp_path, flag, changed, from_file):
+    store.put({b"/app/anew": b"old"})
+    revision, wanted = damage(store)
+    store.run("snapshot", "save", tmp_path / "saved.db")
+    store.delete(b"/app/anew")
+    store.put({b"/app/anew": b"new"})
+    report = store.report("undo", "/app/", "--to", revision, "--yes", flag, *(["--from", tmp_path / "saved.db"] if from_file else []))
+    assert store.pairs == wanted | {b"/app/new": b"4", b"/app/anew": b"new", b"/app/changed": changed}
+    assert keys(report["keep"])[0] == "/app/anew"
+
+
+def test_a_comma_is_a_part_of_the_key_unless_only_the_parts_are_keys(store):
+    old = dict.fromkeys([b"/p/cn=ann,ou=ops", b"/p/cn=ann", b"/p/cn=bob", b'/p/"q"'], b"old")
+    revision = store.put(old)
+    store.put(dict.fromkeys(old, b"new"))
+
+    def selected(pattern):
+        return keys(store.report("undo", "--match", pattern, "--to", revision, "--dry-run")["change"])
+    assert selected("/p/cn=ann,ou=ops") == selected('"/p/cn=ann,ou=ops"') == selected("/p/*,ou=*") == ["/p/cn=ann,ou=ops"]
+    assert selected("/p/cn=ann,/p/cn=bob") == ["/p/cn=ann", "/p/cn=bob"] and selected('/p/"q"') == ['/p/"q"']
+    for words in (["--match=/p/cn=ann,ou=dev"], ["/p/", "--match=/p/cn=bob,**"], ["--match=/p/cn=bob", "--match=/p/cn=ann,/p/cn=eve"]):
+        assert "repeat --match" in store.run("undo", *words, "--to", revision, "--yes", status=1)
+    printed = store.run("undo", "--match=/p/cn=ann,ou=ops", "--to", revision, "--yes")
+    assert [key for key, value in store.pairs.items() if value == b"old"] == [b"/p/cn=ann,ou=ops"]
+    store.run(*shlex.split(printed.split("To undo this: etcdctl")[1]), "--yes")
+    assert set(store.pairs.values()) == {b"new"}
+
+
+def test_a_prefix_without_its_slash_loses_no_value_of_a_neighbour_unasked(store):
+    old = {b"/app/a": b"old", b"/apple/a": b"old"}
+    revision = store.put(old)
+    store.delete(b"/app")
+    store.run("undo", "/app", "--to", revision, "--yes")
+    assert store.pairs == old
+    store.put(dict.fromkeys(old, b"new"))
+    assert 'the folder alone is "/app/"' in store.run("undo", "/app", "--to", revision, "--yes", status=128)
+    for words in (["--match=/app**"], ["/app", "/apple/"], ["/ap"]):
+        store.put(dict.fromkeys(old, b"new"))
+        store.run("undo", *words, "--to", revision, "--yes")
+        assert store.pairs == old
+
+
+def test_a_selection_of_nothing_names_what_may_be_meant(store, tmp_path):
+    revision = store.put({b"/shop/db/host": b"1", b"/registry/namespaces/store": b"1"})
+    store.run("snapshot", "save", tmp_path / "saved.db")
+    store.delete(b"/")
+    for words, meant in (
+        (["shop/"], "/shop/"), (["/Shop/"], "/shop/"), (["/shop/*"], "/shop/"), (["--match=/shop/"], "/shop/**"),
+        (["/shop/", "--match=db/host"], "/shop/db/host"), (["--kubernetes-namespace=stroe"], "store"),
+        (["/shpo/", "--from", tmp_path / "saved.db"], "/shop/"),
+    ):
+        assert f'did you mean "{meant}"?' in store.run("undo", *words, "--to", revision, "--yes", status=1)
+    assert 'did you mean "/shop/"?' in store.warnings("undo", "/shpo/")
+    assert 'is under "list"' in store.warnings("undo", "/shop/", "list", "--to", revision, "--yes")
+    assert store.pairs == {b"/shop/db/host": b"1"}
+
+
+def test_the_same_command_succeeds_again_after_it_has_emptied_the_prefix(store):
+    revision = store.put({b"/other": b""})
+    store.put({b"/later/a": b""})
+    store.run("undo", "/later/", "--to", revision, "--yes")
+    assert f"deleted at revision {store.revision}" in store.warnings("undo", "/later/", "--to", revision, "--yes")
+
+
 def test_keys_that_change_after_the_preview_are_named_and_not_overwritten(store):
     many = numbered(b"/app/many/", 300)
     store.put(many)
@@ -156,7 +222,7 @@ def test_words_that_would_select_too_much_are_refused(store):
     revision, _ = damage(store)
     last = store.revision
     for words in ([], [""], ["/app/", ""], ["/app/", "--match="], ["--match=**"], ["--kubernetes-namespace="], ["/app/", "--all-keys"],
-                  ["/app/", "--from="], ["/app/", "--to=0"]):
+                  ["/app/", "--from="], ["/app/", "--to=0"], ["/app/", "--to=010"], ["/app/", "--yes", "false"]):
         store.run("undo", "--to", revision, "--yes", *words, status=128)
     store.run("undo", "/app/", "--yes", status=128)
     assert store.revision == last

@@ -71,7 +71,7 @@ package struct CommandFlags: Sendable {
     /// Requires a valid value of the flag.
     mutating func set(_ flag: CommandFlag, _ text: String) {
         given[flag.name] = text
-        if flag.kind == .strings { lists[flag.name, default: []] += CommandFlags.list(text) }
+        if flag.kind == .strings { lists[flag.name, default: []].append(text) }
     }
 
     /// Sets a value from another source, such as the environment, unless the command line has one. Returns why the value is
@@ -95,7 +95,9 @@ package struct CommandFlags: Sendable {
     package func int(_ name: String) -> Int64 { GoInteger.signed(text(name)) ?? 0 }
     package func uint(_ name: String) -> UInt64 { GoInteger.unsigned(text(name)) ?? 0 }
     package func duration(_ name: String) -> Interval { Interval(text: text(name)) ?? .zero }
-    package func list(_ name: String) -> [String] { lists[name] ?? CommandFlags.list(text(name)) }
+    package func list(_ name: String) -> [String] { (lists[name] ?? [text(name)]).flatMap(CommandFlags.items) }
+    /// The value of each use of a list's flag, with its commas and quotes.
+    package func uses(_ name: String) -> [String] { lists[name] ?? [] }
 
     /// The value as Go's flags print it: lists in brackets, times in their shortest form.
     package func printed(_ name: String) -> String {
@@ -108,7 +110,7 @@ package struct CommandFlags: Sendable {
     }
 
     /// Commas separate the items, except inside quotes (a record of RFC 4180).
-    private static func list(_ text: String) -> [String] {
+    package static func items(_ text: String) -> [String] {
         guard !text.isEmpty else { return [] }
         guard text.contains("\"") else { return text.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
         var fields = [""]

@@ -10,6 +10,7 @@ enum MakeMirrorCommand {
             text: """
                 Copies all keys, then each change in its order, deletions too, until it is interrupted. Leases are not copied. It waits for
                 either cluster when that cannot be reached, and copies all keys again when the source has compacted what it missed.
+                At its start it names the destination's keys that the source lacks: they may have been deleted while no mirror ran.
                 Every 30 seconds it prints how many changes it has written.
                 """,
             examples: """

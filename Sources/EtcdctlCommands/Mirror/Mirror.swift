@@ -10,6 +10,7 @@ import EtcdWire
 /// The destination has the source's state at `revision`, from where the copy goes on after an interruption. When the source has compacted
 /// the changes after it, all keys are copied again, and those that this mirror wrote and the source no longer has are deleted. Other
 /// keys of the destination are never touched. So a mirror that began at a revision ends if it cannot tell them from those whose deletion it missed.
+/// It keeps no state between runs, so at its start it can only name the keys that an earlier run may have left.
 final class Mirror {
     private let source: MirrorEnd
     private let destination: MirrorEnd
@@ -21,6 +22,7 @@ final class Mirror {
     private let progress = MirrorProgress()
 
     private static let pageKeys: Int64 = 1000
+    private static let examplesMax = 10
 
     init(from source: EtcdClient, to destination: EtcdClient, _ names: MirrorNames, operationsMax: Int) {
         self.source = MirrorEnd("source", source, progress)
@@ -34,6 +36,7 @@ final class Mirror {
     func run(from first: Int64) throws(ExitError) -> Never {
         revision = max(0, first - 1)
         if revision == 0 { try copyAll() }
+        reportLeftovers(hasCopied: first <= 1)
         while true {
             let error = try follow()
             guard error.isCompacted else {
@@ -108,18 +111,48 @@ final class Mirror {
         }
     }
 
+    /// Names the destination's keys that the source lacks, and whose deletion is not among the changes to come. A failure does not stop the
+    /// mirror, whose user may be allowed only to write there.
+    private func reportLeftovers(hasCopied: Bool) {
+        var (known, count, examples) = (written, 0, [String]())
+        do throws(ExitError) {
+            // The destination may be ahead of the revision. That revision may be compacted, or not yet reached.
+            for revision in hasCopied ? [] : [revision, 0] {
+                do throws(ExitError) {
+                    try read(source, under: names.prefix, at: revision) { keys in
+                        known.formUnion(keys.compactMap { try? names.copy(of: $0).hashValue })
+                    }
+                } catch { if revision == 0 { throw error } }
+            }
+            try readDestination { keys in
+                let unknown = keys.filter { !known.contains($0.hashValue) }
+                count += unknown.count
+                examples += unknown.prefix(Self.examplesMax - examples.count).map { GoText.quote($0) }
+            }
+        } catch { return MirrorEnd.say("deletions from before this start may have been missed, since the keys cannot be compared: \(error.message)") }
+        guard count > 0 else { return }
+        MirrorEnd.say(
+            "the destination has \(PlanReport.keys(count)) that the source has not: \(examples.joined(separator: ", "))\(count > examples.count ? ", …" : ""). "
+                + "Their deletion may have been missed while no mirror ran. They stay; delete those that are copies")
+    }
+
     /// Hands over the destination's keys that have the prefix, page by page.
     private func readDestination(_ take: ([[UInt8]]) throws(ExitError) -> Void) throws(ExitError) {
-        let range = KeyRange.prefix(names.destination)
+        try read(destination, under: names.destination, at: 0, take)
+    }
+
+    private func read(_ end: MirrorEnd, under prefix: [UInt8], at revision: Int64, _ take: ([[UInt8]]) throws(ExitError) -> Void) throws(ExitError) {
+        let range = KeyRange.prefix(prefix)
         var options = GetOptions()
+        options.revision = revision
         options.limit = Self.pageKeys
         options.keysOnly = true
         var first = range.key
         while true {
             let page: GetResponse
             do throws(ClientError) {
-                page = try destination.page(.range(first, range.end), options)
-            } catch { throw destination.exit(error) }
+                page = try end.page(.range(first, range.end), options)
+            } catch { throw end.exit(error) }
             try take(page.message.kvs.map(\.key))
             guard page.more, let last = page.message.kvs.last else { return }
             first = last.key + [0]

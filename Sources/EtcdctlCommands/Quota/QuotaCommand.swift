@@ -51,7 +51,9 @@ enum QuotaCommand {
         }
         let client = try context.client()
         let key = QuotaRule.keyPrefix + prefix
+        let doubts = try QuotaPrefixCheck(prefix: prefix, client: client).doubts(about: rule)
         let response = try attempt(explain) { () throws(ClientError) in try client.put(key, rule.value) }
+        doubts.forEach(Terminal.warn)
         let limits = [rule.keys.map { "keys: \($0)" }, rule.bytes.map { "bytes: \($0)" }, rule.onlyWarns ? "only warns" : nil]
         let text = "Quota of \(GoText.quote(prefix)) set (\(limits.compactMap { $0 }.joined(separator: ", ")))\n"
         for doubt in QuotaEnforcement.doubts(about: key, context, client) { Terminal.error("Warning: \(doubt)\n") }
@@ -62,7 +64,7 @@ enum QuotaCommand {
         let prefix = try prefix(context, "get")
         let client = try context.client()
         guard let stored = try attempt(explain, { () throws(ClientError) in try client.get(QuotaRule.keyPrefix + prefix) }) else {
-            throw missing(prefix)
+            throw missing(prefix, client)
         }
         let before = try? client.get(.range(QuotaRule.keyPrefix, stored.message.key), countOnly).count
         try QuotaStanding.print([try QuotaStanding(stored.message, position: Int(before ?? 0), context)], asList: false, context.output)
@@ -86,7 +88,7 @@ enum QuotaCommand {
         let prefix = try prefix(context, "delete")
         let client = try context.client()
         let response = try attempt(explain) { () throws(ClientError) in try client.delete(.key(QuotaRule.keyPrefix + prefix)) }
-        guard response.deleted > 0 else { throw missing(prefix) }
+        guard response.deleted > 0 else { throw missing(prefix, client) }
         try confirm(response.message, response.message.header, "Quota of \(GoText.quote(prefix)) deleted\n", context.output)
     }
 
@@ -113,8 +115,14 @@ enum QuotaCommand {
         return limit
     }
 
-    private static func missing(_ prefix: [UInt8]) -> ExitError {
-        ExitError(ExitError.Status.error, "the prefix \(GoText.quote(prefix)) has no quota; etcdctl quota list shows those that have one")
+    private static func missing(_ prefix: [UInt8], _ client: EtcdClient) -> ExitError {
+        client.channel.onAttemptFailed = nil
+        let all = ((try? client.get(.prefix(QuotaRule.keyPrefix)))?.message.kvs ?? []).map { Array($0.key.dropFirst(QuotaRule.keyPrefix.count)) }
+        // The near miss may be a folder above a quota. Without one, the quota that covers the prefix is of interest.
+        let near =
+            NearMiss(prefix, among: all).meant.flatMap { meant in all.first { $0.starts(with: meant) } } ?? all.last(where: prefix.starts(with:))
+        let advice = near.map { "did you mean \(GoText.quote($0))?" } ?? "etcdctl quota list shows those that have one"
+        return ExitError(ExitError.Status.error, "the prefix \(GoText.quote(prefix)) has no quota; \(advice)")
     }
 
     private static func explain(_ error: String) -> String {

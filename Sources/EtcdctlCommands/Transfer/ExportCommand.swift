@@ -30,6 +30,7 @@ enum ExportCommand {
     private static func run(_ invocation: Invocation) throws(ExitError) {
         let name = invocation.text("output")
         guard invocation.int("rev") >= 0 else { throw .arguments("--rev must be 0 or more, not \(invocation.int("rev"))") }
+        try invocation.checkRevision("rev")
         guard !name.isEmpty else { throw .arguments("--output needs a file, or - for standard output") }
         // Unlike a snapshot, an export may go to a terminal.
         var place: OutputPlace?
@@ -67,7 +68,7 @@ enum ExportCommand {
         }
         let file: DirectWriter
         do throws(FileError) { file = try DirectWriter(part.path) } catch { throw failure(.file(error)) }
-        let summary = try export(cluster, context) { bytes throws(ExitError) in
+        let summary = try export(cluster, context, replacing: path) { bytes throws(ExitError) in
             try checked { () throws(FileError) in try file.append(bytes.rawSpan) }
         }
         try checked { () throws(FileError) in
@@ -79,7 +80,9 @@ enum ExportCommand {
     }
 
     /// Returns what was exported, in words.
-    private static func export(_ cluster: PatientClient, _ context: CommandContext, _ write: Write) throws(ExitError) -> String {
+    private static func export(_ cluster: PatientClient, _ context: CommandContext, replacing path: String? = nil, _ write: Write) throws(ExitError)
+        -> String
+    {
         let prefix = context.arguments.first.map(ByteText.bytes) ?? []
         let range = KeyRange.prefix(prefix)
         var revision = context.int("rev")
@@ -91,6 +94,7 @@ enum ExportCommand {
         let showsProgress = !context.printsData || !StandardStreams.isTerminal(1)
         var (bar, count) = (ProgressBar("Exporting"), 0)
         defer { if showsProgress { bar.finish(count, of: pages.total) } }
+        var neighbours = Neighbours(of: prefix)
         var text = ExportText()
         text.begin(prefix: prefix, revision: revision)
         while true {
@@ -98,14 +102,34 @@ enum ExportCommand {
             do throws(ClientError) { pair = try pages.next() } catch { throw explain(error, revision, context) }
             guard let pair else { break }
             text.add(pair.key, pair.value, lease: pair.lease)
+            neighbours.consider(pair.key)
             count += 1
             guard text.count > 1 << 16 else { continue }
             try write(text.take())
             if showsProgress { bar.update(count, of: pages.total) }
         }
+        if count == 0 { try explainNothing(under: prefix, at: revision, cluster, replacing: path) }
         text.end()
         try write(text.take())
+        if let neighbour = neighbours.example {
+            bar.interrupt()
+            Terminal.warn(neighbours.text(neighbour))
+        }
         return "\(PlanReport.keys(count)) at revision \(revision)"
+    }
+
+    /// An empty export is valid, but it must not take the place of what may be the last copy of the keys.
+    private static func explainNothing(under prefix: [UInt8], at revision: Int64, _ cluster: PatientClient, replacing path: String?) throws(ExitError)
+    {
+        var miss = NearMiss(prefix)
+        if !prefix.isEmpty { miss.search(cluster.client, at: revision) }
+        let isFileName = miss.meant == nil && prefix.reversed().starts(with: ".json".utf8.reversed())
+        let text =
+            "no key is under \(GoText.quote(prefix)) at revision \(revision)"
+            + (isFileName ? "; a file is named with --output" : miss.advice(forPrefix: prefix))
+        guard let path, let earlier = try? ImportCommand.read(path, path), !earlier.entries.isEmpty else { return Terminal.warn(text) }
+        throw ExitError(
+            ExitError.Status.error, "\(path) has \(PlanReport.keys(earlier.entries.count)), and stays until you remove it, because \(text)")
     }
 
     private static func explain(_ error: ClientError, _ revision: Int64, _ context: CommandContext) -> ExitError {

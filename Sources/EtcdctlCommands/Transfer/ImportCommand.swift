@@ -5,13 +5,13 @@ import EtcdPlatform
 import EtcdWire
 import Glibc
 
-/// Writes the keys of an export. Decides under which prefix they go, and where keys may be pruned.
+/// Writes the keys of an export. `ImportPlace` decides under which prefix they go, and `ImportFileCheck` whether the file can be trusted.
 enum ImportCommand {
     static var command: Command {
         Command(
             "import [options] <filename>", "Write the keys of an export to the cluster",
             text: """
-                Reads a file of `etcdctl export` or `etcdctl get -w json`; - is standard input. A file with a mistake changes nothing.
+                Reads a file of `etcdctl export`, `etcdctl get -w json` or `consul kv export`; - is standard input. A mistake in it changes nothing.
                 Only keys that differ are written, and none that somebody changes meanwhile. After an interruption, the same command writes the rest.
                 A key is attached to its lease if that exists in this cluster; otherwise it is named and left out.
                 """,
@@ -26,6 +26,7 @@ enum ImportCommand {
         .string("source-prefix", "take only the file's keys under this prefix, and treat it as the one that was exported"),
         .bool("prune", "delete the keys under the prefix that the file does not have"),
         .bool("all-keys", "confirms --prune with an empty prefix, which concerns every key of the cluster"),
+        .bool("whole-prefix", "confirms for --prune that the file has every key under the prefix that is to stay"),
     ]
 
     private static func run(_ invocation: Invocation) throws(ExitError) {
@@ -33,14 +34,22 @@ enum ImportCommand {
         let path = invocation.arguments[0]
         let name = path == "-" ? "standard input" : path
         var file = try read(path, name)
-        let prefix = try place(&file, name, invocation)
+        let wish = ImportPlace.Wish(
+            source: bytes("source-prefix", invocation), target: bytes("prefix", invocation), prunes: invocation.bool("prune"),
+            allowsAllKeys: invocation.bool("all-keys"))
+        let place = try ImportPlace(&file, name: name, wish)
+        let prefix = place.new
         let context = CommandContext(invocation)
         let cluster = try PatientClient(context)
         try PlanReport.checkFormat(context)
+        let check = ImportFileCheck(file: file, name: name, place: place, cluster: cluster)
+        try check.checkValues()
+        (file.warnings + place.warnings).forEach(Terminal.warn)
         let plan: KeyPlan
         do throws(ClientError) { plan = try self.plan(file.entries, prefix, cluster, context) } catch {
             throw PatientClient.explain(error, then: "Nothing was changed.")
         }
+        if !invocation.bool("whole-prefix") { try check.checkDeletions(plan) }
         let isUnderPrefix = !prefix.isEmpty && [file.entries.first, file.entries.last].allSatisfy { $0?.key.starts(with: prefix) ?? true }
         try PlanReport(
             context: context, plan: plan, source: name, deletionNote: "The keys to delete are under \(PlanReport.text(prefix)) and not in the file.",
@@ -48,7 +57,7 @@ enum ImportCommand {
         ).carryOut()
     }
 
-    private static func read(_ path: String, _ name: String) throws(ExitError) -> ExportFile {
+    static func read(_ path: String, _ name: String) throws(ExitError) -> ExportFile {
         let descriptor = path == "-" ? 0 : unsafe open(path, O_RDONLY | O_NOCTTY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .input(FileError("open", path, code: errno).description) }
         defer { if path != "-" { close(descriptor) } }
@@ -74,37 +83,6 @@ enum ImportCommand {
         }
     }
 
-    /// Gives the keys the names that they get in the cluster, and returns their prefix there.
-    private static func place(_ file: inout ExportFile, _ name: String, _ invocation: Invocation) throws(ExitError) -> [UInt8] {
-        let (source, target) = (bytes("source-prefix", invocation), bytes("prefix", invocation))
-        let prunes = invocation.bool("prune")
-        if let source {
-            // The file says nothing about keys outside the prefix that was exported.
-            if let exported = file.prefix, prunes, !source.starts(with: exported) {
-                throw .arguments("\(name) has only the keys under \(PlanReport.text(exported)), so --prune cannot cover \(PlanReport.text(source))")
-            }
-            file.keep(under: source)
-            if file.entries.isEmpty { throw .arguments("\(name) has no key under \(PlanReport.text(source)); check --source-prefix") }
-        }
-        guard let old = source ?? file.prefix else {
-            if target == nil, !prunes { return [] }
-            throw .arguments("\(name) does not say which prefix it holds, which --prefix and --prune need; name it with --source-prefix")
-        }
-        if let target { try file.move(from: old, to: target, name: name) }
-        if prunes, file.isPartial { throw .arguments("\(name) is the answer to a get that left out keys, which --prune would delete") }
-        if prunes, (target ?? old).isEmpty, !invocation.bool("all-keys") {
-            throw .arguments("the prefix is empty, so --prune would delete every key that the file lacks; add --all-keys, or name --source-prefix")
-        }
-        // An empty export empties its own prefix. Elsewhere, a file without a key for the prefix is mostly that of a mistyped one.
-        let prefix = target ?? old
-        if prunes, prefix != old || !file.entries.isEmpty, !file.entries.contains(where: { $0.key.starts(with: prefix) }) {
-            throw .arguments(
-                "\(name) has no key under \(PlanReport.text(old)), so --prune would delete all under \(PlanReport.text(prefix)); "
-                    + "if that is meant, use `etcdctl del --prefix`")
-        }
-        return prefix
-    }
-
     private static func bytes(_ flag: String, _ invocation: Invocation) -> [UInt8]? {
         invocation.isGiven(flag) ? Array(invocation.text(flag).utf8) : nil
     }
@@ -128,7 +106,7 @@ enum ImportCommand {
 
     private static func compare(_ entries: ArraySlice<ExportFile.Entry>, pruning: KeyRange?, _ plan: KeyPlan) throws(ClientError) {
         guard let range = pruning ?? entries.last.map({ .range(entries[entries.startIndex].key, $0.key + [0]) }) else { return }
-        try plan.compare(range, surplus: pruning == nil ? .ignore : .delete) { visit throws(ClientError) in
+        try plan.compare(range, mode: pruning == nil ? .overwrite : .exact) { visit throws(ClientError) in
             var pair = Mvccpb.KeyValue()
             for entry in entries {
                 (pair.key, pair.value, pair.lease) = (entry.key, entry.value, entry.lease)

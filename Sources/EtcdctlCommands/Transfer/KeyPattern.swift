@@ -25,6 +25,9 @@ struct KeyPattern {
         }
     }
 
+    /// The pattern that matches only this key.
+    static func escaping(_ key: [UInt8]) -> [UInt8] { key.flatMap { #"*\"#.utf8.contains($0) ? [UInt8(ascii: "\\"), $0] : [$0] } }
+
     /// Takes time in proportion to the key's length times the pattern's.
     func matches(_ key: [UInt8]) -> Bool {
         guard key.starts(with: prefix) else { return false }

@@ -19,8 +19,27 @@ final class KeyPlan {
         var grows = false
     }
 
-    /// What happens to keys that are there but not wanted.
-    enum Surplus { case delete, keep, ignore }
+    /// What happens to the keys that the cluster has.
+    enum Mode: Equatable {
+        /// Each is overwritten or deleted, unless it is as wanted.
+        case exact
+        /// Those that are not wanted are not looked at.
+        case overwrite
+        /// Those that were created after this revision stay as they are, also if an earlier key had their name.
+        case keepNew(since: Int64)
+        /// All stay as they are.
+        case onlyMissing
+
+        /// The wanted key may be of another history, whose revisions are equal by chance. So all numbers have to fit a later change of it.
+        func keeps(_ present: Mvccpb.KeyValue, inPlaceOf wanted: Mvccpb.KeyValue) -> Bool {
+            switch self {
+            case .exact, .overwrite: false
+            case .keepNew(let since):
+                present.createRevision != wanted.createRevision || present.modRevision <= since || present.version <= wanted.version
+            case .onlyMissing: true
+            }
+        }
+    }
 
     let cluster: PatientClient
     let revision: Int64
@@ -33,6 +52,8 @@ final class KeyPlan {
     private(set) var lostLeases: [Change] = []
     private(set) var unchanged = 0
     private(set) var kept = 0
+    /// Those of the kept keys that differ from a wanted one, without their values.
+    private(set) var spared: [Change] = []
     /// The number of wanted keys, for the progress bar; 0: unknown.
     var expected = 0
 
@@ -71,34 +92,38 @@ final class KeyPlan {
 
     /// `wanted` visits the keys that the range should have, in ascending order. Keys that `selects` refuses are ignored on both sides.
     func compare(
-        _ range: KeyRange, surplus: Surplus, selects: @escaping ([UInt8]) -> Bool = { _ in true }, _ wanted: (Visit) throws(ClientError) -> Void
+        _ range: KeyRange, mode: Mode, selects: @escaping ([UInt8]) -> Bool = { _ in true }, _ wanted: (Visit) throws(ClientError) -> Void
     ) throws(ClientError) {
         let pages = KeyPages(cluster, range, at: revision)
         try wanted { pair throws(ClientError) in
             compared += 1
             if compared % 256 == 0 { bar.update(compared, of: expected) }
             guard selects(pair.key) else { return }
-            if surplus == .ignore { return try add(pair, present: try pages.find(pair.key)) }
+            if mode == .overwrite { return try add(pair, present: try pages.find(pair.key), mode) }
             while let present = try pages.next(through: pair.key) {
-                if present.key == pair.key { return try add(pair, present: present) }
-                if selects(present.key) { add(unwanted: present, surplus) }
+                if present.key == pair.key { return try add(pair, present: present, mode) }
+                if selects(present.key) { add(unwanted: present, mode) }
             }
-            try add(pair, present: nil)
+            try add(pair, present: nil, mode)
         }
-        while surplus != .ignore, let present = try pages.next() {
-            if selects(present.key) { add(unwanted: present, surplus) }
+        while mode != .overwrite, let present = try pages.next() {
+            if selects(present.key) { add(unwanted: present, mode) }
         }
     }
 
-    private func add(unwanted pair: Mvccpb.KeyValue, _ surplus: Surplus) {
-        if surplus == .delete { deletions.append(Change(key: pair.key, value: nil, modRevision: pair.modRevision)) } else { kept += 1 }
+    private func add(unwanted pair: Mvccpb.KeyValue, _ mode: Mode) {
+        if mode == .exact { deletions.append(Change(key: pair.key, value: nil, modRevision: pair.modRevision)) } else { kept += 1 }
     }
 
-    private func add(_ wanted: Mvccpb.KeyValue, present: Mvccpb.KeyValue?) throws(ClientError) {
+    private func add(_ wanted: Mvccpb.KeyValue, present: Mvccpb.KeyValue?, _ mode: Mode) throws(ClientError) {
         // A key whose lease is gone may have been written again by its owner, under a new one.
         if let present, present.value == wanted.value, try present.lease == wanted.lease ? true : !exists(wanted.lease) {
             unchanged += 1
             return
+        }
+        if let present, mode.keeps(present, inPlaceOf: wanted) {
+            kept += 1
+            return spared.append(Change(key: present.key, value: nil, modRevision: present.modRevision))
         }
         let change = Change(key: wanted.key, value: wanted.value, lease: wanted.lease, modRevision: present?.modRevision ?? 0)
         guard var change = try checkingLease(change) else { return }

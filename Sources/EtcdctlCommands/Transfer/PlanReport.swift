@@ -54,7 +54,7 @@ struct PlanReport {
 
     private func preview(_ isComplete: Bool) -> String {
         var text = ""
-        for (verb, changes) in [("create", plan.creations), ("change", plan.changes), ("delete", plan.deletions)] {
+        for (verb, changes) in [("create", plan.creations), ("change", plan.changes), ("delete", plan.deletions), ("keep", plan.spared)] {
             let shown = changes.prefix(isComplete ? .max : Self.shownMax)
             for change in shown { text += "\(verb)  \(Self.text(change.key))\n" }
             if shown.count < changes.count { text += "\(verb)  … and \(changes.count - shown.count) more; --dry-run lists all\n" }
@@ -88,7 +88,7 @@ struct PlanReport {
         if let first = writer.conflicts.first {
             faults.append(
                 "\(Self.keys(writer.conflicts.count)) changed by somebody else since the preview, and not overwritten (first: \(Self.text(first))); "
-                    + "run the command again to overwrite")
+                    + "run the command again to compare with the new values")
         }
         if let first = writer.tooLarge.first {
             faults.append(
@@ -128,8 +128,8 @@ struct PlanReport {
         json.append("\"kept\": \(plan.kept), \"written\": \(writer?.written ?? 0)")
         if let revision = writer?.revisionBefore { json.append(", \"undo_revision\": \(revision)") }
         let refused = [writer?.conflicts, writer?.tooLarge].map { ($0 ?? []).map { KeyPlan.Change(key: $0, value: nil, modRevision: 0) } }
-        let lists = [plan.creations, plan.changes, plan.deletions, plan.lostLeases] + refused
-        for (name, changes) in zip(["create", "change", "delete", "lease_gone", "conflict", "too_large"], lists) {
+        let lists = [plan.creations, plan.changes, plan.deletions, plan.spared, plan.lostLeases] + refused
+        for (name, changes) in zip(["create", "change", "delete", "keep", "lease_gone", "conflict", "too_large"], lists) {
             json.append(", \"\(name)\": [")
             for (index, change) in changes.enumerated() {
                 if index > 0 { json.append(", ") }

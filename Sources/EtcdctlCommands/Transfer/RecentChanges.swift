@@ -18,7 +18,7 @@ final class RecentChanges {
     private let cluster: PatientClient
     private let selection: UndoSelection
     private let limit: Int
-    private let revision: Int64
+    let revision: Int64
     private var compactRevision: Int64 = 0
     /// False if a watch fell silent without saying that it had caught up.
     private(set) var isCertain = true
@@ -26,6 +26,8 @@ final class RecentChanges {
     private var bar = ProgressBar("Reading the history")
 
     private var latest: [(key: Int64, value: Row)] { Array(rows.sorted { $0.key > $1.key }.prefix(limit)) }
+
+    var lastRevision: Int64? { rows.keys.max() }
 
     init(_ cluster: PatientClient, _ selection: UndoSelection, limit: Int) throws(ClientError) {
         self.cluster = cluster

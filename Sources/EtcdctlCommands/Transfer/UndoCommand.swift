@@ -17,6 +17,7 @@ enum UndoCommand {
             examples: """
                 etcdctl undo /app/                                  # which revisions changed it
                 etcdctl undo /app/ --to 41
+                etcdctl undo /app/ --to 41 --only-missing           # leaves all present keys as they are
                 etcdctl undo /app/ --from backup.db --yes
                 etcdctl undo --kubernetes-namespace shop --to 9000 --dry-run
                 """, flags: flags + UndoSelection.flags + PlanReport.flags, run: run
@@ -28,7 +29,8 @@ enum UndoCommand {
         .string("from", "read the earlier keys from this snapshot, backup or stopped member's directory"),
         .string("identity", "file with the private key for an encrypted --from"),
         .bool("yes", "y", "write without asking"),
-        .bool("keep-new", "do not delete the keys that were created since"),
+        .bool("keep-new", "neither delete nor overwrite the keys that were created since"),
+        .bool("only-missing", "only bring back the keys that are gone; overwrite and delete nothing"),
         .int("limit", default: 20, "without --to and --from: how many revisions to list"),
     ]
 
@@ -48,6 +50,7 @@ enum UndoCommand {
     }
 
     private static func check(_ invocation: Invocation) throws(ExitError) {
+        try invocation.checkRevision("to")
         for name in ["to", "limit"] where invocation.isGiven(name) && invocation.int(name) < 1 {
             throw .arguments("--\(name) must be 1 or more, not \(invocation.int(name))")
         }
@@ -62,8 +65,14 @@ enum UndoCommand {
 
     private static func list(_ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext) throws(ExitError) {
         do throws(ClientError) {
-            let changes = try RecentChanges(cluster, selection, limit: Int(context.int("limit")))
+            let changes = try selection.resolve { () throws(ClientError) in try RecentChanges(cluster, selection, limit: Int(context.int("limit"))) }
             if context.output.format == .json { Terminal.print(changes.json) } else { Terminal.print(changes.text) }
+            if changes.lastRevision == nil {
+                // The keys that were meant may have been deleted a moment ago.
+                UndoSelectionCheck(selection: selection, cluster: cluster, context: context) { miss in
+                    for age: Int64 in [1, 30, 1000] where changes.revision > age { miss.search(cluster.client, at: changes.revision - age) }
+                }.explainEmptyList()
+            }
             if !changes.isCertain {
                 Terminal.error("The member has not confirmed that this list is complete; if it is slow, raise --command-timeout.\n")
             }
@@ -81,14 +90,14 @@ enum UndoCommand {
 
     /// `earlier` visits the keys that a range had.
     private static func plan(
-        _ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext,
+        _ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext, at revision: Int64,
         _ earlier: @escaping (KeyRange, KeyPlan, KeyPlan.Visit) throws(ClientError) -> Void
     ) throws(ClientError) -> KeyPlan {
-        try KeyPlan.make(cluster, reading: selection.ranges[0].key, dropsLostLeases: context.bool("without-lease")) { plan throws(ClientError) in
-            for range in selection.ranges {
-                try plan.compare(range, surplus: context.bool("keep-new") ? .keep : .delete, selects: selection.selects) {
-                    visit throws(ClientError) in
-                    try earlier(range, plan, visit)
+        let mode: KeyPlan.Mode = context.bool("only-missing") ? .onlyMissing : context.bool("keep-new") ? .keepNew(since: revision) : .exact
+        return try selection.resolve { () throws(ClientError) in
+            try KeyPlan.make(cluster, reading: selection.ranges[0].key, dropsLostLeases: context.bool("without-lease")) { plan throws(ClientError) in
+                for range in selection.ranges {
+                    try plan.compare(range, mode: mode, selects: selection.selects) { visit throws(ClientError) in try earlier(range, plan, visit) }
                 }
             }
         }
@@ -98,15 +107,15 @@ enum UndoCommand {
         _ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext
     ) throws(ExitError) -> (KeyPlan, source: String) {
         let revision = context.int("to")
+        let made: KeyPlan
         do throws(ClientError) {
-            let plan = try plan(selection, cluster, context) { range, plan, visit throws(ClientError) in
+            made = try plan(selection, cluster, context, at: revision) { range, plan, visit throws(ClientError) in
                 let (pages, before) = (KeyPages(cluster, range, at: revision), plan.expected)
                 while let pair = try pages.next() {
                     plan.expected = before + pages.total
                     try visit(pair)
                 }
             }
-            return (plan, "revision \(revision)")
         } catch {
             let advice =
                 switch error.known {
@@ -116,6 +125,10 @@ enum UndoCommand {
                 }
             throw PatientClient.explain(error, then: advice + "Nothing was changed.")
         }
+        let source = "revision \(revision)"
+        try UndoSelectionCheck(selection: selection, cluster: cluster, context: context) { $0.search(cluster.client, at: revision) }.run(
+            made, source: source)
+        return (made, source)
     }
 
     private static func planFromFile(
@@ -134,13 +147,17 @@ enum UndoCommand {
         var damage: ToolError?
         let made: KeyPlan
         do throws(ClientError) {
-            made = try plan(selection, cluster, context) { range, _, visit throws(ClientError) in
+            made = try plan(selection, cluster, context, at: revision) { range, _, visit throws(ClientError) in
                 if damage == nil { damage = try read(stored, range, at: revision, visit) }
             }
         } catch { throw PatientClient.explain(error, then: "Nothing was changed.") }
         if let damage { throw .input(damage.description) }
         try UndoFileCheck(stored: stored, plan: made, context: context).run()
-        return (made, "\(path) at revision \(revision)")
+        let source = "\(path) at revision \(revision)"
+        try UndoSelectionCheck(selection: selection, cluster: cluster, context: context) { miss in
+            try? stored.forEach(key: KeyRange.all.key, end: KeyRange.all.end, at: revision) { miss.consider($0.key) }
+        }.run(made, source: source)
+        return (made, source)
     }
 
     /// Throws the errors of `visit`, and returns that of the file.

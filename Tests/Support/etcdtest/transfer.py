@@ -70,6 +70,12 @@ class Store(Server):
         assert done.returncode == status, done
         return (done.stdout + (done.stderr if status else b"")).decode()
 
+    def warnings(self, *words: object, stdin: bytes = b"") -> str:
+        """Standard error of a command that succeeds."""
+        done = subprocess.run(self.command(words), input=stdin, capture_output=True, timeout=PATIENCE, env=ctl.environment())
+        assert done.returncode == 0, done
+        return done.stderr.decode()
+
     def report(self, *words: object, stdin: bytes = b"") -> dict:
         return json.loads(self.run(*words, "-w", "json", stdin=stdin))
 

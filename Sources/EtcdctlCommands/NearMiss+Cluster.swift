@@ -1,0 +1,19 @@
+import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
+
+extension NearMiss {
+    /// Looks among a cluster's keys at a revision; 0 is the newest. It is only advice, so a failure ends the search without an error.
+    mutating func search(_ client: EtcdClient, at revision: Int64 = 0) {
+        var options = GetOptions()
+        (options.revision, options.limit, options.keysOnly) = (revision, 200, true)
+        try? search(callsMax: 20) { from throws(ClientError) in try client.get(.range(from, KeyRange.all.end), options).message.kvs.map(\.key) }
+    }
+
+    /// The end of a message about a prefix that has no key.
+    func advice(forPrefix prefix: [UInt8]) -> String {
+        (prefix.contains(UInt8(ascii: "*")) ? " (a prefix has no wildcards)" : prefix.contains(UInt8(ascii: ",")) ? " (a prefix is no list)" : "")
+            + (meant == prefix ? "" : question)
+    }
+}

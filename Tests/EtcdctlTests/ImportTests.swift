@@ -32,12 +32,14 @@ import Testing
         #expect(try place("", "/a", to: "/copy") == "/copy/ /copy/a")
         #expect(try place("/app/", "/app/a", to: "app.") == "app. app.a")
         #expect(try place("/web", "/web1 /web2", to: "/db") == "/db /db1 /db2")
+        #expect(try place("/a", "/a/x /a-b", from: "/a", to: "/c") == "/c /c-b /c/x")
         #expect(try place("/app/a", "/app/a", to: "/app/b") == "/app/b /app/b")
     }
 
     @Test func `prefixes that can be read in two ways are refused`() {
         #expect(throws: ExitError.self) { try place("", "/app/a /apple/b", from: "/app", to: nil) }
-        #expect(throws: ExitError.self) { try place("/app", "/app/a /apple/b", to: "/copy/") }
+        #expect(throws: ExitError.self) { try place("/app", "/app/a /apple/b", to: "/copy") }
+        #expect(throws: ExitError.self) { try place("/app", "/app /app/a", to: "/copy/") }
         #expect(throws: ExitError.self) { try place("/app/", "/app/a", to: "/copy/*") }
         #expect(throws: ExitError.self) { try place("/app/", "/app/a", to: "--dry-run") }
         let error = #expect(throws: ExitError.self) { try place("", "/app/a", from: "app/", to: nil) }

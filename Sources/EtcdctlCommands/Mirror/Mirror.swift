@@ -131,8 +131,9 @@ final class Mirror {
             }
         } catch { return MirrorEnd.say("deletions from before this start may have been missed, since the keys cannot be compared: \(error.message)") }
         guard count > 0 else { return }
+        let list = examples.joined(separator: ", ") + (count > examples.count ? ", …" : "")
         MirrorEnd.say(
-            "the destination has \(PlanReport.keys(count)) that the source has not: \(examples.joined(separator: ", "))\(count > examples.count ? ", …" : ""). "
+            "the destination has \(PlanReport.keys(count)) that the source has not: \(list). "
                 + "Their deletion may have been missed while no mirror ran. They stay; delete those that are copies")
     }
 

@@ -118,10 +118,11 @@ enum QuotaCommand {
     private static func missing(_ prefix: [UInt8], _ client: EtcdClient) -> ExitError {
         client.channel.onAttemptFailed = nil
         let all = ((try? client.get(.prefix(QuotaRule.keyPrefix)))?.message.kvs ?? []).map { Array($0.key.dropFirst(QuotaRule.keyPrefix.count)) }
-        // The near miss may be a folder above a quota. Without one, the quota that covers the prefix is of interest.
-        let near =
-            NearMiss(prefix, among: all).meant.flatMap { meant in all.first { $0.starts(with: meant) } } ?? all.last(where: prefix.starts(with:))
-        let advice = near.map { "did you mean \(GoText.quote($0))?" } ?? "etcdctl quota list shows those that have one"
+        // The near miss may be a folder above a quota.
+        let near = NearMiss(prefix, among: all).meant.flatMap { meant in all.first { $0.starts(with: meant) } }
+        let advice =
+            near.map { "did you mean \(GoText.quote($0))?" } ?? all.last(where: prefix.starts(with:)).map { "that of \(GoText.quote($0)) covers it" }
+            ?? "etcdctl quota list shows those that have one"
         return ExitError(ExitError.Status.error, "the prefix \(GoText.quote(prefix)) has no quota; \(advice)")
     }
 

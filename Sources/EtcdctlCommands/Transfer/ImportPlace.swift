@@ -30,6 +30,11 @@ struct ImportPlace {
             throw .arguments("\(name) does not say which prefix it holds, which --prefix and --prune need; name it with --source-prefix")
         }
         (old, new) = (named, wish.target ?? named)
+        if wish.source == nil, new != old, case let neighbours = Neighbours(of: old, among: file.keys), neighbours.isFolder,
+            let key = neighbours.example
+        {
+            throw .arguments("the exported prefix \(neighbours.text(key)). Name the one to move with --source-prefix. Nothing was changed.")
+        }
         try matchEnds(file)
         if wish.target != nil { try file.move(from: old, to: new, name: name) }
         if wish.prunes { try checkPruning(file, name: name, allowsAllKeys: wish.allowsAllKeys) }

@@ -27,6 +27,8 @@ final class RecentChanges {
 
     private var latest: [(key: Int64, value: Row)] { Array(rows.sorted { $0.key > $1.key }.prefix(limit)) }
 
+    /// The limit was reached, so there may be earlier changes.
+    var isFull: Bool { rows.count >= limit }
     var lastRevision: Int64? { rows.keys.max() }
 
     init(_ cluster: PatientClient, _ selection: UndoSelection, limit: Int) throws(ClientError) {

@@ -67,11 +67,11 @@ enum UndoCommand {
         do throws(ClientError) {
             let changes = try selection.resolve { () throws(ClientError) in try RecentChanges(cluster, selection, limit: Int(context.int("limit"))) }
             if context.output.format == .json { Terminal.print(changes.json) } else { Terminal.print(changes.text) }
-            if changes.lastRevision == nil {
+            if !changes.isFull {
                 // The keys that were meant may have been deleted a moment ago.
                 UndoSelectionCheck(selection: selection, cluster: cluster, context: context) { miss in
                     for age: Int64 in [1, 30, 1000] where changes.revision > age { miss.search(cluster.client, at: changes.revision - age) }
-                }.explainEmptyList()
+                }.checkList()
             }
             if !changes.isCertain {
                 Terminal.error("The member has not confirmed that this list is complete; if it is slow, raise --command-timeout.\n")

@@ -29,8 +29,8 @@ struct UndoSelectionCheck {
         try checkNeighbours(plan)
     }
 
-    /// After a list of revisions that is empty.
-    func explainEmptyList() {
+    /// After a list of revisions that covers the whole history.
+    func checkList() {
         for range in selection.ranges {
             let pages = KeyPages(cluster, range, at: 0)
             while !selection.unmet.isEmpty, let pair = try? pages.next() { _ = selection.selects(pair.key) }
@@ -76,7 +76,8 @@ struct UndoSelectionCheck {
                 var meant = near(word.text).meant
                 if let prefix = selection.givenPrefixes.first, !word.text.starts(with: prefix) { meant = near(prefix + word.text).meant ?? meant }
                 let pattern = meant.map { KeyPattern.escaping($0) + ($0.last == Neighbours.slash ? "**" : "").utf8 }
-                return "no key \(place) matches \(quoted) as a whole" + (selection.givenPrefixes.isEmpty ? "" : " and is under the prefix")
+                return "no key \(place) matches \(quoted) as a whole"
+                    + (selection.givenPrefixes.allSatisfy(\.isEmpty) ? "" : " and is under the prefix")
                     + (word.mayBeList ? " (for several patterns, repeat --match)" : "")
                     + (pattern.flatMap { $0 == word.text ? nil : "; did you mean \(GoText.quote($0))?" } ?? "")
             }

@@ -80,7 +80,7 @@ def test_it_takes_over_from_debians_etcd_whose_purge_then_does_no_harm(machine, 
 def test_a_cluster_of_debians_etcd_is_taken_over_one_machine_at_a_time(files):
     with debian.machines(3, files) as machines:
         installation.side_by_side(machines.values(), f"{INSTALL_DEBIANS}; systemctl stop etcd; rm -r /var/lib/etcd/*")
-        installation.follow(machines, "Start three members")
+        installation.start_three_members(machines)
         installation.ask(machines["m1"], "put key value")
         members = installation.voters(machines["m1"])
         for machine in machines.values():

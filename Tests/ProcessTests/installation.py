@@ -1,4 +1,4 @@
-"""Follows docs/install.md and docs/systemd.md on the machines of debian.py. The commands are read from those pages."""
+"""Installs a release on the machines of debian.py, and runs a cluster under the real systemd. The commands are read from the manual."""
 
 import concurrent.futures
 import json
@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import textwrap
 
+import manual
 from etcdtest import paths
 from etcdtest.waiting import until
 
@@ -46,15 +47,36 @@ def install(machines, heading):
         side_by_side(machines, block)
 
 
-def run_block(machines, block):
-    """A block of docs/systemd.md says in its first line where it runs."""
-    names = re.match(r"# On (.*):\n", block)[1].split(", ")
-    side_by_side([machines[name] for name in names], block)
+class Terminal:
+    """Each command gets a new shell, so the variables that it has set are kept in a file."""
+
+    def __init__(self, name, machine):
+        self.name, self.machine, self.journal = name, machine, machine.journal
+
+    def run(self, command):
+        file = f"/run/variables-of-{self.name}"
+        done = self.machine.attempt(f"""
+            known=$(compgen -v)
+            test ! -e {file} || . {file}
+            set +e
+            {{ {command}
+            }} 2>&1 || exit
+            declare -p $(compgen -v | grep -vxF "$known" | grep '^[A-Z]') HOME >{file}""")
+        return done.returncode, done.stdout + done.stderr
 
 
-def follow(machines, heading):
-    for block in blocks("systemd.md", heading):
-        run_block(machines, block)
+def follow(machines, *steps):
+    """As `manual.follow`. The operator's commands run on m1."""
+    terminals = {name: Terminal(name, machine) for name, machine in (machines | {"ops": machines["m1"]}).items()}
+    manual.follow({name: terminals.get(name) for name in manual.ADDRESSES}, *steps)
+
+
+def start_three_members(machines):
+    follow(machines, "cluster.md#settings-of-a-member", "cluster.md#start-a-new-cluster")
+
+
+def starts_at_boot(machine):
+    return machine.attempt("systemctl is-enabled etcd").stdout == "enabled\n"
 
 
 def ask(machine, arguments):
@@ -71,16 +93,20 @@ def keys(machine):
 
 
 def run_a_cluster(machines):
-    """All of docs/systemd.md, on four machines."""
-    follow(machines, "Start three members")
+    """The life of a cluster, on four machines."""
+    start_three_members(machines)
     assert set(voters(machines["m1"])) == {"m1", "m2", "m3"}
     written = keys(machines["m1"])
     assert written and keys(machines["m2"]) == keys(machines["m3"]) == written
-    follow(machines, "Add a learner and promote it")
-    assert set(voters(machines["m1"])) == set(machines)
-    assert keys(machines["m4"]) == written
+    follow(machines, "backups.md#save-a-snapshot")
+    # The manual leaves open how the file is copied.
+    for name in ("m2", "m3"):
+        shutil.copy(machines["m1"].home / "backup.db", machines[name].home)
+    ask(machines["m1"], "put later value")
     a_member_that_lost_its_disk_is_restored(machines)
-    the_cluster_goes_back_to_a_snapshot(machines)
+    follow(machines, "backups.md#restore-the-cluster", "cluster.md#add-a-member")
+    assert set(voters(machines["m1"])) == set(machines)
+    assert all(keys(machine) == written and starts_at_boot(machine) for machine in machines.values())
     a_setting_is_reloaded(machines)
 
 
@@ -88,30 +114,16 @@ def a_member_that_lost_its_disk_is_restored(machines):
     lost = machines["m2"]
     written, before = keys(lost), voters(lost)
     lost.run("systemctl stop etcd; rm -r /var/lib/etcd/*")
-    follow(machines, "Restore a member")
+    follow(machines, "recovery.md#start-the-replacement-from-a-snapshot")
     assert keys(lost) == written
     after = voters(lost)
     assert after.pop("m2") != before.pop("m2") and after == before
 
 
-def the_cluster_goes_back_to_a_snapshot(machines):
-    first, *others = machines.values()
-    written = keys(first)
-    save, *restore = blocks("systemd.md", "Restore the cluster from a snapshot")
-    run_block(machines, save)
-    ask(first, "put later value")
-    # The page leaves open how the file is copied.
-    for other in others:
-        shutil.copy(first.home / "backup.db", other.home)
-    for block in restore:
-        run_block(machines, block)
-    assert all(keys(machine) == written for machine in machines.values())
-
-
 def a_setting_is_reloaded(machines):
-    third = machines["m3"]
-    process = third.run("systemctl show etcd --property MainPID")
-    assert "log-level" not in third.run("journalctl --unit etcd")
-    follow(machines, "Change settings")
-    until(lambda: "log-level" in third.run("journalctl --unit etcd"), third.journal)
-    assert third.run("systemctl show etcd --property MainPID") == process
+    first = machines["m1"]
+    process = first.run("systemctl show etcd --property MainPID")
+    assert "log-level" not in first.run("journalctl --unit etcd")
+    follow(machines, "configuration.md#change-a-setting")
+    assert "log-level" in first.run("journalctl --unit etcd")
+    assert first.run("systemctl show etcd --property MainPID") == process

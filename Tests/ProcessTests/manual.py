@@ -13,6 +13,8 @@ import shlex
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Mapping
+from typing import Protocol
 
 from etcdtest import paths
 from etcdtest.waiting import PATIENCE, is_readable, until
@@ -48,6 +50,16 @@ def procedures() -> dict[str, list[Command]]:
             if typed := commands(body):
                 found[f"{page.name}#{re.sub(r'[^a-z0-9_ -]', '', heading.lower()).replace(' ', '-')}"] = typed
     return found
+
+
+class Terminal(Protocol):
+    """Where the commands with one prompt are typed. It keeps its variables from one to the next."""
+
+    name: str
+
+    def run(self, command: str) -> tuple[int, str]: ...
+
+    def journal(self) -> str: ...
 
 
 class Machine:
@@ -130,27 +142,34 @@ class Site(contextlib.ExitStack):
             self.follow(f"ops$ ip link set {name} master switch up", f"{name}$ ip address add {address}/24 dev eth0 && ip link set eth0 up")
 
     def follow(self, *steps: str) -> None:
-        """A step is a section of a page, or commands as a page has them, without the indentation."""
-        for step in steps:
-            typed = commands(re.sub(r"(?m)^", "    ", step) + "\n") if "$ " in step else procedures()[step]
-            assert typed, step
-            for command in typed:
-                for name in command.machines:
-                    self._type(self.machines[name], command)
+        follow(self.machines, *steps)
 
-    def _type(self, machine: Machine, command: Command) -> None:
-        attempts = []
 
-        def works() -> bool:
-            status, printed = machine.run(command.text)
-            attempts.append(f"status {status}:\n{printed}")
-            return status == 0 and command.accepts(printed)
+def follow(machines: Mapping[str, Terminal | None], *steps: str) -> None:
+    """A step is a section of a page, or commands as a page has them, without the indentation. A machine that is None is left out."""
+    present = [machine for machine in machines.values() if machine]
+    for step in steps:
+        typed = commands(re.sub(r"(?m)^", "    ", step) + "\n") if "$ " in step else procedures()[step]
+        assert typed, step
+        for command in typed:
+            for name in command.machines:
+                if machine := machines[name]:
+                    _type(machine, command, present)
 
-        def report() -> str:
-            journals = "".join(f"\n--- {one.name}\n{one.journal()}" for one in self.machines.values())
-            return f"{machine.name}$ {command.text}\n{command.shown}\n--- first {attempts[0]}\n--- last {attempts[-1]}{journals}"
 
-        if works():
-            return
-        assert REPEATABLE.search(command.text), report()
-        until(works, report, pause=0.2)
+def _type(machine: Terminal, command: Command, machines: list[Terminal]) -> None:
+    attempts = []
+
+    def works() -> bool:
+        status, printed = machine.run(command.text)
+        attempts.append(f"status {status}:\n{printed}")
+        return status == 0 and command.accepts(printed)
+
+    def report() -> str:
+        journals = "".join(f"\n--- {one.name}\n{one.journal()}" for one in machines)
+        return f"{machine.name}$ {command.text}\n{command.shown}\n--- first {attempts[0]}\n--- last {attempts[-1]}{journals}"
+
+    if works():
+        return
+    assert REPEATABLE.search(command.text), report()
+    until(works, report, pause=0.2)

@@ -1,6 +1,7 @@
 """The procedures of the manual work as they are written: each is typed on machines of its own, after the failure that it is for."""
 
 import re
+import signal
 
 import pytest
 
@@ -22,8 +23,9 @@ def voters(count, machine="ops"):
 
 
 SCENARIOS = {
+    "first steps": [f"first-steps.md#{part}" for part in ("start-a-member", "put-and-get", "watch", "lease", "transaction", "lock")],
     "daily work": [
-        *CLUSTER, "clients.md#etcdctl", "clients.md#json-over-http", "clients.md#the-v2-api", "monitoring.md#health", "monitoring.md#metrics",
+        *CLUSTER, "clients.md#json-over-http", "clients.md#the-v2-api", "monitoring.md#health", "monitoring.md#metrics",
         "monitoring.md#find-a-heavy-client", "proxy.md#start-it", "configuration.md#change-a-setting", "cluster.md#compact-and-defragment",
         "cluster.md#add-a-member", voters(4), "cluster.md#remove-a-member", voters(3), "cluster.md#move-the-leadership", ALL_HAVE_THE_KEY,
     ],
@@ -47,6 +49,8 @@ SCENARIOS = {
         crash("m2"), "doctor.md#run-it", "recovery.md#a-member-is-down",
         crash("m2"), "m2$ truncate --size 10000 /var/lib/etcd/m2/member/snap/lmdb", "recovery.md#the-database-file-is-damaged", ALL_HAVE_THE_KEY,
         crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member", voters(3), ALL_HAVE_THE_KEY,
+        "backups.md#save-a-snapshot", crash("m2"), "m2$ rm -r /var/lib/etcd/m2", "recovery.md#start-the-replacement-from-a-snapshot", voters(3),
+        ALL_HAVE_THE_KEY,
     ],
     "looking inside": [
         *CLUSTER, ALL_HAVE_THE_KEY, "backups.md#save-a-snapshot", "inspect.md#summary", "inspect.md#keys-and-values", "inspect.md#space",
@@ -54,7 +58,7 @@ SCENARIOS = {
     ],
     "failover": [
         *CLUSTER, "failover.md#how-many-members-may-fail", "failover.md#ask-before-stopping-a-member", "failover.md#choose-the-leader",
-        "failover.md#a-learner-that-serves-and-a-spare", voters(3),
+        "failover.md#a-learner-that-serves-and-a-spare", voters(3), "failover.md#choose-the-election-timeout",
     ],
     "the majority is lost": [
         *CLUSTER, ALL_HAVE_THE_KEY, crash("m2,m3"), "recovery.md#no-leader", "recovery.md#force-a-new-cluster", voters(1, "m1"),
@@ -104,3 +108,61 @@ def test_every_alert_and_metric_that_the_manual_names_exists():
     text = "".join(page.read_text() for page in manual.DOCS.glob("*.md"))
     known = (paths.ROOT / "Configs/prometheus-rules.yaml").read_text() + (manual.DOCS / "metrics.md").read_text()
     assert not {name for name in re.findall(r"`(etcd[A-Z]\w+|etcd_\w+)`", text) if name not in known}
+
+
+def test_every_alert_has_an_entry_that_says_what_to_do():
+    alerts = set(re.findall(r"- alert: (\w+)", (paths.ROOT / "Configs/prometheus-rules.yaml").read_text()))
+    entries = re.findall(r"(?m)^\| `(\w+)` \| [^|]+ \| [^|]+ \|$", (manual.DOCS / "alerts.md").read_text())
+    assert alerts and sorted(entries) == sorted(alerts)
+
+
+# Examples for the rows of exit-statuses.md, by status and program. One member runs, and nothing listens at port 1.
+NOBODY = "ETCDCTL_ENDPOINTS=http://127.0.0.1:1 ETCDCTL_COMMAND_TIMEOUT=200ms ETCDCTL_DIAL_TIMEOUT=200ms"
+EXITS = {
+    "1 | all": ["etcdctl nonsense", "etcdutl --nonsense", "etcd-metad --nonsense", "etcd --data-dir first.etcd", f"{NOBODY} etcdctl get a"],
+    "1 | `etcdctl doctor`": ["etcdctl doctor --observe 1s --max-watchers 1"],
+    "1 | `etcdctl cluster status`": [f"{NOBODY} etcdctl cluster status"],
+    "1 | `etcdctl member can-stop`": ["etcdctl member can-stop default"],
+    "1 | `etcdctl undo`, `import`": ["etcdctl undo /nothing/ --to 3 --yes"],
+    "1 | `etcdctl lock`, `elect`, `lease keep-alive`": ["etcdctl lock job -- etcdctl del --prefix job/"],
+    "1 | `etcdutl diff`": ["etcdutl diff backup.db backup.db --first-rev 2 --second-rev 3"],
+    "2 | `etcd`": ["etcd --nonsense", "etcd --snapshot-count many"],
+    "2 | `etcd-backup`, `etcd-discovery`, `etcd-confd`, `etcd-metad`": [
+        "etcd-backup --once", "etcd-discovery --cert-file a", "etcd-confd --backend redis", "etcd-metad --config missing",
+    ],
+    "2 | `etcdctl doctor`": [f"{NOBODY} etcdctl doctor"],
+    "2 | `etcdctl lease keep-alive --once`": ["etcdctl lease keep-alive --once 1234"],
+    "2 | `etcdutl diff`": ["etcdutl diff missing backup.db", "etcdutl diff backup.db"],
+    "2 | `ETCDCTL_API=2 etcdctl`": [f"{NOBODY} ETCDCTL_API=2 etcdctl get /a"],
+    "3 | `etcdctl txn`, `import`, `undo --from`": ["etcdctl txn <<< nonsense", "etcdctl import missing", "etcdctl undo /app/ --from missing --yes"],
+    "4 | `etcdctl`, `etcdutl`": ["etcdctl get a -w nonsense", "etcdutl snapshot status backup.db -w nonsense"],
+    "4 | `ETCDCTL_API=2 etcdctl`": ["ETCDCTL_API=2 etcdctl get /missing"],
+    "5 | `etcdctl snapshot save`": [f"{NOBODY} etcdctl snapshot save other.db"],
+    "5 | `etcdctl watch`": ["etcdctl watch a --rev 1"],
+    "7 | `etcdctl find`": ["etcdctl find nothing"],
+    "128 | `etcdctl`, `etcdutl`, `etcd-admin`": ["etcdctl put a b c", "etcdutl snapshot status", "etcd-admin promote", "etcdctl undo /app/ --to 2"],
+    "128 + N | `etcdctl`": ["kill $WATCH; wait $WATCH"],
+    "any | `etcdctl lock NAME COMMAND`, `etcd-confd -- COMMAND`": ["etcdctl lock job -- sh -c 'exit 42'"],
+    # The last one, because it needs authentication.
+    "2 | `etcdctl`": ["etcdctl user add root:right; etcdctl auth enable; etcdctl --user root:wrong get a"],
+}
+
+
+def test_every_exit_status_has_an_example():
+    rows = re.findall(r"(?m)^\| ((?:\d|any)[^|]* \| [^|]+) \|", (manual.DOCS / "exit-statuses.md").read_text())
+    assert sorted(rows) == sorted(EXITS)
+
+
+@pytest.mark.bounded(600)
+def test_the_programs_exit_as_the_table_says():
+    with manual.Site() as site:
+        site.boot()
+        site.follow(
+            "first-steps.md#start-a-member", "first-steps.md#put-and-get", "ops$ etcdctl snapshot save backup.db", "ops$ etcdctl compaction 2",
+            "ops$ etcdctl watch /app/color --rev 3 > events & WATCH=$!", "ops$ tail events\n…blue")
+        for row, commands in EXITS.items():
+            status = row.split(" | ")[0]
+            expected = {"128 + N": 128 + signal.SIGTERM, "any": 42}.get(status) or int(status)
+            for command in commands:
+                found, printed = site.machines["ops"].run(command)
+                assert found == expected, f"{command}\n{printed}"

@@ -57,8 +57,9 @@ final class ArchiveStream {
     }
 
     /// All that is left; nil if that is more than `bytesMax`.
-    func rest(bytesMax: Int) throws(ArchiveError) -> [UInt8]? {
+    func rest(bytesMax: Int, expected: Int = 0) throws(ArchiveError) -> [UInt8]? {
         var bytes: [UInt8] = []
+        bytes.reserveCapacity(expected)
         while try !isAtEnd() {
             bytes += try take(Self.pieceBytes)
             guard bytes.count <= bytesMax else { return nil }
@@ -66,9 +67,24 @@ final class ArchiveStream {
         return bytes
     }
 
-    func write(to file: borrowing FileDescriptor) throws(ArchiveError) {
+    /// Reads on without keeping anything, and returns the number of bytes; nil if that is more than `bytesMax`.
+    func skipRest(bytesMax: Int) throws(ArchiveError) -> Int? {
+        var count = 0
+        while try !isAtEnd() {
+            count += buffer.count - position
+            position = buffer.count
+            guard count <= bytesMax else { return nil }
+        }
+        return count
+    }
+
+    /// `check` is given the number of bytes that the file is about to have.
+    func write(to file: borrowing FileDescriptor, check: (Int) throws(ArchiveError) -> Void = { _ in }) throws(ArchiveError) {
+        var count = 0
         while try !isAtEnd() {
             let piece = try take(Self.pieceBytes)
+            count += piece.count
+            try check(count)
             do throws(FileError) { try file.append(piece.rawSpan) } catch { throw ArchiveError(error) }
         }
     }

@@ -5,6 +5,10 @@ package struct Unpacking: Sendable {
     /// `isPacked` needs no more.
     package static let headBytes = 64
 
+    /// What is left on a disk for the other programs that write to it.
+    private static let spareBytes = 64 << 20
+    private static let unmeasuredBytesMax = 8 << 20
+
     private let identities: [AgeIdentity]
 
     package init(identities: [AgeIdentity]) { self.identities = identities }
@@ -18,14 +22,38 @@ package struct Unpacking: Sendable {
         try unpacked(ArchiveStream(file: file, progress: progress)).write(to: target)
     }
 
-    /// The same into an open file, which is not synced. What it holds after a failure must not be used.
+    /// Unpacks a database into an open file, which is not synced. What it holds after a failure must not be used.
+    ///
+    /// A small file may expand without end. So the content has to begin as a database, end about where that says, and leave room on the disk.
     package func unpack(file: String, into target: borrowing FileDescriptor, progress: @escaping (Int, Int) -> Void) throws(ArchiveError) {
-        try unpacked(ArchiveStream(file: file, progress: progress)).write(to: target)
+        let content = try unpacked(ArchiveStream(file: file, progress: progress))
+        let head = try content.peek(DatabaseExtent.headBytes)
+        guard !head.isEmpty else { return }
+        try ForeignFormat.refuse(head: head, of: file)
+        guard let extent = DatabaseExtent(head: head) else {
+            throw ArchiveError("\(file) holds no snapshot: unpacked, it does not begin as a database does. Take another file")
+        }
+        let (path, folder) = (target.path, Files.directory(of: target.path))
+        let free = Int((try? Files.freeBytes(folder)) ?? .max)
+        let room = free - min(free / 16, Self.spareBytes)
+        try content.write(to: target) { count throws(ArchiveError) in
+            guard count <= extent.greatestBytes else { throw content.damaged("unpacked, it goes on far behind the end of its database") }
+            let needed = max(count, extent.leastBytes)
+            guard needed > room else { return }
+            throw ArchiveError(noRoomFor: path, "\(file) needs \(needed >> 20 + 1) MiB or more to be unpacked, and \(folder) has \(room >> 20) MiB to spare")
+        }
     }
 
+    /// Large content is measured before it is kept, and has to fit into half of the memory that the process may use.
     package func unpack(_ bytes: [UInt8], bytesMax: Int) throws(ArchiveError) -> [UInt8] {
-        guard let content = try unpacked(ArchiveStream(bytes)).rest(bytesMax: bytesMax) else {
-            throw ArchiveError("the data is larger than \(bytesMax) bytes when it is unpacked")
+        if let content = try unpacked(ArchiveStream(bytes)).rest(bytesMax: min(bytesMax, Self.unmeasuredBytesMax)) { return content }
+        let memory = MemoryLimit.ofProcess
+        let limit = min(bytesMax, memory.bytes / 2)
+        guard let count = try unpacked(ArchiveStream(bytes)).skipRest(bytesMax: limit),
+            let content = try unpacked(ArchiveStream(bytes)).rest(bytesMax: count, expected: count)
+        else {
+            let reason = limit < bytesMax ? ", which is half of what \(memory.source) allows" : ""
+            throw ArchiveError("the data is larger than \(limit) bytes when it is unpacked\(reason)")
         }
         return content
     }

@@ -20,7 +20,7 @@ package struct SyncedEnd: Comparable, Sendable {
     fileprivate static let byteCount = 24
 
     /// Nil if the file is missing or damaged, which says nothing against the log.
-    static func read(in directory: String) -> SyncedEnd? {
+    package static func read(in directory: String) -> SyncedEnd? {
         guard let bytes = try? Files.read(path(in: directory), bytesMax: byteCount), bytes.count == byteCount,
             let offset = Int(exactly: bytes.span.loadLittleEndian64(at: 8))
         else { return nil }

@@ -11,11 +11,13 @@ import Offline
 package enum EtcdutlProgram {
     /// `arguments` without the program's name.
     package static func run(_ arguments: [String]) -> Never {
-        Glibc.exit(make().run(arguments))
+        Glibc.exit(make().run(ArgumentAdvice.withPathMarked(arguments, for: root)))
     }
 
-    static func make() -> CommandTool {
-        let root = Command(
+    static func make() -> CommandTool { CommandTool(root, style: .plain) }
+
+    private static var root: Command {
+        Command(
             "etcdutl", "Works on snapshot files, and on data directories of members that do not run.",
             flags: [
                 CommandFlag("write-out", "w", .string, "simple", "format of the output: simple, table, fields or json"), StoppedMember.timeout,
@@ -25,7 +27,6 @@ package enum EtcdutlProgram {
                 DiffCommand.command.yieldingAbbreviations, HashKVCommand.command, InspectCommand.command, LogCommand.command, MigrateCommand.command,
                 version,
             ])
-        return CommandTool(root, style: .plain)
     }
 
     private static let snapshot = Command(

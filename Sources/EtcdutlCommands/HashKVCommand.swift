@@ -8,15 +8,14 @@ enum HashKVCommand {
         "hashkv", arguments: "<filename>", "Compute the hash by which members compare their data",
         text: "The file holds what a member holds if `etcdctl endpoint hashkv` says the same for the same revision.",
         examples: "etcdutl hashkv backup.db",
-        flags: [CommandFlag("rev", nil, .int, "0", "leave out what is newer than this revision (0: nothing)"), UnpackedFile.identityFlag]
+        flags: [CommandFlag("rev", nil, .int, "0", "leave out what is newer than this revision (0: nothing)")] + OpenedDatabase.flags
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
             let format = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("hashkv requires exactly one argument", status: 128) }
             let revision = input.flags.int("rev")
             guard revision >= 0 else { throw ToolError("--rev=\(revision): a revision is not negative; 0 is the latest", status: 128) }
-            let file = try PortableSnapshot(input.arguments[0], identityPath: input.flags.text("identity"))
-            let hash = try file.reading { path throws(ToolError) in try FileHash(of: path, revision: revision) }
+            let (hash, _) = try OpenedDatabase.reading(input) { path throws(ToolError) in try FileHash(of: path, revision: revision) }
             StandardStreams.output(text(hash, format))
         }
     }

@@ -16,6 +16,7 @@ enum RestoreCommand {
             text: """
                 The members that it starts form a new cluster with the old data. Run it once for each of them, with the same snapshot and the
                 same --initial-cluster, then start them all. If it is interrupted, run it again: a directory appears complete or not at all.
+                In place of a snapshot it takes the data directory of a stopped or killed member, with the writes that only its log has.
                 """,
             examples: """
                 etcdutl snapshot restore backup.db --data-dir /var/lib/etcd --name m1 --initial-advertise-peer-urls http://10.0.0.1:2380 \\
@@ -32,7 +33,8 @@ enum RestoreCommand {
                 CommandFlag("initial-memory-map-size", nil, .uint, mapSize, "has no effect here"),
                 CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision, so that clients never see one again that they have seen"),
                 CommandFlag("mark-compacted", nil, .bool, "false", "have all watches begin anew; always together with --bump-revision"),
-                UnpackedFile.identityFlag,
+                CommandFlag("from-wal-dir", nil, .string, "", "log of the member whose data is restored, if it is not in its data directory"),
+                UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
         ) { input in
             EtcdutlProgram.reporting { () throws(ToolError) in
@@ -58,16 +60,18 @@ enum RestoreCommand {
         }
         var bar = ProgressBar("restoring")
         var total = 1
-        let work = SnapshotRestore(
+        var work = SnapshotRestore(
             snapshot: snapshot, name: name, dataDirectory: directory,
             walDirectory: flags.text("wal-dir").isEmpty ? nil : flags.text("wal-dir"), founders: try founders(flags),
             token: flags.text("initial-cluster-token"), skipsHashCheck: flags.bool("skip-hash-check"), revisionBump: bump,
             marksCompacted: flags.bool("mark-compacted"), logger: Logger.tool, identityPath: flags.text("identity"))
-        try work.run { done, of in
+        (work.sourceLog, work.takesUncommitted) = (flags.text("from-wal-dir"), flags.bool("with-uncommitted"))
+        let findings = try work.run { done, of in
             total = of
             bar.update(done, of: of) { GoText.size(UInt64(clamping: $0)) }
         }
         bar.finish(total, of: total) { GoText.size(UInt64(clamping: $0)) }
+        findings.tell()
     }
 
     private static func founders(_ flags: CommandFlags) throws(ToolError) -> [ClusterMember] {

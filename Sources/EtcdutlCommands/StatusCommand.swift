@@ -3,31 +3,47 @@ import EtcdBase
 import Offline
 import Storage
 
-/// `etcdutl snapshot status`: what is in a snapshot file, without restoring it.
+/// `etcdutl snapshot status`: what is in a snapshot file and whether it can be restored, without restoring it.
 enum StatusCommand {
     static let command = Command(
         "status", arguments: "<filename>", "Show what a snapshot file holds",
-        text: "In simple format, the line has: hash, revision, number of entries, size.", examples: "etcdutl snapshot status backup.db -w table",
-        flags: [UnpackedFile.identityFlag]
+        text: """
+            In simple format, the line has: hash, revision, number of entries, size.
+            The exit status is 1 for a file that a restore would refuse. JSON then has "restorable":false and the "error".
+            """,
+        examples: "etcdutl snapshot status backup.db -w table", flags: OpenedDatabase.flags
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
             let format = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("snapshot status requires exactly one argument", status: 128) }
-            let file = try PortableSnapshot(input.arguments[0], identityPath: input.flags.text("identity"))
-            let status = try file.reading { path throws(ToolError) -> BoltStatus in
-                do throws(BoltError) { return try BoltStatus(of: path) } catch { throw ToolError("\(error)") }
+            do throws(ToolError) {
+                let (status, findings) = try OpenedDatabase.reading(input) { path throws(ToolError) in try read(path, name: input.arguments[0]) }
+                StandardStreams.output(text(status, warning: findings.lack, format))
+            } catch {
+                if format == .json { ReportListing.print([("restorable", .flag(false)), ("error", .text(error.description))], format) }
+                throw error
             }
-            StandardStreams.output(text(status, format))
         }
     }
 
-    private static func text(_ status: BoltStatus, _ format: ReportFormat) -> String {
+    private static func read(_ path: String, name: String) throws(ToolError) -> BoltStatus {
+        try SnapshotCheck.checkContent(of: path, name: name)
+        do { return try BoltStatus(of: path) } catch { throw ToolError("\(error)") }
+    }
+
+    /// Without a warning, the text is that of etcd's tool.
+    private static func text(_ status: BoltStatus, warning: String?, _ format: ReportFormat) -> String {
         let hash = String(status.hash, radix: 16)
         switch format {
         case .simple:
             return "\(hash), \(status.revision), \(status.entries), \(GoText.size(UInt64(clamping: status.byteCount)))\n"
         case .json:
-            return "{\"hash\":\(status.hash),\"revision\":\(status.revision),\"totalKey\":\(status.entries),\"totalSize\":\(status.byteCount)}\n"
+            var fields: ReportCell.Fields = [("hash", .number(Int64(status.hash))), ("revision", .number(status.revision))]
+            fields += [("totalKey", .count(status.entries)), ("totalSize", .number(status.byteCount))]
+            if let warning { fields.append(("warning", .text(warning))) }
+            var json = ByteBuffer()
+            ReportCell.object(fields).write(json: &json)
+            return String(decoding: json.span.array, as: UTF8.self) + "\n"
         case .fields:
             return "\"Hash\" : \(status.hash)\n\"Revision\" : \(status.revision)\n\"Keys\" : \(status.entries)\n\"Size\" : \(status.byteCount)\n"
         case .table:

@@ -8,6 +8,13 @@ enum PathText {
         return "/" + parts.joined(separator: "/")
     }
 
+    /// Without links; nil if there is no such file.
+    static func resolved(_ path: String) -> String? {
+        guard let text = unsafe realpath(path, nil) else { return nil }
+        defer { unsafe free(text) }
+        return unsafe String(cString: text)
+    }
+
     private static var workingDirectory: String {
         guard let text = unsafe getcwd(nil, 0) else { return "" }
         defer { unsafe free(text) }

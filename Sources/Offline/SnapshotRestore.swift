@@ -35,6 +35,9 @@ package struct SnapshotRestore {
     var chosenClusterID: ClusterID?
     /// The private key for an encrypted snapshot.
     var identityPath: String?
+    /// For a member's database: its log, if that is not beside it, and whether to apply all of it (`StoredFiles`).
+    package var sourceLog = ""
+    package var takesUncommitted = false
 
     package init(
         snapshot: String, name: String, dataDirectory: String, walDirectory: String?, founders: [ClusterMember], token: String,
@@ -57,7 +60,7 @@ package struct SnapshotRestore {
 
     private var log: String { walDirectory ?? dataDirectory + "/member/wal" }
     private var member: String { dataDirectory + "/member" }
-    /// Decided once, by `run`.
+    /// Decided once, by `placed`.
     var isInPlace = false
     private var building: String { "\(isInPlace ? member : dataDirectory)/\(DataDirectory.restoring)" }
     private var snap: String { (isInPlace ? member : building) + "/snap" }
@@ -70,17 +73,29 @@ package struct SnapshotRestore {
     private var isLogApart: Bool { logWhileBuilding == PathText.absolute(log) }
     private var logNote: String { building + "/wal-dir" }
 
-    /// `progress` receives the approximate numbers of bytes done and in total.
-    package func run(_ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
-        MemoryLimit.fitAllocator()
-        var restore = self
-        restore.isInPlace = (try? Files.kind(member)) == .directory
-        try restore.checkDirectories()
+    /// `progress` receives the approximate numbers of bytes done and in total. The caller has to show the user the result.
+    @discardableResult
+    package func run(_ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) -> LogFindings {
+        try placed.checkDirectories()
         // The disk that gets the data is more likely to have room for a copy than /tmp is.
         var scratch = PathText.absolute(dataDirectory)
         while scratch != "/", (try? Files.kind(scratch)) != .directory { scratch = Files.directory(of: scratch) }
-        let file = try UnpackedFile(path: snapshot, identityPath: identityPath, scratch: scratch)
-        try file.reading { path throws(ToolError) in try restore.build(from: path, progress) }
+        let files = try StoredFiles(snapshot: snapshot, log: sourceLog, logFlag: "from-wal-dir", takesUncommitted: takesUncommitted)
+        let source = try OpenedDatabase(files, identityPath: identityPath, scratch: scratch)
+        try run(from: source, progress)
+        return source.findings
+    }
+
+    /// For several restores from one source.
+    func run(from source: OpenedDatabase, _ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
+        MemoryLimit.fitAllocator()
+        do { try placed.build(from: source, progress) } catch { throw ToolError(source.naming(error.description), status: error.status) }
+    }
+
+    private var placed: SnapshotRestore {
+        var restore = self
+        restore.isInPlace = (try? Files.kind(member)) == .directory
+        return restore
     }
 
     private func checkDirectories() throws(ToolError) {
@@ -88,12 +103,13 @@ package struct SnapshotRestore {
         if isLogApart, !isLogLeftBehind { try checkEmpty(log, "wal-dir") }
     }
 
-    private func build(from path: String, _ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
-        // Again, since unpacking may have taken long.
-        if path != snapshot { try checkDirectories() }
-        let input = try SnapshotInput(path)
+    private func build(from source: OpenedDatabase, _ progress: (_ done: Int, _ total: Int) -> Void) throws(ToolError) {
+        // Unpacking may have taken long.
+        try checkDirectories()
+        let input = try SnapshotInput(source.file.path)
         logger.info("restoring snapshot", fields)
-        let digest = skipsHashCheck ? nil : try DigestCheck(of: input)
+        // Whoever names a directory does not take it for a snapshot.
+        let digest = skipsHashCheck || source.files.database != source.files.path ? nil : try DigestCheck(of: input)
         let lock = try begin()
         // Two threads read the file at the same time: one for the digest, one for its content.
         var digestThread = digest.map { digest in HelperThread { digest.run() } }
@@ -102,7 +118,7 @@ package struct SnapshotRestore {
             try clear()
             if isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
             try Files.makeDirectories(snap)
-            let v2 = try restoreDatabase(input, digest, progress)
+            let v2 = try restoreDatabase(source.current(workingIn: building), digest, progress)
             digestThread.take()?.wait()
             if let fault = digest?.fault { throw fault }
             if isLogApart, !isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
@@ -196,19 +212,20 @@ package struct SnapshotRestore {
     }
 
     /// Returns the text of the v2 store for the `.snap` file.
-    private func restoreDatabase(_ input: borrowing SnapshotInput, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> Bytes {
+    private func restoreDatabase(_ file: String, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> Bytes {
         let path = snap + "/lmdb"
+        let input = try SnapshotInput(file)
         let mapBytes = Engine.mapBytes(forFileOf: input.bytes)
         let source = try PortableSnapshot(input.path, scratch: building)
         defer { withExtendedLifetime(source) {} }
-        var work = try BoltImport(source.path, to: path, mapBytes: mapBytes)
+        var work = try BoltImport(source.path, to: path, mapBytes: mapBytes, decodesRows: digest == nil)
         let total = digest == nil ? input.bytes : 2 * input.bytes
         while try work.step() == .more {
             progress((digest?.bytesRead ?? 0) + min(work.bytesRead, input.bytes), total)
             if let fault = digest?.fault { throw fault }
         }
         var backend = try Backend(try Engine.open(imported: path, mapBytes: mapBytes))
-        try checkVersion(of: backend)
+        try SnapshotCheck.checkVersion(of: backend, name: snapshot)
         let writer = backend.makeWriter()
         logger.info("Trimming membership information from the backend...")
         trim(.members, &backend)
@@ -233,19 +250,6 @@ package struct SnapshotRestore {
         var text = ByteBuffer()
         v2.writeSnapshot(withKeys: false, into: &text)
         return Bytes(text.freeze())
-    }
-
-    /// No member would start on the result.
-    private func checkVersion(of backend: borrowing Backend) throws(ToolError) {
-        let newest = ClusterVersions.newestServed(by: ReplicaConfiguration().version)
-        let rows = [backend.value(.cluster, key: Array("clusterVersion".utf8)), backend.value(.meta, key: MetaKey.storageVersion.bytes)]
-        guard let version = rows.compactMap({ $0.flatMap { Version(String(decoding: $0, as: UTF8.self)) } }).max(), version.minorRelease > newest
-        else {
-            return
-        }
-        throw ToolError(
-            "\(snapshot) is of a cluster at version \(version), and this release serves the data of versions up to \(newest). Restore it with the "
-                + "release that it comes from, or take a snapshot after etcdctl downgrade enable")
     }
 
     private func trim(_ bucket: Bucket, _ backend: inout Backend) {

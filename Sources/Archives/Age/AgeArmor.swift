@@ -6,6 +6,7 @@ enum AgeArmor {
     private static let first = Array("-----BEGIN AGE ENCRYPTED FILE-----".utf8)
     private static let last = Array("-----END AGE ENCRYPTED FILE-----".utf8)
     private static let lineBytesMax = 1024
+    private static let blankLinesMax = 100
 
     static func begins(_ head: [UInt8]) -> Bool {
         head.dropFirst(head.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0).drop(while: isBlank).starts(with: first)
@@ -30,10 +31,13 @@ enum AgeArmor {
     }
 
     private static func line(_ input: ArchiveStream) throws(ArchiveError) -> ArraySlice<UInt8> {
-        var line = try input.line(bytesMax: lineBytesMax)[...]
-        guard !line.isEmpty else { throw input.truncated() }
-        while line.last.map(isBlank) == true { line.removeLast() }
-        return line.drop(while: isBlank)
+        for _ in 0..<blankLinesMax {
+            var line = try input.line(bytesMax: lineBytesMax)[...]
+            guard !line.isEmpty else { throw input.truncated() }
+            while line.last.map(isBlank) == true { line.removeLast() }
+            if !line.isEmpty { return line.drop(while: isBlank) }
+        }
+        throw input.damaged("its armor has \(blankLinesMax) empty lines in a row")
     }
 
     private static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x0A || byte == 0x0D || byte == 0x09 }

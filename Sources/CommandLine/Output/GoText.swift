@@ -74,48 +74,69 @@ package enum GoText {
 
     /// As `%q` prints bytes: printable characters as they are, the rest escaped.
     package static func quote(_ bytes: [UInt8]) -> String {
-        var out = "\""
-        var decoder = UTF8()
+        var out: [UInt8] = []
+        out.reserveCapacity(3 * bytes.count + 2)
+        out.append(UInt8(ascii: "\""))
         var position = 0
         while position < bytes.count {
+            let byte = bytes[position]
             let length = sequenceLength(bytes, position)
-            guard length > 0 else {
-                out += hexEscape(bytes[position])
-                position += 1
-                continue
+            if length > 1 {
+                appendQuoted(character: bytes[position..<position + length], to: &out)
+            } else if let letter = escapeLetter(byte) {
+                appendEscape(letter, 0, digits: 0, to: &out)
+            } else if byte >= 0x20, byte < 0x7F {
+                out.append(byte)
+            } else {
+                appendEscape("x", UInt32(byte), digits: 2, to: &out)
             }
-            var iterator = bytes[position..<(position + length)].makeIterator()
-            if case .scalarValue(let scalar) = decoder.decode(&iterator) { out += escaped(scalar) }
-            decoder = UTF8()
-            position += length
+            position += max(1, length)
         }
-        return out + "\""
+        out.append(UInt8(ascii: "\""))
+        return String(decoding: out, as: UTF8.self)
     }
 
-    /// Bytes of the well-formed character at `position`; 0 when there is none.
+    /// Bytes of the well-formed character at `position`; 0 when there is none (RFC 3629 §4).
     static func sequenceLength(_ bytes: [UInt8], _ position: Int) -> Int {
         let first = bytes[position]
-        let length = first < 0x80 ? 1 : first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : first >= 0xC2 ? 2 : 0
-        guard length > 0, position + length <= bytes.count else { return 0 }
-        return String(validating: bytes[position..<(position + length)], as: UTF8.self) == nil ? 0 : length
+        let length = first < 0x80 ? 1 : first > 0xF4 ? 0 : first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : first >= 0xC2 ? 2 : 0
+        guard length > 1 else { return length }
+        guard position + length <= bytes.count else { return 0 }
+        let least: UInt8 = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80
+        let greatest: UInt8 = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF
+        guard bytes[position + 1] >= least, bytes[position + 1] <= greatest else { return 0 }
+        for offset in 2..<length where bytes[position + offset] & 0xC0 != 0x80 { return 0 }
+        return length
     }
 
-    private static func escaped(_ scalar: Unicode.Scalar) -> String {
-        switch scalar {
-        case "\"": return "\\\""
-        case "\\": return "\\\\"
-        case "\u{7}": return "\\a"
-        case "\u{8}": return "\\b"
-        case "\u{C}": return "\\f"
-        case "\n": return "\\n"
-        case "\r": return "\\r"
-        case "\t": return "\\t"
-        case "\u{B}": return "\\v"
-        default: break
+    private static func escapeLetter(_ byte: UInt8) -> Unicode.Scalar? {
+        switch byte {
+        case UInt8(ascii: "\""), UInt8(ascii: "\\"): Unicode.Scalar(byte)
+        case 0x07: "a"
+        case 0x08: "b"
+        case 0x09: "t"
+        case 0x0A: "n"
+        case 0x0B: "v"
+        case 0x0C: "f"
+        case 0x0D: "r"
+        default: nil
         }
-        if isPrintable(scalar) { return String(scalar) }
-        if scalar.value < 0x80 { return hexEscape(UInt8(scalar.value)) }
-        return scalar.value < 0x10000 ? "\\u" + hex(UInt64(scalar.value), width: 4) : "\\U" + hex(UInt64(scalar.value), width: 8)
+    }
+
+    /// Requires a well-formed character of several bytes.
+    private static func appendQuoted(character: ArraySlice<UInt8>, to out: inout [UInt8]) {
+        let value = character.dropFirst().reduce(UInt32(character[character.startIndex] & (0x7F >> character.count))) { $0 << 6 | UInt32($1 & 0x3F) }
+        if let scalar = Unicode.Scalar(value), isPrintable(scalar) { return out.append(contentsOf: character) }
+        appendEscape(value < 0x10000 ? "u" : "U", value, digits: value < 0x10000 ? 4 : 8, to: &out)
+    }
+
+    private static func appendEscape(_ letter: Unicode.Scalar, _ value: UInt32, digits: Int, to out: inout [UInt8]) {
+        out.append(UInt8(ascii: "\\"))
+        out.append(UInt8(ascii: letter))
+        for place in (0..<digits).reversed() {
+            let digit = UInt8(value >> (4 * place) & 0xF)
+            out.append(digit + (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10))
+        }
     }
 
     /// Go: letters, marks, numbers, punctuation, symbols, and the ASCII space.

@@ -19,7 +19,7 @@ enum ClusterRestore {
             flags: [
                 .string("initial-cluster-token", "token of the cluster; by default what the members' variables say, or etcd-cluster"),
                 .int("bump-revision", "add this to the revision and mark the earlier ones as compacted, so that watchers list anew"), skipHashCheck,
-                UnpackedFile.identityFlag,
+                UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
@@ -36,7 +36,8 @@ enum ClusterRestore {
                 for joiner in admin.joiners where try replacement.isRunning(joiner.name) { learners.append(joiner) }
                 try replacement.prepare(
                     snapshot: snapshot, voters: admin.founders, learners: learners, token: token(invocation), revisionBump: bump,
-                    skipsHashCheck: invocation.bool("skip-hash-check"), identityPath: invocation.text("identity"))
+                    skipsHashCheck: invocation.bool("skip-hash-check"), identityPath: invocation.text("identity"),
+                    takesUncommitted: invocation.bool("with-uncommitted"))
                 try replacement.stopMembers(timeout: admin.wait)
                 let kept = try replacement.commit()
                 let names = admin.founders.map(\.name) + learners.map { $0.name + " (as a learner)" }

@@ -27,6 +27,7 @@ enum UndoCommand {
         .int("to", "the revision to go back to; with --from, one in that file instead of its last"),
         .string("from", "read the earlier keys from this snapshot, backup or stopped member's directory"),
         .string("identity", "file with the private key for an encrypted --from"),
+        .string("wal-dir", "directory of the log of the member in --from, if it is not in its data directory"), StoredFiles.uncommittedFlag,
         .bool("yes", "y", "write without asking"),
         .bool("keep-new", "do not delete the keys that were created since"),
         .int("limit", default: 20, "without --to and --from: how many revisions to list"),
@@ -53,8 +54,8 @@ enum UndoCommand {
         }
         if invocation.isGiven("from") {
             guard !invocation.text("from").isEmpty else { throw .arguments("--from needs a snapshot, a backup or a member's directory") }
-        } else if invocation.isGiven("identity") {
-            throw .arguments("--identity is only for --from")
+        } else if let flag = ["identity", "wal-dir", "with-uncommitted"].first(where: invocation.isGiven) {
+            throw .arguments("--\(flag) is only for --from")
         } else if invocation.bool("yes"), !invocation.isGiven("to") {
             throw .arguments("undo needs --to REVISION or --from FILE; without --yes it lists the revisions that changed the prefix")
         }
@@ -123,9 +124,11 @@ enum UndoCommand {
     ) throws(ExitError) -> (KeyPlan, source: String) {
         let (path, identity) = (context.text("from"), context.text("identity"))
         let stored: StoredKeys
-        do throws(ToolError) { stored = try StoredKeys(path: path, identityPath: identity.isEmpty ? nil : identity) } catch {
-            throw .input(error.description)
-        }
+        do throws(ToolError) {
+            let files = try StoredFiles(path, log: context.text("wal-dir"), takesUncommitted: context.bool("with-uncommitted"))
+            stored = try StoredKeys(files, identityPath: identity)
+        } catch { throw .input(error.description) }
+        stored.findings.tell(withLack: context.invocation.isGiven("to"))
         let revision = context.invocation.isGiven("to") ? context.int("to") : stored.revision
         guard revision >= stored.compactRevision, revision <= stored.revision else {
             throw .input(

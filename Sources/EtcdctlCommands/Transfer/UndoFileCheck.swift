@@ -17,8 +17,8 @@ struct UndoFileCheck {
 
     private func checkAge() throws(ExitError) {
         guard let staleness = stored.staleness else { return }
-        guard stored.files.log != nil else { return warn("\(stored.files.path) has no log, so it is unknown whether its database is up to date") }
-        try object("\(staleness). Add --to \(stored.revision) to take the database as it is")
+        guard stored.files.log != nil else { return warn(staleness) }
+        try object("\(staleness). Add --to \(stored.revision) to go on with what there is")
     }
 
     private func checkOrigin() throws(ExitError) {

@@ -31,7 +31,7 @@ enum UICommand {
                 .string("listen", default: "127.0.0.1:0", "loopback address and port to serve on; port 0 takes a free one"),
                 .bool("read-only", "refuse all changes"),
                 .string("snapshot", "show this snapshot, backup or data directory of a stopped member"),
-                UnpackedFile.identityFlag,
+                UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
         ) { invocation throws(ExitError) in try run(CommandContext(invocation)) }
     }
@@ -46,7 +46,7 @@ enum UICommand {
         guard !context.invocation.isGiven("endpoints") else {
             throw .arguments("--snapshot shows a file and --endpoints a cluster; give one of them")
         }
-        try serveFile(context.text("snapshot"), identityPath: context.text("identity"), on: try listen(on: address))
+        try serveFile(context.text("snapshot"), context, on: try listen(on: address))
     }
 
     // MARK: The port
@@ -133,9 +133,14 @@ enum UICommand {
 
     // MARK: A file
 
-    private static func serveFile(_ path: String, identityPath: String, on listener: Listener) throws(ExitError) {
+    private static func serveFile(_ path: String, _ context: CommandContext, on listener: Listener) throws(ExitError) {
         let calls: SnapshotCalls
-        do throws(ToolError) { calls = try SnapshotCalls(StoredKeys(path: path, identityPath: identityPath)) } catch {
+        do throws(ToolError) {
+            let files = try StoredFiles(path, logFlag: nil, takesUncommitted: context.bool("with-uncommitted"))
+            let keys = try StoredKeys(files, identityPath: context.text("identity"))
+            keys.findings.tell()
+            calls = try SnapshotCalls(keys)
+        } catch {
             throw ExitError(error.status, error.description)
         }
         let loop: EventLoop

@@ -45,6 +45,7 @@ enum DiffCommand {
         let scope: KeyComparison.Scope = flags.bool("values-only") ? .values : flags.bool("history") ? .history : .pairs
         let comparison = try KeyComparison(first, second, at: revisions, keys: KeySelection(prefix: call.bytes(2)), scope: scope)
         try list(comparison, at: revisions, limit: limit, call)
+        if comparison.isEmpty { try call.noteNothing(in: second, at: revisions[1], argument: 2, place: "either copy") }
         return comparison.count > 0
     }
 

@@ -16,7 +16,7 @@ extension InspectCommand {
 
     static let get = Command(
         "get", arguments: "<path> <key> [range_end]", "Print keys with their values",
-        text: "Objects of Kubernetes are decoded. As with etcdctl, a key that does not exist prints nothing and is no error.",
+        text: "Objects of Kubernetes are decoded. As with etcdctl, a key that does not exist is no error; a note says what is near.",
         examples: """
             etcdutl inspect get backup.db /registry/pods/default/ --prefix
             etcdutl inspect get backup.db /app/logo --rev 1200 --print-value-only > logo.png
@@ -68,11 +68,13 @@ extension InspectCommand {
             return listing.add(cells(key, change) + value.cells(call.format), simple: ReportCell.word(key) + "\n" + value.text) && left > 0
         }
         listing.finish()
+        if listing.count == 0 { try call.noteNothing(in: keys, isPrefix: !withValues || call.input.flags.bool("prefix"), at: wanted) }
     }
 
     private static func writeValues(_ call: InspectionCall) throws(ToolError) {
         guard call.format == .simple else { throw ToolError("--print-value-only is only for the format simple", status: 128) }
-        var left = try call.limit()
+        let limit = try call.limit()
+        var left = limit
         let (selection, keys) = (try selection(call), try call.open())
         let isSingle = call.input.arguments.count == 2 && !call.input.flags.bool("prefix")
         try keys.forEach(selection, at: call.number("rev")) { key, change throws(ToolError) in
@@ -81,6 +83,7 @@ extension InspectCommand {
             left -= 1
             return StandardStreams.write(isSingle ? value : value + [UInt8(ascii: "\n")], to: 1) && left > 0
         }
+        if left == limit { try call.noteNothing(in: keys, isPrefix: call.input.flags.bool("prefix"), at: call.number("rev")) }
     }
 
     private static func listHistory(_ call: InspectionCall) throws(ToolError) {
@@ -92,6 +95,7 @@ extension InspectCommand {
             return listing.add([.text(change.isDeletion ? "DELETE" : "PUT")] + cells(key, change) + value)
         }
         listing.finish()
+        if listing.count == 0 { try call.noteNothing(in: keys, isPrefix: call.input.flags.bool("prefix"), at: call.number("rev")) }
         if keys.compactRevision > 0, call.format != .json {
             StandardStreams.errorLine("The history before revision \(keys.compactRevision) has been compacted.")
         }

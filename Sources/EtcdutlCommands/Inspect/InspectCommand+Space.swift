@@ -23,7 +23,7 @@ extension InspectCommand {
             guard separator.count == 1 else { throw ToolError("--separator=\(GoText.quote(separator)): name one ASCII character", status: 128) }
             let (limit, revision, keys) = (try call.limit(), try call.number("rev"), try call.open())
             let report = try keys.prefixSpace(call.bytes(1), at: revision, depth: depth, separator: separator[0], limit: limit)
-            list(report, call, at: try keys.kept(revision), of: ("prefix", "prefixes"))
+            try list(report, call, in: keys, at: revision, of: ("prefix", "prefixes"))
         }
     ).takingBytes
 
@@ -47,16 +47,19 @@ extension InspectCommand {
 
     private static func rank(_ call: InspectionCall, by order: StoredKeys.SpaceOrder) throws(ToolError) {
         let (limit, revision, keys) = (try call.limit(), try call.number("rev"), try call.open())
-        list(try keys.keySpace(call.bytes(1), at: revision, by: order, limit: limit), call, at: try keys.kept(revision), of: ("key", "keys"))
+        try list(keys.keySpace(call.bytes(1), at: revision, by: order, limit: limit), call, in: keys, at: revision, of: ("key", "keys"))
     }
 
-    private static func list(_ report: StoredKeys.SpaceReport, _ call: InspectionCall, at revision: Int64, of noun: (one: String, many: String)) {
+    private static func list(
+        _ report: StoredKeys.SpaceReport, _ call: InspectionCall, in keys: StoredKeys, at revision: Int64, of noun: (one: String, many: String)
+    ) throws(ToolError) {
         let total = ReportCell.object(zip(spaceColumns, cells(report.total)).map { ($0, $1) })
-        let head: ReportCell.Fields = [("revision", .number(revision)), ("total", total), ("count", .count(report.count))]
+        let head: ReportCell.Fields = [("revision", .number(try keys.kept(revision))), ("total", total), ("count", .count(report.count))]
         var listing = ReportListing(call.format, noun.many, head: head, columns: [noun.one] + spaceColumns)
         for space in report.first { listing.add([.bytes(space.name)] + cells(space)) }
         if call.format == .simple || call.format == .table { listing.add([.text("(all keys)")] + cells(report.total)) }
         listing.finish()
+        if report.count == 0 { try call.noteNothing(in: keys, at: revision) }
         if report.count > report.first.count { call.noteMore("These are \(report.first.count) of \(report.count) \(noun.many)") }
     }
 }

@@ -9,7 +9,7 @@ enum InspectCommand {
         "inspect", arguments: "<path>", "Look into a snapshot, a backup or a stopped member, without changing it",
         text: """
             The path is a snapshot, a backup (also compressed or encrypted), a database file, or the data directory of a stopped member, of this
-            implementation or of Go's. Without a subcommand a summary is printed; write a path that begins like a subcommand as ./path.
+            implementation or of Go's. Without a subcommand a summary is printed. Writes that only a member's log has are included.
             """,
         examples: """
             etcdutl inspect backup.db
@@ -33,7 +33,11 @@ enum InspectCommand {
         fields += [("users", .count(try keys.users().count)), ("roles", .count(try keys.roles().count))]
         fields += [("members", .count(try keys.members().count)), ("alarms", .list(alarms))]
         fields += [("applied_index", .unsigned(keys.appliedIndex.rawValue)), ("applied_term", .unsigned(keys.appliedTerm.rawValue))]
-        if let log { fields += LogCommand.head(log) }
+        if let log {
+            fields += LogCommand.head(log)
+            fields += [("requests_from_log", .count(keys.findings.applied)), ("uncommitted_requests", .count(keys.findings.uncommitted))]
+        }
+        if call.format == .json, let lack = keys.findings.lack { fields.append(("warning", .text(lack))) }
         ReportListing.print(fields, call.format)
     }
 }

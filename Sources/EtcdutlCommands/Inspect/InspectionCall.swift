@@ -12,10 +12,9 @@ struct InspectionCall {
         "wal-dir", nil, .strings, "", "directory of the member's log, if it is not in the data directory; one for each path, in their order")
     static let secretsFlag = CommandFlag(
         "show-secrets", nil, .bool, "false", "also print the content of Kubernetes' Secrets, passwords, their hashes, and tokens")
-    static let sourceFlags = [
-        logFlag, secretsFlag, UnpackedFile.identityFlag,
-        CommandFlag("skip-hash-check", nil, .bool, "false", "read a snapshot although its content does not have the SHA-256 at its end"),
-    ]
+    static let skipHashCheckFlag = CommandFlag(
+        "skip-hash-check", nil, .bool, "false", "read a snapshot although its content does not have the SHA-256 at its end")
+    static let sourceFlags = [logFlag, secretsFlag, UnpackedFile.identityFlag, skipHashCheckFlag, StoredFiles.uncommittedFlag]
     static let revisionFlag = CommandFlag("rev", nil, .int, "0", "look at this revision (0: the latest)")
 
     static func limitFlag(_ count: Int) -> CommandFlag { CommandFlag("limit", nil, .int, "\(count)", "print at most so many (0: all)") }
@@ -32,7 +31,7 @@ struct InspectionCall {
         let problem =
             input.arguments.count < counts.lowerBound
             ? "needs more arguments" : "cannot use the arguments \(input.arguments.map { GoText.quote(ByteText.bytes($0)) }.joined(separator: " "))"
-        throw ToolError("\(command) \(problem); see `\(command) --help`", status: 128)
+        throw ToolError("\(command) \(problem); \(ArgumentAdvice.forCount(input, of: counts) ?? "see `\(command) --help`")", status: 128)
     }
 
     var showsSecrets: Bool { input.flags.bool("show-secrets") }
@@ -52,24 +51,41 @@ struct InspectionCall {
 
     /// `count`: how many arguments are paths.
     func files(_ argument: Int = 0, of count: Int = 1) throws(ToolError) -> StoredFiles {
-        let logs = input.flags.list("wal-dir")
         // A comma in the only path is a part of it.
-        guard count > 1 else { return try StoredFiles(input.arguments[argument], log: input.flags.text("wal-dir")) }
+        let logs = count > 1 ? input.flags.list("wal-dir") : [input.flags.text("wal-dir")]
         guard logs.isEmpty || logs.count == count else {
             throw ToolError("--wal-dir names \(logs.count) logs for \(count) paths; name one for each, or none between two commas", status: 128)
         }
-        return try StoredFiles(input.arguments[argument], log: logs.isEmpty ? "" : logs[argument])
+        let takesUncommitted = input.flags.isSet("with-uncommitted") && input.flags.bool("with-uncommitted")
+        do { return try StoredFiles(input.arguments[argument], log: logs.isEmpty ? "" : logs[argument], takesUncommitted: takesUncommitted) } catch {
+            throw ToolError(error.description + ArgumentAdvice.forMissingPath(input, at: argument, of: count), status: error.status)
+        }
     }
 
-    /// Warns if the database is behind its log. It waits for a running member only if `--timeout` is given.
+    /// Says what was taken from a member's log, and what may be missing. It waits for a running member only if `--timeout` is given.
     func open(_ argument: Int = 0, of count: Int = 1) throws(ToolError) -> StoredKeys {
         let timeout = input.flags.duration("timeout")
         let keys = try StoredKeys(
             files(argument, of: count), identityPath: input.flags.text("identity"), checksDigest: !input.flags.bool("skip-hash-check"),
             timeout: !input.flags.isSet("timeout") ? .zero : timeout > .zero ? timeout : .seconds(1_000_000_000))
-        if let staleness = keys.staleness { Self.warn(staleness) }
+        keys.findings.tell()
         return keys
     }
+
+    /// Says that the argument behind the path selects no key, and what may have been meant. Standard output and the exit status stay as they are.
+    func noteNothing(in keys: StoredKeys, isPrefix: Bool = true, at revision: Int64, argument: Int = 1, place: String? = nil) throws(ToolError) {
+        let (typed, shown) = (bytes(argument), try keys.kept(revision))
+        let place = place ?? "\(keys.files.path) at revision \(shown)"
+        if !isPrefix, input.arguments.count > argument + 1 {
+            let (first, end) = (GoText.quote(typed), GoText.quote(bytes(argument + 1)))
+            return Self.note("there is no key from \(first) up to \(end) in \(place); the second key is the end of a range, and is left out")
+        }
+        guard !typed.isEmpty else { return Self.note("there are no keys in \(place)") }
+        let hint = try keys.hint(about: typed, isPrefix: isPrefix, at: shown)
+        Self.note("there is no key \(isPrefix ? "that begins with " : "")\(GoText.quote(typed)) in \(place)\(hint)")
+    }
+
+    static func note(_ text: String) { StandardStreams.errorLine("Note: " + text) }
 
     static func warn(_ text: String) { StandardStreams.errorLine("Warning: " + text) }
 

@@ -41,7 +41,7 @@ enum LogCommand {
         if filter.indexes.lowerBound > .zero, filter.indexes.lowerBound < log.firstIndex {
             InspectionCall.warn("the entries before \(log.firstIndex) have been removed from the log")
         }
-        let applied = (try? StoredKeys(files, identityPath: nil).appliedIndex) ?? .zero
+        let applied = (try? StoredKeys(files, identityPath: nil, appliesLog: false).appliedIndex) ?? .zero
         var listing = ReportListing(call.format, "entries", head: head(log), columns: ["index", "term", "state", "type", "user", "request"])
         try log.forEach(applied: applied) { entry, fate in
             guard filter.indexes.contains(entry.index), fate != .replaced || filter.takesReplaced else { return true }
@@ -51,11 +51,27 @@ enum LogCommand {
             return listing.add(cells(entry, fate, request), simple: line(entry, fate, request)) && left > 0
         }
         listing.finish()
+        if listing.count == 0 { try noteNothing(in: log, call) }
         if let tear = log.tear { InspectionCall.warn("the log ends with an interrupted write: \(tear)") }
         if let damage = log.damage { throw ToolError("the log is damaged, and was read only up to entry \(log.lastIndex): \(damage)") }
         guard log.state.commit <= log.lastIndex else {
             throw ToolError("the log is damaged: it ends at entry \(log.lastIndex), and entries up to \(log.state.commit) were committed")
         }
+    }
+
+    private static func noteNothing(in log: LogSurvey, _ call: InspectionCall) throws(ToolError) {
+        let typed = call.bytes(1)
+        var (near, isNamed) = (NearMiss(typed), typed.isEmpty)
+        try log.forEach { entry, _ in
+            for (_, keys) in isNamed ? [] : LoggedRequest(entry, call, showsValues: false).operations {
+                if keys.key.starts(with: typed) { isNamed = true } else { near.consider(keys.key) }
+            }
+            return !isNamed
+        }
+        let range = "the entries \(max(log.firstIndex, LogIndex(1))) to \(log.lastIndex)"
+        guard !isNamed else { return InspectionCall.note("the flags select none of \(range)") }
+        let hint = StoredKeys.hint(aboutSignsIn: typed) + near.question
+        InspectionCall.note("none of \(range) names a key that begins with \(GoText.quote(typed))\(hint)")
     }
 
     private static func cells(_ entry: WALEntry, _ fate: LogSurvey.Fate, _ request: LoggedRequest) -> [ReportCell] {

@@ -9,7 +9,7 @@ struct ReportListing: ~Copyable {
     private let format: ReportFormat
     private let columns: [String]
     private var out = ByteBuffer()
-    private var count = 0
+    private(set) var count = 0
     /// The cells of the rows of a table that are not printed yet, whose widths have to be known first.
     private var waiting: [(text: String, width: Int, isNumber: Bool)] = []
     private var widths: [Int]

@@ -25,6 +25,8 @@ package struct KeyComparison: ~Copyable {
     private var differing: [UInt32] = []
 
     package var count: Int { differing.count }
+    /// Neither copy has a selected key, so that their being equal says nothing.
+    package var isEmpty: Bool { differing.isEmpty && prints.allSatisfy { $0.allSatisfy { $0.hash == 0 } } }
 
     package init(_ first: StoredKeys, _ second: StoredKeys, at revisions: [Int64], keys: KeySelection, scope: Scope) throws(ToolError) {
         copies = [first, second]

@@ -1,3 +1,4 @@
+import DataFiles
 import EtcdBase
 import EtcdPlatform
 import EtcdWire
@@ -23,6 +24,7 @@ package struct LogSurvey {
 
     private let directory: String
     private let segments: [WALSegmentName]
+    private var endsEarly = false
     private var entryCount = 0
     /// The first index of each term, ascending.
     private var terms: [(first: LogIndex, term: Term)] = []
@@ -37,6 +39,7 @@ package struct LogSurvey {
         self.directory = directory
         segments = Array(names[(names.lastIndex { $0.index <= from } ?? 0)...])
         lastIndex = segments.first?.index.previous ?? .zero
+        let syncedEnd = SyncedEnd.read(in: directory)
         var records = LogRecords(directory, segments)
         do throws(ToolError) {
             while let (type, data) = try records.next() {
@@ -44,6 +47,14 @@ package struct LogSurvey {
             }
         } catch { damage = error.description }
         tear = records.tear
+        let end = records.position
+        endsEarly = syncedEnd.map { end < ($0.sequence, $0.offset) } ?? false
+    }
+
+    /// Why the log lacks entries that it once had; nil if nothing says so.
+    var loss: String? {
+        if let damage { return "the log is damaged behind entry \(lastIndex): \(damage)" }
+        return endsEarly || state.commit > lastIndex ? "the log in \(directory) is cut off behind entry \(lastIndex)" : nil
     }
 
     /// Earlier entries are in no segment that was read.
@@ -127,6 +138,9 @@ private struct LogRecords: ~Copyable {
     private let limits = WALLimits()
 
     init(_ directory: String, _ segments: [WALSegmentName]) { (self.directory, waiting) = (directory, segments[...]) }
+
+    /// The sequence number of the segment, and the end of the last whole record in it.
+    var position: (UInt64, Int) { (segment?.sequence ?? 0, recordOffset) }
 
     func failure(_ reason: String) -> ToolError { ToolError("\(directory)/\(segment?.description ?? ""), offset \(recordOffset): \(reason)") }
 

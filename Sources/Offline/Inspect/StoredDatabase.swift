@@ -47,6 +47,30 @@ final class StoredDatabase {
     /// A database is a whole number of pages, so 32 more bytes are the digest of a snapshot.
     var hasDigest: Bool { !isLMDB && byteCount % 512 == SHA256.byteCount }
 
+    /// Bytes follow the last page, and they are no digest.
+    var hasOddEnd: Bool { !isLMDB && !hasDigest && byteCount % 512 != 0 }
+
+    /// One of our members has written it as a snapshot, so that it had a digest.
+    var isSaved: Bool { !isLMDB && (try? file.read(BoltOrigin.offset, BoltOrigin.byteCount)).flatMap { BoltOrigin.number(in: $0.span) } != nil }
+
+    /// The last entry of the log that it reflects, and the oldest revision that can be read, or 0. As at a member's start (formats.md §4.3), a
+    /// compaction counts that is only scheduled: it may have removed rows already.
+    func position() throws -> (index: LogIndex, term: Term, compactRevision: Int64) {
+        var position = (index: LogIndex.zero, term: Term.zero, compactRevision: Int64(0))
+        try scan(.meta) { key, value, _ in
+            guard value.byteCount >= 8 else { return }
+            let number = value.loadBigEndian64(at: 0)
+            switch MetaKey(rawValue: String(decoding: key.array, as: UTF8.self)) {
+            case .consistentIndex: position.index = LogIndex(number)
+            case .term: position.term = Term(number)
+            case .scheduledCompactRevision, .finishedCompactRevision:
+                position.compactRevision = max(position.compactRevision, Int64(bitPattern: number))
+            case .confState, .storageVersion, .entryMark, nil: break
+            }
+        }
+        return position
+    }
+
     /// A bucket that the file lacks is empty.
     func scan(_ bucket: Bucket, _ body: LMDBFileReader.Visitor) throws {
         switch format {

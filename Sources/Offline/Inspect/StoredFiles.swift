@@ -1,9 +1,13 @@
+import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
 
 /// Decides which files a user means by a path: a data directory, its folder `member`, `snap` or `wal`, or a single file.
 package struct StoredFiles {
+    package static let uncommittedFlag = CommandFlag(
+        "with-uncommitted", nil, .bool, "false", "also apply the last entries of a member's log, which it did not know to be committed")
+
     package let path: String
     /// Nil if the directory has none.
     package let database: String?
@@ -11,16 +15,18 @@ package struct StoredFiles {
     package let log: String?
     /// The folder `member`; nil for a file that is in no data directory.
     package let member: String?
+    /// See `uncommittedFlag`.
+    package let takesUncommitted: Bool
+    private let logFlag: String?
 
-    /// `log`: empty for the place inside of the data directory.
-    package init(_ path: String, log: String = "") throws(ToolError) {
+    /// `log`: empty for the place inside of the data directory. `logFlag`: the flag that names it, if the command has one.
+    package init(_ path: String, log: String = "", logFlag: String? = "wal-dir", takesUncommitted: Bool = false) throws(ToolError) {
+        (self.logFlag, self.takesUncommitted) = (logFlag, takesUncommitted)
         self.path = path
         do {
             switch try Files.kind(path) {
             case .file:
-                let folder = Files.directory(of: PathText.absolute(path))
-                let isOfMember = folder.hasSuffix("/member/snap") && ["db", "lmdb"].contains(path.split(separator: "/").last)
-                (database, member) = (path, isOfMember ? Files.directory(of: folder) : nil)
+                (database, member) = (path, Self.member(holding: PathText.absolute(path)) ?? PathText.resolved(path).flatMap(Self.member))
             case .directory:
                 let names = try Files.list(path)
                 let isInside = names.contains { ["db", "lmdb"].contains($0) || $0.hasSuffix(".wal") }
@@ -38,8 +44,34 @@ package struct StoredFiles {
         }
         let isFile = database == path
         let places = log.isEmpty ? member.map { (isFile ? [] : [path]) + [$0 + "/wal"] } ?? [] : [log]
-        do { self.log = try places.first(where: WALReader.exists) } catch { throw ToolError("\(error)") }
-        if !log.isEmpty, self.log == nil { throw ToolError("--wal-dir: there is no log in \(log)") }
+        let found: String?
+        do { found = try places.first(where: WALReader.exists) } catch {
+            // A database is of use without a log that cannot be read.
+            guard isFile, log.isEmpty else { throw ToolError("\(error)") }
+            found = nil
+        }
+        if !log.isEmpty, found == nil { throw ToolError("--\(logFlag ?? "wal-dir"): there is no log in \(log)") }
+        self.log = found
+    }
+
+    /// For the commands that etcd's tool has too, with its words for a file that is missing.
+    package init(snapshot path: String, log: String = "", logFlag: String? = "wal-dir", takesUncommitted: Bool = false) throws(ToolError) {
+        if Files.stamp(path) == nil { _ = try SnapshotInput(path) }
+        try self.init(path, log: log, logFlag: logFlag, takesUncommitted: takesUncommitted)
+    }
+
+    /// A copy of the folder `member` may have any name.
+    private static func member(holding file: String) -> String? {
+        let folder = Files.directory(of: file)
+        guard folder.hasSuffix("/snap"), ["db", "lmdb"].contains(file.split(separator: "/").last) else { return nil }
+        let member = Files.directory(of: folder)
+        return member.hasSuffix("/member") || Files.stamp(member + "/wal") != nil ? member : nil
+    }
+
+    /// The warning for a database without a log.
+    var missingLog: String {
+        "no log was found for \(path). If this is the database of a member that was running or killed, its last writes are missing; name the "
+            + "member's data directory\(logFlag.map { ", or its log with --\($0)" } ?? "")"
     }
 
     /// Whether a member runs on these files.

@@ -5,10 +5,10 @@ import Storage
 
 /// What a database holds besides keys (formats.md §4.2), and how it stands to its log.
 extension StoredKeys {
-    package var byteCount: Int { database.byteCount }
+    package var byteCount: Int { stored.byteCount }
     /// False for a snapshot, and for the database of a Go member.
-    package var isLMDB: Bool { database.isLMDB }
-    package var hasDigest: Bool { database.hasDigest }
+    package var isLMDB: Bool { stored.isLMDB }
+    package var hasDigest: Bool { stored.hasDigest }
 
     package func users() throws(ToolError) -> [Authpb.User] { try rows(.authUsers) { try Authpb.User(decoding: $1) } }
     package func roles() throws(ToolError) -> [Authpb.Role] { try rows(.authRoles) { try Authpb.Role(decoding: $1) } }
@@ -69,28 +69,6 @@ extension StoredKeys {
         }
     }
 
-    /// Why the database may be older than what the member has acknowledged; nil for a snapshot, and if it is not.
-    ///
-    /// A member writes its database some time after its log, and its commit index without a sync. So entries behind that index count too.
-    package var staleness: String? {
-        guard let directory = files.log else {
-            return files.member.map { _ in "no log was found for \(files.path), so it is unknown whether its database is up to date; see --wal-dir" }
-        }
-        var waiting = 0
-        let log: LogSurvey
-        do {
-            log = try LogSurvey(directory, from: appliedIndex)
-            if log.lastIndex > appliedIndex {
-                try log.forEach { entry, fate in
-                    if entry.index > appliedIndex, fate != .replaced, entry.kind != .normal || EntryContent(entry) == .v3 { waiting += 1 }
-                    return true
-                }
-            }
-        } catch { return "it is unknown whether the database of \(files.path) is up to date: \(error)" }
-        guard waiting > 0 || log.snapshotIndex > appliedIndex else {
-            return log.damage.map { "it is unknown whether the database of \(files.path) is up to date, because its log is damaged: \($0)" }
-        }
-        return "the database of \(files.path) is behind its log (applied index \(appliedIndex), commit index \(log.state.commit), last index "
-            + "\(log.lastIndex)). The later changes are not shown; `etcdutl log --from \(appliedIndex.next)` lists them"
-    }
+    /// Why the keys may be older than what the member has acknowledged; nil for a snapshot, and if they are not.
+    package var staleness: String? { findings.lack }
 }

@@ -35,49 +35,48 @@ package final class StoredKeys {
     package private(set) var revision: Int64 = 1
     /// The oldest revision that can be read; 0 if nothing was compacted.
     package private(set) var compactRevision: Int64 = 0
-    /// The last entry of the log that the database reflects.
+    /// The last entry of the log that the stored database reflects; the keys may be newer.
     package private(set) var appliedIndex = LogIndex.zero
     package private(set) var appliedTerm = Term.zero
 
     let database: StoredDatabase
-    private let unpacked: UnpackedFile
+    /// The user's file, which is `database` unless a log was applied.
+    let stored: StoredDatabase
+    private let opened: OpenedDatabase
     private let digest: DigestCheck?
     private var digestThread: HelperThread?
 
     package convenience init(path: String, identityPath: String?) throws(ToolError) {
-        try self.init(try StoredFiles(path), identityPath: identityPath)
+        try self.init(try StoredFiles(path, logFlag: nil), identityPath: identityPath)
     }
 
-    /// `timeout`: how long to wait for a member that is still stopping.
-    package init(_ files: StoredFiles, identityPath: String?, checksDigest: Bool = true, timeout: Interval = .zero) throws(ToolError) {
-        guard let path = files.database else {
-            throw ToolError("\(files.path) has no database (member/snap/lmdb or db): name a snapshot, a backup or the data directory of a member")
-        }
+    /// `timeout`: how long to wait for a member that is still stopping. The caller has to show the user the `findings`.
+    package init(
+        _ files: StoredFiles, identityPath: String?, checksDigest: Bool = true, appliesLog: Bool = true, timeout: Interval = .zero
+    ) throws(ToolError) {
         self.files = files
-        unpacked = try UnpackedFile(path: path, identityPath: identityPath)
-        do { database = try StoredDatabase(unpacked.path, timeout: timeout) } catch { throw Self.explain(error, unpacked) }
-        digest = checksDigest && database.hasDigest ? try DigestCheck(of: SnapshotInput(unpacked.path)) : nil
+        let opened = try OpenedDatabase(files, identityPath: identityPath, timeout: timeout)
+        self.opened = opened
+        do { stored = try opened.stored.get() } catch { throw Self.explain(error, opened) }
+        if checksDigest, stored.hasOddEnd { throw .lostDigest(files.path) }
+        var current = opened.file.path
+        do { if appliesLog { current = try opened.current() } } catch { opened.goOnWithoutLog(after: error) }
+        do { database = current == opened.file.path ? stored : try StoredDatabase(current, timeout: .zero) } catch { throw Self.explain(error, opened) }
+        digest = checksDigest && stored.hasDigest ? try DigestCheck(of: SnapshotInput(opened.file.path)) : nil
         if let digest { digestThread = HelperThread { digest.run() } }
-        do { try readPosition() } catch { throw Self.explain(error, unpacked) }
+        do { try readPosition() } catch { throw Self.explain(error, opened) }
     }
+
+    package var findings: LogFindings { opened.findings }
 
     deinit {
         digest?.stop()
         digestThread = nil
     }
 
-    /// As a member does at its start (formats.md §4.3). A compaction that is only scheduled may have removed rows already.
     private func readPosition() throws {
-        try database.scan(.meta) { key, value, _ in
-            guard value.byteCount >= 8 else { return }
-            let number = value.loadBigEndian64(at: 0)
-            switch MetaKey(rawValue: String(decoding: key.array, as: UTF8.self)) {
-            case .consistentIndex: appliedIndex = LogIndex(number)
-            case .term: appliedTerm = Term(number)
-            case .scheduledCompactRevision, .finishedCompactRevision: compactRevision = max(compactRevision, Int64(bitPattern: number))
-            case .confState, .storageVersion, .entryMark, nil: break
-            }
-        }
+        (appliedIndex, appliedTerm, _) = try stored.position()
+        compactRevision = try database.position().compactRevision
         let last = try database.lastKey(of: .key).flatMap { RevisionKey.decode($0.rawSpan) }
         revision = max(1, compactRevision, last?.revision.main ?? 1)
     }
@@ -123,7 +122,7 @@ package final class StoredKeys {
     func pair(in row: Row) throws(ToolError) -> Mvccpb.KeyValue? {
         guard row.exists else { return nil }
         do { return try Mvccpb.KeyValue(decoding: database.value(at: row.place, count: Int(row.count))) } catch {
-            throw Self.explain(error, unpacked)
+            throw Self.explain(error, opened)
         }
     }
 
@@ -158,11 +157,9 @@ package final class StoredKeys {
 
     /// Scans a bucket, and then waits for the comparison of the file with its digest.
     func read(_ bucket: Bucket, _ body: LMDBFileReader.Visitor) throws(ToolError) {
-        do { try database.scan(bucket, body) } catch { throw Self.explain(error, unpacked) }
+        do { try database.scan(bucket, body) } catch { throw Self.explain(error, opened) }
         digestThread = nil
-        guard digest?.fault == nil else {
-            throw ToolError("\(files.path) is damaged: its content does not have the SHA-256 at its end; use another copy")
-        }
+        guard digest?.fault == nil else { throw .wrongDigest(files.path) }
     }
 
     /// An empty array for a record of each key. Room that is never written is not resident, while an array that grows is there twice for a moment.
@@ -172,9 +169,9 @@ package final class StoredKeys {
         return records
     }
 
-    private static func explain(_ error: any Error, _ file: UnpackedFile) -> ToolError {
-        guard let damage = (error as? BackendError)?.damage else { return ToolError(file.naming("\(error)")) }
-        return ToolError(file.naming("\(file.path) is damaged: \(damage). In its data directory, etcdutl snapshot salvage saves what is intact"))
+    private static func explain(_ error: any Error, _ opened: OpenedDatabase) -> ToolError {
+        guard let damage = (error as? BackendError)?.damage else { return ToolError(opened.naming("\(error)")) }
+        return ToolError(opened.naming("\(opened.file.path) is damaged: \(damage). In its data directory, etcdutl snapshot salvage saves what is intact"))
     }
 }
 

@@ -34,7 +34,7 @@ package struct Survivor {
         log = try LogSurvey(files.requireLog(), from: (try? SnapFiles(folder + "/snap").names())?.last?.index ?? .zero)
         isGo = files.database.map { $0.hasSuffix("/db") } ?? (Files.stamp(folder + "/layout") == nil)
         origin = (try? Files.read(folder + "/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
-        do { try read(StoredKeys(files, identityPath: nil)) } catch { obstacle = error.description }
+        do { try read(StoredKeys(files, identityPath: nil, appliesLog: false)) } catch { obstacle = error.description }
         if let damage = log.damage {
             obstacle = "its log is damaged: \(damage)"
         } else if max(log.state.commit, appliedIndex) > log.lastIndex {

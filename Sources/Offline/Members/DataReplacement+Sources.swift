@@ -10,7 +10,7 @@ extension DataReplacement {
     /// revisions as compacted.
     package func prepare(
         snapshot: String, voters: [EtcdConfiguration.Member], learners: [EtcdConfiguration.Member], token: String, revisionBump: UInt64,
-        skipsHashCheck: Bool, identityPath: String?
+        skipsHashCheck: Bool, identityPath: String?, takesUncommitted: Bool = false
     ) throws(ToolError) {
         let founders = (voters + learners).map { member in
             let urls = member.peerURLs.map(\.text).sorted()
@@ -20,14 +20,17 @@ extension DataReplacement {
         guard Set(founders.map(\.id)).count == founders.count else { throw ToolError("two members have the same peer URLs: give each its own") }
         // A restore begins another history. By the id, backups and members of the earlier one are kept apart from it.
         let clusterID = ClusterID(Entropy.number())
-        let file = try UnpackedFile(path: snapshot, identityPath: identityPath, scratch: founders.first.map { Files.directory(of: staging($0.name)) })
+        let source = try OpenedDatabase(
+            StoredFiles(snapshot: snapshot, logFlag: nil, takesUncommitted: takesUncommitted), identityPath: identityPath,
+            scratch: founders.first.map { Files.directory(of: staging($0.name)) })
         for founder in founders {
             let restore = SnapshotRestore(
-                snapshot: file.path, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
+                snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
                 founders: founders.sorted { $0.id < $1.id }, token: token, skipsHashCheck: skipsHashCheck, revisionBump: revisionBump,
                 marksCompacted: revisionBump > 0, logger: Logger(level: .error), chosenClusterID: clusterID)
-            try file.reading { _ throws(ToolError) in try restore.run { _, _ in } }
+            try restore.run(from: source) { _, _ in }
         }
+        source.findings.tell()
     }
 
     /// Copies what an earlier restore of the whole cluster has kept. That stays where it is.

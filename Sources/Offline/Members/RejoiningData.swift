@@ -51,22 +51,13 @@ package struct RejoiningData {
             while try work.step() == .more {}
             let backend = try Backend(Engine.open(imported: database, mapBytes: mapBytes))
             let membership = try Membership(clusterID: .zero, from: backend)
-            var v2 = try V2Store(from: backend)
-            if !v2.isStored { v2.describe(membership) }
+            let v2 = try V2Store(from: backend)
+            base = try RaftSnapshot(at: backend.appliedIndex, term: backend.appliedTerm, describing: backend)
             if let fault = backend.fault { throw fault }
-            base = Self.base(at: backend, membership, v2)
             return Content(
                 revision: try BoltStatus(of: snapshot).revision, index: backend.appliedIndex.rawValue,
                 memberIDs: Set(membership.members.keys.map(\.rawValue)), doubt: try doubt(snapshot, membership, hasV2Store: v2.isStored))
         } catch { throw ToolError("\(error)") }
-    }
-
-    private static func base(at backend: borrowing Backend, _ membership: Membership, _ v2: borrowing V2Store) -> RaftSnapshot {
-        var text = ByteBuffer()
-        v2.writeSnapshot(withKeys: false, into: &text)
-        let configuration = ConfigurationState(
-            voters: membership.sorted.filter { !$0.isLearner }.map(\.id.rawValue), learners: membership.sorted.filter(\.isLearner).map(\.id.rawValue))
-        return RaftSnapshot(index: backend.appliedIndex, term: backend.appliedTerm, configuration: configuration, data: Bytes(text.freeze()))
     }
 
     private func doubt(_ snapshot: String, _ membership: Membership, hasV2Store: Bool) throws(FileError) -> String? {

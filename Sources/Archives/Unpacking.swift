@@ -40,7 +40,8 @@ package struct Unpacking: Sendable {
             guard count <= extent.greatestBytes else { throw content.damaged("unpacked, it goes on far behind the end of its database") }
             let needed = max(count, extent.leastBytes)
             guard needed > room else { return }
-            throw ArchiveError(noRoomFor: path, "\(file) needs \(needed >> 20 + 1) MiB or more to be unpacked, and \(folder) has \(room >> 20) MiB to spare")
+            throw ArchiveError(
+                noRoomFor: path, "\(file) needs \(needed >> 20 + 1) MiB or more to be unpacked, and \(folder) has \(room >> 20) MiB to spare")
         }
     }
 

@@ -45,7 +45,8 @@ struct LogTail {
         }
         loss = log.loss
         guard log.lastIndex >= start else {
-            throw ToolError(loss ?? "the log in \(directory) ends at entry \(log.lastIndex), before the database's \(start); it is cut off or another's")
+            throw ToolError(
+                loss ?? "the log in \(directory) ends at entry \(log.lastIndex), before the database's \(start); it is cut off or another's")
         }
         var last = start
         if log.lastIndex > start {
@@ -128,23 +129,23 @@ struct LogTail {
     private mutating func conclude(applied: LogIndex, certain: LogIndex) {
         let uncommitted = requests.filter { $0 > certain }
         findings = LogFindings(applied: requests.count { $0 <= applied }, uncommitted: uncommitted.count)
-        var (notes, lacks): ([String], [String]) = ([], [])
+        var lacks: [String] = []
         if received != nil || findings.applied > 0 {
             let source = received.map { "the leader's database \($0) and " } ?? ""
-            notes.append("the database of \(files.path) is behind its log; it is read with \(source)the entries up to \(applied), and stays as it is")
+            findings.note = "the database of \(files.path) is behind its log. A copy was completed with \(source)the entries up to \(applied)"
         }
         if let first = uncommitted.first {
             let count = uncommitted.count == 1 ? "1 request" : "\(uncommitted.count) requests"
             let text = "the log of \(files.path) ends with \(count) that the member did not know to be committed"
             let list = "`etcdutl log \(directory) --from \(first)` lists"
             if files.takesUncommitted {
-                notes.append("\(text). That end is included, although the cluster may have dropped it; \(list) it")
+                findings.doubt = "\(text). That end is included, although the cluster may have dropped it; \(list) it"
             } else {
-                lacks.append("\(text). That end is left out, although clients may have seen it acknowledged; \(list) it, and --with-uncommitted takes it")
+                lacks.append(
+                    "\(text). That end is left out, although clients may have seen it acknowledged; \(list) it, and --with-uncommitted takes it")
             }
         }
         if let loss { lacks.append("acknowledged writes may be missing from \(files.path): \(loss)") }
-        findings.note = notes.isEmpty ? nil : notes.joined(separator: ". Also, ")
         findings.lack = lacks.isEmpty ? nil : lacks.joined(separator: ". Also, ")
     }
 }

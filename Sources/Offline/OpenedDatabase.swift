@@ -79,13 +79,17 @@ package struct LogFindings {
     /// Entries with a request that were applied from the log, and those that the member did not know to be committed.
     package internal(set) var applied = 0
     package internal(set) var uncommitted = 0
+    /// What was taken from the log.
     package internal(set) var note: String?
+    /// Why the data may have writes that the cluster has dropped.
+    package internal(set) var doubt: String?
     /// Why the data may be older than what the member has acknowledged.
     package internal(set) var lack: String?
 
     /// Prints to standard error. `withLack`: false for a caller that decides about it.
     package func tell(withLack: Bool = true) {
         if let note { StandardStreams.errorLine("Note: " + note) }
+        if let doubt { StandardStreams.errorLine("Warning: " + doubt) }
         if withLack, let lack { StandardStreams.errorLine("Warning: " + lack) }
     }
 }

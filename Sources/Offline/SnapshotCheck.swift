@@ -43,7 +43,8 @@ package enum SnapshotCheck {
                 var last: Revision?
                 while try cursor.next() {
                     guard !cursor.isBucket, cursor.key.byteCount > 0, bucket != .key || isRow(cursor.key, cursor.value, after: &last) else {
-                        throw ToolError("\(name) is damaged: the row at byte \(cursor.valuePlace) has no place in bucket \(bucket.name); use another copy")
+                        throw ToolError(
+                            "\(name) is damaged: the row at byte \(cursor.valuePlace) has no place in bucket \(bucket.name); use another copy")
                     }
                     if bucket != .key { others.put(bucket, key: cursor.key, value: cursor.value) }
                 }

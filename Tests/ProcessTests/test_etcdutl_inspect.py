@@ -78,16 +78,16 @@ def database(data: pathlib.Path) -> pathlib.Path:
     return next(path for name in ("lmdb", "db") if (path := data / "member/snap" / name).exists())
 
 
-def append_entries(data: pathlib.Path, entries: list[tuple[int, int]]) -> None:
-    """Appends empty entries, each a term and an index, to a log of one segment (formats.md §2.1)."""
+def append_entries(data: pathlib.Path, entries: list[tuple]) -> None:
+    """Appends entries, each a term, an index and perhaps a request, to a log of one segment (formats.md §2.1)."""
     with next((data / "member/wal").glob("*.wal")).open("r+b") as file:
         while field := int.from_bytes(file.read(8), "little"):
             last = wal.Record.FromString(file.read(field & 0xFFFF_FFFF))
             file.seek(-file.tell() % 8, 1)
         file.seek(-8, 1)
         checksum = last.crc
-        for term, index in entries:
-            entry = raft.Entry(Term=term, Index=index).SerializeToString()
+        for term, index, *request in entries:
+            entry = raft.Entry(Term=term, Index=index, Data=b"".join(request) or None).SerializeToString()
             checksum = crc32c(checksum, entry)
             record = wal.Record(type=2, crc=checksum, data=entry).SerializeToString()
             pad = -len(record) % 8
@@ -187,6 +187,36 @@ def test_a_range_a_limit_and_exact_bytes(source):
         command = [paths.OUR_UTL, "inspect", "get", source.snapshot, key, "--print-value-only"]
         assert subprocess.run(command, capture_output=True, timeout=PATIENCE, check=True).stdout == value
     assert len(utl("inspect", "keys", source.data).stdout.splitlines()) == len(latest)
+
+
+def test_a_selection_of_nothing_says_so_and_names_what_is_near(source):
+    story = source.revision - 3
+    cases = [
+        (["inspect", "keys", source.snapshot, "app/"], 'did you mean "/app/"?'), (["inspect", "space", source.snapshot, "/App/"], '"/app/"?'),
+        (["inspect", "keys", source.snapshot, "/app/*"], "wildcards"), (["inspect", "largest", source.snapshot, "/big,/story"], "comma"),
+        (["inspect", "get", source.snapshot, "/app"], "see --prefix"), (["inspect", "history", source.snapshot, "/story/"], 'mean "/story"?'),
+        (["inspect", "get", source.snapshot, "/stroy", "--print-value-only"], 'mean "/story"?'),
+        (["inspect", "get", source.snapshot, "/story", "--rev", story], f"deleted at revision {story}, so see --rev {story - 1}"),
+        (["inspect", "get", source.snapshot, "/story", "/big"], "the end of a range"),
+        (["diff", source.snapshot, source.data, "/ap/"], 'did you mean "/app/"?'), (["log", source.data, "story"], 'mean "/story"?'),
+        (["log", source.data, "/big", "--type", "delete"], "the flags select no entry")]
+    for command, expected in cases:
+        done = utl(*command)
+        assert done.stderr.startswith("Note: ") and expected in done.stderr.splitlines()[0], command
+        assert "space" in command or "largest" in command or not done.stdout
+
+
+def test_a_path_may_be_named_like_a_subcommand_and_words_in_the_wrong_order_are_explained(source, tmp_path):
+    for name in ("member", "keys", "a,b"):
+        (tmp_path / name).symlink_to(source.snapshot)
+        assert json.loads(utl("inspect", name, "-w", "json", cwd=tmp_path).stdout)["revision"] == source.revision
+        assert utl("inspect", "keys", name, "/big", cwd=tmp_path).stdout == "/big\n"
+    cases = [
+        (["a,b", "keys"], 128, "the subcommand comes first"), (["log", "a,b"], 128, "`etcdutl log a,b`"), (["kyes", "a,b"], 128, "inspect keys`"),
+        (["get", "/big", "a,b"], 1, "the path comes before the key"), (["keys", "member,keys"], 1, "a comma makes no list"),
+        (["users", "a,b", "member"], 128, "wildcard")]
+    for arguments, code, expected in cases:
+        assert expected in utl("inspect", *arguments, cwd=tmp_path, code=code).stderr
 
 
 def test_no_key_or_value_reaches_the_terminal_as_a_control_character(source):
@@ -376,8 +406,8 @@ def test_a_running_member_is_refused_and_a_database_behind_its_log_is_named(kind
         # As after a power loss, which takes back what the database has not synced.
         database(server.data).write_bytes(old)
         done = utl("inspect", "keys", server.data)
-        assert done.stdout == "early\n" and "is behind its log" in done.stderr
-        assert "put key=late value=2" in utl("log", server.data, "--from", done.stderr.split("--from ")[1].split("`")[0]).stdout
+        assert done.stdout == "early\nlate\n" and "is behind its log" in done.stderr
+        assert "put key=late value=2" in utl("log", server.data, "--from", report("inspect", server.data)["applied_index"] + 1).stdout
 
 
 @pytest.mark.parametrize("kind", KINDS)

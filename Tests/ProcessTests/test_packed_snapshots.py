@@ -1,6 +1,9 @@
 """Snapshots that Debian's `zstd` and `age` have packed, in the tools that take a snapshot."""
 
 import contextlib
+import gzip
+import json
+import lzma
 import os
 import pathlib
 import signal
@@ -13,6 +16,7 @@ from etcdtest.rpc import Client
 from etcdtest.server import Server
 from etcdtest.utl import fill, hash_of, restore, run, save, utl
 from etcdtest.waiting import PATIENCE, until
+from test_full_disk import small_disk
 
 
 def piped(content: bytes, *command: object) -> bytes:
@@ -88,6 +92,41 @@ def test_a_file_that_cannot_be_unpacked_is_explained_and_leaves_nothing(source, 
         message = utl("snapshot", "restore", file, "--data-dir", tmp_path / str(number), *flags, code=1).stderr.splitlines()[-1]
         assert expected in message and str(file) in message and "/proc/" not in message
     assert [path for path in tmp_path.rglob("*") if path.is_file()] == [file]
+
+
+def test_another_kind_of_archive_is_named_by_every_tool(source, file, tmp_path):
+    commands = [["snapshot", "status"], ["snapshot", "restore", "--data-dir", tmp_path / "data"], ["hashkv"], ["inspect"]]
+    for content, expected in ((gzip.compress(source.plain), "gunzip"), (lzma.compress(source.plain, preset=0), "unxz")):
+        for packed in (content, source.encrypted(content)):
+            file.write_bytes(packed)
+            for command in commands:
+                assert expected in utl(*command, file, "--identity", source.identity, code=1).stderr
+
+
+def test_a_file_that_expands_without_end_is_refused_before_it_fills_the_disk(source, file, tmp_path):
+    # 64 GiB of zeros, in blocks that repeat one byte (RFC 8878 §3.1.1.2).
+    zeros = b"\x28\xb5\x2f\xfd\x00\x58" + ((128 << 10 << 3 | 2).to_bytes(3, "little") + b"\0") * (1 << 19)
+    huge = bytearray(source.plain)
+    for page in (0, 4096):
+        huge[page + 56:page + 64] = (1 << 28).to_bytes(8, "little")
+    cases = [(b"", "holds no snapshot"), (piped(source.plain, "zstd"), "far behind the end"), (piped(bytes(huge), "zstd"), "MiB to spare")]
+    with small_disk(tmp_path / "disk", 128):
+        for head, expected in cases:
+            file.write_bytes(head + zeros)
+            assert expected in utl("snapshot", "status", file, code=1, env={"TMPDIR": str(tmp_path / "disk")}).stderr
+
+
+def test_the_status_refuses_what_a_restore_refuses(source, file, tmp_path):
+    plain = source.plain
+    damaged = [plain.replace(b"late49", b"lame49"), plain[:-1], plain[:-32], plain[:-4096], plain + b"\n", plain[:-1] + bytes([plain[-1] ^ 1])]
+    for number, content in enumerate([*damaged, piped(damaged[0], "zstd"), b"", b"text"]):
+        file.write_bytes(content)
+        utl("snapshot", "restore", file, "--data-dir", tmp_path / str(number), code=1)
+        found = json.loads(utl("snapshot", "status", file, "-w", "json", code=1).stdout)
+        assert found["restorable"] is False and str(file) in found["error"], number
+        assert not run(paths.ETCDCTL, "snapshot", "status", file, code=1).stdout
+    file.write_bytes(plain[:-32])
+    assert utl("snapshot", "status", file, "--skip-hash-check").stdout == source.status
 
 
 def test_a_private_key_in_place_of_its_file_is_not_repeated(source, file):

@@ -294,9 +294,13 @@ def test_a_file_that_is_not_what_it_seems_does_not_overwrite_unasked(store, tmp_
         other.kill()
         # As after a power loss, which takes back what the database has not synced.
         database.write_bytes(old)
-        store.put(pairs)
+        store.run("undo", "/app/", "--from", other.data, "--yes")
+        assert store.pairs == pairs
+        with next((other.data / "member/wal").glob("*.wal")).open("r+b") as log:
+            log.seek(log.read(1 << 20).rindex(b"/app/a"))
+            log.write(b"damage")
         printed = store.run("undo", "/app/", "--from", other.data, "--yes", status=3)
-        assert "behind its log" in printed and f"--to {revision}" in printed and store.pairs == pairs
+        assert "may be missing" in printed and f"--to {revision}" in printed and store.pairs == pairs
         store.run("undo", "/app/", "--from", other.data, "--to", revision, "--yes")
     store.put({b"/db/a": b"1"})
     assert "none of the selected keys" in store.run("undo", "/db/", "--from", foreign, "--yes", status=3)

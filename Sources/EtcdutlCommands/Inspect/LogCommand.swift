@@ -43,15 +43,20 @@ enum LogCommand {
         }
         let applied = (try? StoredKeys(files, identityPath: nil, appliesLog: false).appliedIndex) ?? .zero
         var listing = ReportListing(call.format, "entries", head: head(log), columns: ["index", "term", "state", "type", "user", "request"])
+        var absence = Absence(call.bytes(1))
         try log.forEach(applied: applied) { entry, fate in
             guard filter.indexes.contains(entry.index), fate != .replaced || filter.takesReplaced else { return true }
-            guard filter.takesAllRequests || filter.takes(LoggedRequest(entry, call, showsValues: false)) else { return true }
+            if !filter.takesAllRequests {
+                let outline = LoggedRequest(entry, call, showsValues: false)
+                absence.consider(outline)
+                guard filter.takes(outline) else { return true }
+            }
             let request = LoggedRequest(entry, call)
             left -= 1
             return listing.add(cells(entry, fate, request), simple: line(entry, fate, request)) && left > 0
         }
         listing.finish()
-        if listing.count == 0 { try noteNothing(in: log, call) }
+        if listing.count == 0 { InspectionCall.note(absence.text(log, filter.indexes)) }
         if let tear = log.tear { InspectionCall.warn("the log ends with an interrupted write: \(tear)") }
         if let damage = log.damage { throw ToolError("the log is damaged, and was read only up to entry \(log.lastIndex): \(damage)") }
         guard log.state.commit <= log.lastIndex else {
@@ -59,31 +64,43 @@ enum LogCommand {
         }
     }
 
-    private static func noteNothing(in log: LogSurvey, _ call: InspectionCall) throws(ToolError) {
-        let typed = call.bytes(1)
-        var (near, isNamed) = (NearMiss(typed), typed.isEmpty)
-        try log.forEach { entry, _ in
-            for (_, keys) in isNamed ? [] : LoggedRequest(entry, call, showsValues: false).operations {
-                if keys.key.starts(with: typed) { isNamed = true } else { near.consider(keys.key) }
-            }
-            return !isNamed
-        }
-        let range = "the entries \(max(log.firstIndex, LogIndex(1))) to \(log.lastIndex)"
-        guard !isNamed else { return InspectionCall.note("the flags select none of \(range)") }
-        let hint = StoredKeys.hint(aboutSignsIn: typed) + near.question
-        InspectionCall.note("none of \(range) names a key that begins with \(GoText.quote(typed))\(hint)")
-    }
-
     private static func cells(_ entry: WALEntry, _ fate: LogSurvey.Fate, _ request: LoggedRequest) -> [ReportCell] {
         [.unsigned(entry.index.rawValue), .unsigned(entry.term.rawValue), .text(fate.rawValue), .text(request.type), request.user, request.details]
     }
 
     private static func line(_ entry: WALEntry, _ fate: LogSurvey.Fate, _ request: LoggedRequest) -> String {
-        let user = request.user.isNone ? "" : "user=" + request.user.text
-        let words = [
-            "\(entry.index)", "term=\(entry.term)", fate == .committed ? "" : "(\(fate.rawValue))", user, request.type, request.details.text,
-        ]
-        return words.filter { !$0.isEmpty }.joined(separator: " ")
+        var line = String(entry.index.rawValue) + " term=" + String(entry.term.rawValue)
+        if fate != .committed { line += " (\(fate.rawValue))" }
+        if !request.user.isNone { line += " user=" + request.user.text }
+        let details = request.details.text
+        line.reserveCapacity(line.utf8.count + request.type.utf8.count + details.utf8.count + 2)
+        line += " "
+        line += request.type
+        if !details.isEmpty { line += " " }
+        return line + details
+    }
+
+    /// Why nothing was listed.
+    private struct Absence {
+        private let prefix: [UInt8]
+        private var near: NearMiss
+        private var isNamed: Bool
+
+        init(_ prefix: [UInt8]) { (self.prefix, near, isNamed) = (prefix, NearMiss(prefix), prefix.isEmpty) }
+
+        mutating func consider(_ request: LoggedRequest) {
+            for (_, keys) in request.operations where !isNamed {
+                if keys.key.starts(with: prefix) { isNamed = true } else { near.consider(keys.key) }
+            }
+        }
+
+        func text(_ log: LogSurvey, _ selected: ClosedRange<LogIndex>) -> String {
+            let first = max(log.firstIndex, LogIndex(1))
+            let (from, to) = (max(first, selected.lowerBound), min(log.lastIndex, selected.upperBound))
+            guard !isNamed, from <= to else { return "the flags select no entry; the log ends at entry \(log.lastIndex)" }
+            let hint = StoredKeys.hint(aboutSignsIn: prefix) + near.question
+            return "none of the entries \(from) to \(to) names a key that begins with \(GoText.quote(prefix))\(hint)"
+        }
     }
 
     private struct Filter {

@@ -20,6 +20,14 @@ struct LoggedRequest {
         "\(Etcdserverpb.InternalRaftRequest.jsonNames)".split(separator: ",").map { String($0.prefix { $0 != "|" }) }
         .filter { $0 != "ID" && $0 != "header" } + ["conf_change", "empty", "unknown"]
 
+    /// Looking up the name of an enumeration's value takes longer than all else in an entry, and each write of Kubernetes has two.
+    private static let targets: [Etcdserverpb.Compare.CompareTarget: String] = names()
+    private static let results: [Etcdserverpb.Compare.CompareResult: String] = names()
+
+    private static func names<Value: OpenEnum>() -> [Value: String] {
+        Dictionary(uniqueKeysWithValues: (0..<8).map { (Value(rawValue: $0), Value(rawValue: $0).description) })
+    }
+
     /// Without `showsValues` it is quick, and enough for a filter.
     init(_ entry: WALEntry, _ call: InspectionCall, showsValues: Bool = true) {
         (self.call, self.showsValues) = (call, showsValues)
@@ -101,7 +109,8 @@ struct LoggedRequest {
             case .lease(let id): id == 0 ? .number(0) : .lease(id)
             case nil: compare.target == .value ? .bytes([]) : .number(0)
             }
-        let fields: ReportCell.Fields = [("target", .text("\(compare.target)")), ("result", .text("\(compare.result)")), ("operand", operand)]
+        let (target, result) = (Self.targets[compare.target] ?? "\(compare.target)", Self.results[compare.result] ?? "\(compare.result)")
+        let fields: ReportCell.Fields = [("target", .text(target)), ("result", .text(result)), ("operand", operand)]
         return .object(note("txn", compare.key, compare.rangeEnd, fields).fields)
     }
 

@@ -46,18 +46,49 @@ enum ReportCell {
         case .bytes(let bytes): Self.word(bytes)
         case .text(let text): text
         case .json(let json): Self.lines(json)
-        case .list(let cells): cells.map(\.nestedText).joined(separator: ", ")
-        case .object(let fields): fields.filter { !$0.cell.isNone }.map { "\($0.name)=\($0.cell.nestedText)" }.joined(separator: " ")
+        case .list, .object: joinedText
         case .either(let cell, _): cell.text
         }
     }
 
-    private var nestedText: String {
+    private var joinedText: String {
+        var out = ""
+        out.reserveCapacity(256)
+        appendParts(to: &out)
+        return out
+    }
+
+    private func appendParts(to out: inout String) {
+        var isFirst = true
         switch self {
-        case .list: "[\(text)]"
-        case .object: "{\(text)}"
-        default: text
+        case .list(let cells):
+            for cell in cells {
+                if !isFirst { out += ", " }
+                cell.appendNested(to: &out)
+                isFirst = false
+            }
+        case .object(let fields):
+            for (name, cell) in fields where !cell.isNone {
+                if !isFirst { out += " " }
+                out += name
+                out += "="
+                cell.appendNested(to: &out)
+                isFirst = false
+            }
+        default: out += text
         }
+    }
+
+    private func appendNested(to out: inout String) {
+        let brackets: (open: String, close: String)? =
+            switch self {
+            case .list: ("[", "]")
+            case .object: ("{", "}")
+            default: nil
+            }
+        if let brackets { out += brackets.open }
+        appendParts(to: &out)
+        if let brackets { out += brackets.close }
     }
 
     /// As they are if that is unambiguous, and otherwise in Go's quotes.
@@ -67,7 +98,8 @@ enum ReportCell {
             if byte <= 0x20 || byte == 0x7F || byte == UInt8(ascii: "\"") { isPlain = false }
             if byte >= 0x80 { isASCII = false }
         }
-        guard isPlain, let text = String(validating: bytes, as: UTF8.self), isASCII || text.unicodeScalars.allSatisfy(GoText.isPrintable) else {
+        if isPlain, isASCII { return String(decoding: bytes, as: UTF8.self) }
+        guard isPlain, let text = String(validating: bytes, as: UTF8.self), text.unicodeScalars.allSatisfy(GoText.isPrintable) else {
             return GoText.quote(bytes)
         }
         return text

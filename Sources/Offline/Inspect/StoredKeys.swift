@@ -61,7 +61,9 @@ package final class StoredKeys {
         if checksDigest, stored.hasOddEnd { throw .lostDigest(files.path) }
         var current = opened.file.path
         do { if appliesLog { current = try opened.current() } } catch { opened.goOnWithoutLog(after: error) }
-        do { database = current == opened.file.path ? stored : try StoredDatabase(current, timeout: .zero) } catch { throw Self.explain(error, opened) }
+        do { database = current == opened.file.path ? stored : try StoredDatabase(current, timeout: .zero) } catch {
+            throw Self.explain(error, opened)
+        }
         digest = checksDigest && stored.hasDigest ? try DigestCheck(of: SnapshotInput(opened.file.path)) : nil
         if let digest { digestThread = HelperThread { digest.run() } }
         do { try readPosition() } catch { throw Self.explain(error, opened) }
@@ -171,7 +173,8 @@ package final class StoredKeys {
 
     private static func explain(_ error: any Error, _ opened: OpenedDatabase) -> ToolError {
         guard let damage = (error as? BackendError)?.damage else { return ToolError(opened.naming("\(error)")) }
-        return ToolError(opened.naming("\(opened.file.path) is damaged: \(damage). In its data directory, etcdutl snapshot salvage saves what is intact"))
+        return ToolError(
+            opened.naming("\(opened.file.path) is damaged: \(damage). In its data directory, etcdutl snapshot salvage saves what is intact"))
     }
 }
 

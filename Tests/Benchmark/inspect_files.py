@@ -59,6 +59,7 @@ def main(keys: int = 1_000_000, value_bytes: int = 256) -> None:
         questions = ["", "keys ", "space ", "largest ", "leases "]
         commands = [f"inspect {question}{name}" for question in questions for name in files]
         commands += ["inspect keys SNAPSHOT -w json", f"inspect history SNAPSHOT {key(0).decode()}", "diff DIRECTORY SNAPSHOT"]
+        commands += ["inspect history SNAPSHOT / --prefix", "log DIRECTORY"]
         for command in [*commands, "inspect newest DIRECTORY", "log DIRECTORY /absent"]:
             times, sizes = zip(*(measure([files.get(word, word) for word in command.split()]) for _ in range(3)), strict=True)
             print(f"{command[:40]:40} {statistics.median(times):6.2f} s {max(sizes) * 1024 / 1e6:5.0f} MB", flush=True)

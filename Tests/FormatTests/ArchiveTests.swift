@@ -92,6 +92,13 @@ import Testing
         #expect(failure { try unpack([0x28, 0xB5, 0x2F, 0xFD, 0, 0x90, 1, 0, 0]) }.contains("window above 128 MiB"))
     }
 
+    @Test func `content that is measured before it is kept comes back up to its limit`() throws {
+        let content = [UInt8](repeating: 7, count: 9 << 20)
+        let packed = try packing(compresses: true, to: "").pack(content)
+        #expect(try unpack(packed, bytesMax: content.count) == content)
+        #expect(failure { try unpack(packed, bytesMax: content.count - 1) }.contains("larger than \(content.count - 1) bytes"))
+    }
+
     @Test func `key files are read as people save them`() throws {
         func variants(_ key: String) -> [[UInt8]] {
             let text = "# 上 made today\r\n\r\n  \"\(key)\"\u{A0} # ours\r\n"

@@ -65,7 +65,7 @@ test-races: ## run members under ThreadSanitizer (its own build)
 	@.ci/races.sh
 
 test-swift: ## run only the unit tests
-	@.ci/setup.sh packages
+	@.ci/setup.sh packages tests
 	@.ci/build.sh tests --build-tests -debug-info-format none
 	swift test --skip-build --disable-xctest
 

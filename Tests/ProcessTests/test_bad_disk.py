@@ -181,8 +181,7 @@ def test_a_missing_segment_is_refused(stopped):
     client.close()
     stopped.kill()
     found = segments(stopped)
-    if len(found) < 2:
-        pytest.skip("the log has one segment")
+    assert len(found) >= 2
     found[0].rename(stopped.directory / "kept.wal")
     said = refusal(stopped)
     assert "segment" in said or ".wal" in said, said

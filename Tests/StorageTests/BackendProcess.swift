@@ -5,14 +5,13 @@ import Testing
 struct ReferenceBinaries {
     let directory: String
 
-    /// nil if there are none; prints the reason.
-    static func find(file: String = #filePath) -> ReferenceBinaries? {
+    static func find(file: String = #filePath) throws -> ReferenceBinaries {
         let package = file.split(separator: "/").dropLast(3).map { "/" + $0 }.joined()
         let named = unsafe getenv("ETCD_REFERENCE_BIN").map { unsafe String(cString: $0) }
         let directory = named ?? package + "/.build/reference/bin"
-        if unsafe access(directory + "/etcdutl", X_OK) == 0 { return ReferenceBinaries(directory: directory) }
-        print("skipped: no etcdutl in \(directory); name a directory with etcd's programs in ETCD_REFERENCE_BIN")
-        return nil
+        let isInstalled = unsafe access(directory + "/etcdutl", X_OK) == 0
+        try #require(isInstalled, "no etcdutl in \(directory); run `make setup`, or name a directory with etcd's programs in ETCD_REFERENCE_BIN")
+        return ReferenceBinaries(directory: directory)
     }
 
     func run(_ program: String, _ arguments: [String]) throws -> (status: Int32, output: String) {

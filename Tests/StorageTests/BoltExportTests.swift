@@ -79,7 +79,7 @@ import Testing
 
     @Test(arguments: [3, 4000])
     func `official etcdutl accepts an exported file and finds the same data in it`(transactions: Int) throws {
-        guard let reference = ReferenceBinaries.find() else { return }
+        let reference = try ReferenceBinaries.find()
         let fixture = try BackendFixture(.lmdb)
         var backend = try fixture.open()
         let writer = backend.makeWriter()

@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct BoltImportTests {
     @Test func `a database written by etcd is imported, and its hash is the one that etcd reports`() throws {
-        guard let reference = ReferenceBinaries.find() else { return }
+        let reference = try ReferenceBinaries.find()
         let directory = TemporaryDirectory()
         let client = "http://127.0.0.1:\(freePort())"
         let peer = "http://127.0.0.1:\(freePort())"

@@ -31,6 +31,10 @@ if CommandLine.arguments.dropFirst().first == "v2" {
     try measureV2()
     exit(0)
 }
+if CommandLine.arguments.dropFirst().first == "watch" {
+    try measureWatchers()
+    exit(0)
+}
 if try measureScale(Array(CommandLine.arguments.dropFirst())) { exit(0) }
 
 let keyCount = CommandLine.arguments.count > 1 ? Int(CommandLine.arguments[1]) ?? 1_000_000 : 1_000_000

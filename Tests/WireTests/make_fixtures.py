@@ -14,7 +14,7 @@ import tempfile
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 
 HERE = pathlib.Path(__file__).resolve().parent
-PROTOS = HERE.parent.parent / "Sources" / "Wire" / "Protos"
+PROTOS = HERE.parent.parent / "Sources/EtcdWire/Protos"
 SEED = 20
 PER_TYPE = 4
 

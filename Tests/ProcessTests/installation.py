@@ -13,6 +13,9 @@ import manual
 from etcdtest import paths
 from etcdtest.waiting import until
 
+RESTORE_MEMBER = """m2$ etcd-admin restore-member m2 --founders m2=http://10.0.0.2:2380 --data-dirs /var/lib/etcd --owner $(id -u etcd):$(id -g etcd)
+m2$ systemctl start etcd"""
+
 
 def pack(folder, *options, **variables):
     """Runs what `make dist` runs after the compiler, with the system's Python."""
@@ -103,18 +106,19 @@ def run_a_cluster(machines):
     for name in ("m2", "m3"):
         shutil.copy(machines["m1"].home / "backup.db", machines[name].home)
     ask(machines["m1"], "put later value")
-    a_member_that_lost_its_disk_is_restored(machines)
+    a_member_that_lost_its_disk_is_restored(machines, RESTORE_MEMBER)
+    a_member_that_lost_its_disk_is_restored(machines, "recovery.md#replace-a-member")
     follow(machines, "backups.md#restore-the-cluster", "cluster.md#add-a-member")
     assert set(voters(machines["m1"])) == set(machines)
     assert all(keys(machine) == written and starts_at_boot(machine) for machine in machines.values())
     a_setting_is_reloaded(machines)
 
 
-def a_member_that_lost_its_disk_is_restored(machines):
+def a_member_that_lost_its_disk_is_restored(machines, procedure):
     lost = machines["m2"]
     written, before = keys(lost), voters(lost)
-    lost.run("systemctl stop etcd; rm -r /var/lib/etcd/*")
-    follow(machines, "recovery.md#start-the-replacement-from-a-snapshot")
+    lost.run("systemctl stop etcd; rm -r /var/lib/etcd/m2/*")
+    follow(machines, procedure)
     assert keys(lost) == written
     after = voters(lost)
     assert after.pop("m2") != before.pop("m2") and after == before

@@ -49,8 +49,6 @@ SCENARIOS = {
         crash("m2"), "doctor.md#run-it", "recovery.md#a-member-is-down",
         crash("m2"), "m2$ truncate --size 10000 /var/lib/etcd/m2/member/snap/lmdb", "recovery.md#the-database-file-is-damaged", ALL_HAVE_THE_KEY,
         crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member", voters(3), ALL_HAVE_THE_KEY,
-        "backups.md#save-a-snapshot", crash("m2"), "m2$ rm -r /var/lib/etcd/m2", "recovery.md#start-the-replacement-from-a-snapshot", voters(3),
-        ALL_HAVE_THE_KEY,
     ],
     "looking inside": [
         *CLUSTER, ALL_HAVE_THE_KEY, "backups.md#save-a-snapshot", "inspect.md#summary", "inspect.md#keys-and-values", "inspect.md#space",
@@ -116,7 +114,7 @@ def test_every_alert_has_an_entry_that_says_what_to_do():
     assert alerts and sorted(entries) == sorted(alerts)
 
 
-# Examples for the rows of exit-statuses.md, by status and program. One member runs, and nothing listens at port 1.
+# Examples for the rows of docs/exit-statuses.md, by status and program. One member runs, and nothing listens at port 1.
 NOBODY = "ETCDCTL_ENDPOINTS=http://127.0.0.1:1 ETCDCTL_COMMAND_TIMEOUT=200ms ETCDCTL_DIAL_TIMEOUT=200ms"
 EXITS = {
     "1 | all": ["etcdctl nonsense", "etcdutl --nonsense", "etcd-metad --nonsense", "etcd --data-dir first.etcd", f"{NOBODY} etcdctl get a"],
@@ -125,6 +123,7 @@ EXITS = {
     "1 | `etcdctl member can-stop`": ["etcdctl member can-stop default"],
     "1 | `etcdctl undo`, `import`": ["etcdctl undo /nothing/ --to 3 --yes"],
     "1 | `etcdctl lock`, `elect`, `lease keep-alive`": ["etcdctl lock job -- etcdctl del --prefix job/"],
+    "1 | `etcdutl snapshot status`": ["head --bytes 5000 backup.db > cut.db; etcdutl snapshot status cut.db"],
     "1 | `etcdutl diff`": ["etcdutl diff backup.db backup.db --first-rev 2 --second-rev 3"],
     "2 | `etcd`": ["etcd --nonsense", "etcd --snapshot-count many"],
     "2 | `etcd-backup`, `etcd-discovery`, `etcd-confd`, `etcd-metad`": [

@@ -1,4 +1,5 @@
 import CommandLine
+import DataFiles
 import EtcdBase
 import EtcdPlatform
 import Offline
@@ -46,6 +47,12 @@ enum SalvageCommand {
         let report = try SalvageReport.salvage(member.database, to: part.path)
         guard report.changes > 0 else {
             throw ToolError("nothing was saved: no change in \(member.database) has a checksum that fits; builds before the first release wrote none")
+        }
+        let directory: String = member.directory.path
+        if try StoredFiles(directory).logMayContinue(part.path) {
+            StandardStreams.errorLine(
+                "Warning: the member's log may have later writes, which are not saved; `etcdutl log \(directory)` lists them. If the database is "
+                    + "intact, `etcdutl snapshot restore \(directory)` applies them")
         }
         try appendDigest(to: part.path)
         try part.publish()

@@ -89,8 +89,8 @@ extension HealthPages {
     private func failure(of check: HealthCheckList.Check, _ list: HealthCheckList, _ readFailure: String?) -> String? {
         switch check {
         case .dataCorruption: replica.status.alarms.contains { $0.kind == Alarms.corrupt } ? "alarm activated: CORRUPT" : nil
-        // Where the linearizable read decides, the local one has been made with it.
-        case .serializableRead: list.read == .probeSerializable ? readFailure : nil
+        // The linearizable read may also fail for want of a leader, which the local one does not need.
+        case .serializableRead: list.read == .probeSerializable || replica.status.isRestricted ? readFailure : nil
         case .linearizableRead: readFailure
         case .nonLearner: replica.status.isMereLearner ? "not supported for learner" : nil
         }

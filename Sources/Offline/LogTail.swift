@@ -150,6 +150,15 @@ struct LogTail {
     }
 }
 
+extension StoredFiles {
+    /// Whether the log may have requests that the database at `path` lacks.
+    package func logMayContinue(_ path: String) -> Bool {
+        guard let log, let position = try? StoredDatabase(path, timeout: .zero).position() else { return true }
+        let tail: LogTail = LogTail(of: self, in: log, after: position.index)
+        return tail.isNeeded || tail.findings.lack != nil
+    }
+}
+
 private final class CopyOutput: BoltOutput {
     private let copy: TemporaryCopy
     private let folder: String

@@ -43,7 +43,8 @@ final class ProxyGate: RequestGate {
             case .allowed(let namesOrigin)?: namedOrigin = namesOrigin ? source.origin : nil
             case .unknown?:
                 // What is not a page's is a program's, or a GET, which reads keys only where a member decides.
-                guard isForConsole || !source.isOfPage || named.refusal(of: source, isSecure: isSecure) == nil else {
+                // A WebSocket names an origin, and would stay open until the members are back.
+                guard isForConsole || !source.isOfPage && source.origin == nil || named.refusal(of: source, isSecure: isSecure) == nil else {
                     return Admission(answer: Self.undecided)
                 }
             }

@@ -8,6 +8,7 @@ import pytest
 
 from etcdtest import paths
 from etcdtest.cluster import SHORT_LOG
+from etcdtest.pair import http
 from etcdtest.rpc import watch
 from etcdtest.waiting import until
 
@@ -136,3 +137,18 @@ def test_a_cluster_is_rebuilt_in_place_member_by_member(clusters, kinds):
     cluster.same_hash()
     for member in cluster.members:
         assert member.get(b"new") == b"1" and member.get(b"old") is None
+
+
+def test_a_lone_member_that_refuses_serializable_reads_is_alive_and_not_ready_for_them(clusters):
+    cluster = clusters("ours", "ours", "ours")
+    lone, others = cluster.leader(), cluster.followers()
+    cluster.same_hash()
+    for member in others:
+        member.freeze()
+    # Its log ends with an entry of which it cannot know whether it is committed.
+    assert lone.answer("Put", key=b"k", timeout=2).code != "OK"
+    for member in cluster.members:
+        member.kill()
+    lone.spawn()
+    until(lambda: lone.answer("Range", key=b"k", serializable=True, timeout=10).details == "etcdserver: no leader", lone.log)
+    assert [http(lone.endpoint + path)[0] for path in ("/readyz/serializable_read", "/livez")] == [503, 200]

@@ -159,6 +159,8 @@ def test_a_page_is_not_served_while_no_member_answers_and_its_client_may_leave()
             assert not is_readable(leaving, 0)
         status, _, text = http(proxy.endpoint + "/v3/kv/put", "OPTIONS", None, {"Origin": FOREIGN})
         assert status == 503 and "no member tells" in text
+        with WebSocket(proxy, "/v3/watch", rebound("rebound.example.com")) as watching:
+            assert watching.status == 503
 
 
 @pytest.mark.parametrize("program", ["metad", "discovery", "backup"])

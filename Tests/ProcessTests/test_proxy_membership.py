@@ -97,6 +97,36 @@ def test_no_mode_uses_a_learner_among_its_endpoints_when_logins_are_on(clusters,
             assert in_use(proxy) == {voter.id}
 
 
+@pytest.mark.parametrize("way", ["founded", "forced"])
+def test_no_mode_uses_a_cluster_of_one_at_the_address_of_a_member(three, way):
+    stranger, *others = three.members
+    # Members that hold nothing would give way to it.
+    stranger.put(b"k")
+    three.same_hash()
+    ids, endpoints = {member.id for member in others}, [member.endpoint for member in three.members]
+    with contextlib.ExitStack() as stack:
+        proxies = [stack.enter_context(made(mode, endpoints).start()) for mode in MODES]
+        stranger.kill()
+        if way == "founded":
+            stranger.forget()
+            stranger.initial_cluster = f"{stranger.name}={stranger.peer_url}"
+        else:
+            stranger.flags.append("--force-new-cluster")
+        stranger.spawn()
+        stranger.wait_ready()
+        three.wait_health(others)
+        # One that starts now may get its first list from the stranger.
+        proxies.append(stack.enter_context(made("grpc", endpoints, "--endpoints-auto-sync-interval=100ms").start()))
+        for proxy in proxies:
+            until(lambda proxy=proxy: "has another cluster or leader" in proxy.log(), proxy.log)
+            until(lambda proxy=proxy: in_use(proxy) <= ids, proxy.log)
+        # An operator who stops the others wants that one.
+        for member in others:
+            member.kill()
+        for proxy in proxies:
+            until(lambda proxy=proxy: in_use(proxy) == {stranger.id}, proxy.log)
+
+
 def test_the_gateway_ends_the_connections_to_a_member_that_is_unfit_and_no_others(clusters):
     cluster = clusters("ours", "ours", "ours")
     frozen = cluster.followers()[0]

@@ -1,6 +1,7 @@
 """Processes that are left from an earlier cluster, and other services at a member's address, end no member of a majority."""
 
 import http.server
+import shutil
 import threading
 
 from etcdtest.cluster import patiently
@@ -52,6 +53,24 @@ def test_the_leader_of_the_earlier_cluster_wakes_up_and_goes(three):
     assert stray.wait_exit() == 1
     three.wait_health(others)
     assert [member.get(b"k") for member in others] == [b"new"] * 2
+
+
+def test_a_member_with_an_older_copy_of_its_directory_serves_nothing(three):
+    member, older = three.followers()[0], three.directory / "older"
+    member.put(b"k", b"old")
+    member.stop()
+    shutil.copytree(member.data, older)
+    member.spawn()
+    member.wait_ready()
+    member.put(b"k", b"new")
+    member.kill()
+    shutil.rmtree(member.data)
+    older.rename(member.data)
+    member.spawn()
+    until(lambda: "disputes this member's place" in member.log(), member.log)
+    while member.running():
+        assert member.answer("Range", key=b"k", serializable=True, timeout=1).code != "OK"
+    assert member.wait_exit() == 1
 
 
 def test_a_web_server_at_the_address_of_a_member_removes_nobody(three):

@@ -228,9 +228,9 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
 
     func forget(_ link: EndpointLink) { retired.removeAll { $0 === link } }
 
-    /// Whether a member gets calls only when there is no other, because it has no leader or does not answer.
-    package func leaveOut(_ endpoint: Endpoint, _ isLeftOut: Bool) {
-        for link in links where link.endpoint == endpoint { link.isLeftOut = isLeftOut }
+    /// Whether a member gets calls only when there is no other, because it has no leader or does not answer. `isBarred`: not even then.
+    package func leaveOut(_ endpoint: Endpoint, _ isLeftOut: Bool, isBarred: Bool = false) {
+        for link in links where link.endpoint == endpoint { (link.isLeftOut, link.isBarred) = (isLeftOut, isBarred) }
         onLeftOut?()
     }
 
@@ -249,7 +249,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     private func rotate(except others: [GRPCClientConnection]) -> EndpointLink? {
         let now = Clock.now
         return next(except: others) { !$0.isLeftOut && $0.learnerUntil <= now } ?? next(except: others) { !$0.isLeftOut }
-            ?? next(except: others) { _ in true }
+            ?? next(except: others) { !$0.isBarred }
     }
 
     private func next(except others: [GRPCClientConnection], where isWanted: (EndpointLink) -> Bool) -> EndpointLink? {

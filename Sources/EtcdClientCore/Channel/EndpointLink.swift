@@ -14,6 +14,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
     var learnerUntil = Instant(nanoseconds: .min)
     /// Other members are better.
     var isLeftOut = false
+    var isBarred: Bool = false
     /// Zero if the member tracks no calls.
     var callIndex: UInt64 = 0
     /// The member is no longer listed.

@@ -23,11 +23,13 @@ final class MemberDirectory: TimerHandler {
         case stalled = "has a disk that does not answer"
         /// It cannot be reached, or is silent.
         case away = "does not answer"
+        /// It gets no calls even if no other member can take them (`MemberSides`).
+        case stranger = "has another cluster or leader than the other members"
 
         var takesCalls: Bool {
             switch self {
             case .unknown, .answers, .leads, .follows: true
-            case .learner, .leaderless, .stalled, .away: false
+            case .learner, .leaderless, .stalled, .away, .stranger: false
             }
         }
 
@@ -60,6 +62,7 @@ final class MemberDirectory: TimerHandler {
     private let known: Gauge
     /// Members that have not answered the last question yet.
     private var asked: Set<Endpoint> = []
+    private var sides: MemberSides = MemberSides()
     private var follower: RecordsFollower?
     private var peers: PooledHTTPClient?
     private var pages: PooledHTTPClient?
@@ -94,6 +97,7 @@ final class MemberDirectory: TimerHandler {
     func start(readsRecords: Bool = true) {
         channel.onReady = { [weak self] endpoint in
             self?.generation += 1
+            self?.sides.noteConnection(to: endpoint)
             if self?.asked.insert(endpoint).inserted == true { self?.ask(endpoint, Clock.now) }
         }
         timerFired(0, now: Clock.now)
@@ -120,7 +124,7 @@ final class MemberDirectory: TimerHandler {
         guard !members.isEmpty else { return [] }
         let first = members.firstIndex { $0.endpoint == preferred } ?? Int(Entropy.number() % UInt64(members.count))
         let rotated = members[first...] + members[..<first]
-        let ordered = (rotated.filter(\.state.takesCalls) + rotated.filter { !$0.state.takesCalls }).map(\.endpoint)
+        let ordered = (rotated.filter(\.state.takesCalls) + rotated.filter { !$0.state.takesCalls && $0.state != .stranger }).map(\.endpoint)
         preferred = ordered.first
         return ordered
     }
@@ -131,10 +135,7 @@ final class MemberDirectory: TimerHandler {
     // MARK: How the members are
 
     private func ask(_ endpoint: Endpoint, _ now: Instant) {
-        let question = StatusQuestion { [weak self] state, callIndex, isOurs in
-            if let callIndex { self?.channel.note(callIndex: callIndex, of: endpoint) }
-            if state.takesCalls, !isOurs { self?.confirm(state, of: endpoint) } else { self?.answered(endpoint, state) }
-        }
+        let question = StatusQuestion { [weak self] in self?.take($0, of: endpoint) }
         // With authentication on, etcd gives its status only to users. That it has no leader it says to all who want one.
         let call = GRPCClientCall(GRPCMethod.status.path, metadata: ["hasleader": "true"], deadline: now + Self.pulse, question)
         call.send(TrackedCall.statusRequest)
@@ -142,7 +143,16 @@ final class MemberDirectory: TimerHandler {
         guard !channel.start(call, at: endpoint) else { return }
         // The proxy has just started, or the member is new.
         let isNew = members.contains { $0.endpoint == endpoint && $0.state == .unknown }
-        answered(endpoint, isNew && channel.isConnecting(to: endpoint) ? .unknown : .away)
+        take(StatusQuestion.Answer(state: isNew && channel.isConnecting(to: endpoint) ? .unknown : .away), of: endpoint)
+    }
+
+    private func take(_ answer: StatusQuestion.Answer, of endpoint: Endpoint) {
+        if let callIndex = answer.callIndex { channel.note(callIndex: callIndex, of: endpoint) }
+        let isThere: Bool = answer.state != .away && answer.state != .unknown && members.contains { $0.endpoint == endpoint }
+        if isThere { sides.note(answer.side, of: endpoint) } else { sides.forget(endpoint) }
+        for stranger in sides.strangers { set(.stranger, of: stranger) }
+        guard answer.state.takesCalls, answer.state != .unknown, !answer.isOurs else { return answered(endpoint, answer.state) }
+        confirm(answer.state, of: endpoint)
     }
 
     /// The official etcd names a leader that it hears and cannot reach, and may hide from strangers that it is a learner. A read shows both.
@@ -160,17 +170,22 @@ final class MemberDirectory: TimerHandler {
 
     private func answered(_ endpoint: Endpoint, _ state: State) {
         asked.remove(endpoint)
+        set(sides.strangers.contains(endpoint) ? .stranger : state, of: endpoint)
+    }
+
+    private func set(_ state: State, of endpoint: Endpoint) {
         guard let index = members.firstIndex(where: { $0.endpoint == endpoint }), members[index].state != state else { return }
         let earlier = members[index].state
         members[index].state = state
-        channel.leaveOut(endpoint, !state.takesCalls)
+        channel.leaveOut(endpoint, !state.takesCalls, isBarred: state == .stranger)
         count()
+        if state == .stranger { logger.warn("an endpoint gets no calls", ["endpoint": .string(endpoint.text), "reason": .string(state.rawValue)]) }
         if state.takesCalls != earlier.takesCalls {
             if state.takesCalls { generation += 1 }
             // The membership may be the reason.
             if source.followsIfAdvertised { refreshAt = min(refreshAt, Clock.now + Self.pulse) }
             let message = state.takesCalls ? "a member gets calls again" : "a member gets no calls while others can take them"
-            logger.info(message, ["endpoint": .string(endpoint.text), "reason": .string(state.rawValue)])
+            if state != .stranger { logger.info(message, ["endpoint": .string(endpoint.text), "reason": .string(state.rawValue)]) }
         }
         adoptListed()
     }
@@ -299,7 +314,9 @@ final class MemberDirectory: TimerHandler {
     /// What members advertise may be out of the proxy's reach. Those that were known before stay until one of the listed ones takes calls.
     private func adoptListed() {
         guard !listed.isEmpty else { return }
-        let isReached = members.contains { listed.contains($0.endpoint) && $0.state.isFit }
+        // The list may be a stranger's, which only the answers of the others can show.
+        let isPending: Bool = members.contains { !listed.contains($0.endpoint) && $0.state == .unknown }
+        let isReached = !isPending && members.contains { listed.contains($0.endpoint) && $0.state.isFit }
         let earlier = isReached ? [] : members.map(\.endpoint).filter { !listed.contains($0) }
         let endpoints = listed + earlier
         guard Set(endpoints) != Set(members.map(\.endpoint)) else { return }
@@ -309,6 +326,7 @@ final class MemberDirectory: TimerHandler {
     }
 
     private func replace(_ endpoints: [Endpoint]) {
+        for member in members where !endpoints.contains(member.endpoint) { sides.forget(member.endpoint) }
         members = endpoints.map { endpoint in members.first { $0.endpoint == endpoint } ?? (endpoint, .unknown) }
         channel.setEndpoints(endpoints)
         onChange?(endpoints)

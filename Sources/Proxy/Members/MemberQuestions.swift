@@ -5,21 +5,31 @@ import EtcdWire
 
 /// One question to one member about its status.
 final class StatusQuestion: GRPCClientCallHandler {
-    /// With the index for tracked calls, if the member has answered, and whether it has given the short answer that ours have for proxies.
-    private let done: (MemberDirectory.State, UInt64?, _ isOurs: Bool) -> Void
+    struct Answer {
+        var state: MemberDirectory.State
+        /// The index for tracked calls, if the member has answered.
+        var callIndex: UInt64?
+        /// It has given the short answer that ours have for proxies.
+        var isOurs: Bool = false
+        var side: MemberSides.Side?
+    }
+
+    private let done: (Answer) -> Void
     private var response: Bytes?
 
-    init(_ done: @escaping (MemberDirectory.State, UInt64?, Bool) -> Void) { self.done = done }
+    init(_ done: @escaping (Answer) -> Void) { self.done = done }
 
     func received(_ message: Bytes, on call: GRPCClientCall) { response = message }
 
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         guard status.isOK, let response, let answer = try? Etcdserverpb.StatusResponse(decoding: response) else {
-            if status.message == GRPCError.noLeader.text { return done(.leaderless, nil, false) }
+            if status.message == GRPCError.noLeader.text { return done(Answer(state: .leaderless)) }
             let isAway = [GRPCCode.unavailable, GRPCCode.deadlineExceeded, GRPCCode.cancelled].contains(status.code)
-            return isAway ? done(.away, nil, false) : done(.answers, 0, false)
+            return done(isAway ? Answer(state: .away) : Answer(state: .answers, callIndex: 0))
         }
-        done(Self.state(answer), TrackedCall.index(inStatusResponse: response.span), answer.version.isEmpty)
+        let side: MemberSides.Side? = answer.leader == 0 ? nil : MemberSides.Side(cluster: answer.header?.clusterID ?? 0, leader: answer.leader)
+        let callIndex: UInt64? = TrackedCall.index(inStatusResponse: response.span)
+        done(Answer(state: Self.state(answer), callIndex: callIndex, isOurs: answer.version.isEmpty, side: side))
     }
 
     private static func state(_ answer: Etcdserverpb.StatusResponse) -> MemberDirectory.State {

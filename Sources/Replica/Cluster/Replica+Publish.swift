@@ -32,6 +32,7 @@ struct StatusSources: Equatable {
     var isDiskLow: Bool
     var isLeftBehind: Bool
     var hasCaughtUp: Bool
+    var isRestricted: Bool
     var membersOfOtherOrigin: Int
     var isOutvoted: Bool
     var isInitialCheckDue: Bool
@@ -60,7 +61,8 @@ extension Replica {
         let sources = StatusSources(
             leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isElecting: isElecting, isLeaderless: isLeaderless,
             isDiskStalled: disk.isStalled || disk.isDatabaseStalled, isDiskLow: raft.report.isDiskLow, isLeftBehind: isLeftBehind,
-            hasCaughtUp: early.hasCaughtUp, membersOfOtherOrigin: origins.strangers.count + accusers.count, isOutvoted: origins.isOutvoted,
+            hasCaughtUp: early.hasCaughtUp, isRestricted: isRestricted,
+            membersOfOtherOrigin: origins.strangers.count + accusers.count, isOutvoted: origins.isOutvoted,
             isInitialCheckDue: monitors.corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
             membershipVersion: state.membershipVersion, alarms: state.alarms)
         guard sources != published.sources else { return }
@@ -72,7 +74,7 @@ extension Replica {
         (current.isElecting, current.isLeaderless) = (sources.isElecting, sources.isLeaderless)
         (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
         (current.membersOfOtherOrigin, current.isOutvoted) = (sources.membersOfOtherOrigin, sources.isOutvoted)
-        current.isDiskLow = sources.isDiskLow
+        (current.isDiskLow, current.isRestricted) = (sources.isDiskLow, sources.isRestricted)
         current.clusterVersion = state.membership.version
         current.maxClusterVersion = configuration.maxClusterVersion
         current.storageVersion = state.reportedStorageVersion

@@ -128,11 +128,11 @@ extension Replica {
         TrackedCall.isStatusRequest(batch.block.span.subscripted(request.range))
     }
 
-    /// It needs no login, and so tells no more than `/metrics` does.
+    /// It needs no login, and so tells little more than `/metrics` does.
     func tellProxy(_ request: Request, _ responses: ResponseBuilder) throws(CallError) {
         if isStuckBehindSnapshot { throw .notCaughtUp }
         var response = Etcdserverpb.StatusResponse()
-        response.header = .with { $0.memberID = configuration.memberID.rawValue }
+        response.header = .with { ($0.clusterID, $0.memberID) = (stamp.clusterID.rawValue, configuration.memberID.rawValue) }
         response.leader = (isElecting ? leadership.last : raft.leader).rawValue
         response.isLearner = state.isLearner
         if disk.isStalled || disk.isDatabaseStalled { response.errors = [CallError.diskStalled.text] }

@@ -126,6 +126,8 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var membersOfOtherOrigin = 0
     /// They are so many that this member serves no clients.
     package var isOutvoted = false
+    /// It answers not even serializable reads.
+    package var isRestricted: Bool = false
     package var isLearner = false
     /// As a learner without `--learner-serves-clients`, it serves serializable ranges, status and snapshots only.
     package var isMereLearner = false

@@ -78,10 +78,10 @@ extension Replica {
     private var hasAllItAcknowledged: Bool { state.applied >= early.logEnd.index || state.appliedTerm > early.logEnd.term }
 
     /// Part of every turn. A member announces itself at each start, and with that entry it has all that the cluster had then. Without a leader it
-    /// serves what it has, unless it may have acknowledged more than that.
+    /// serves what it has, unless it may have acknowledged more than that, or a peer disputes its data.
     mutating func admitEarlyRequests(into effects: inout Effects) {
         guard !early.hasCaughtUp else { return }
-        let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore
+        let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore && accusers.isEmpty
         early.hasCaughtUp = isCurrent && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase
         #if PLANTED_BUGS
             if PlantedBug.isActive(.newMemberAnswers) { early.hasCaughtUp = true }

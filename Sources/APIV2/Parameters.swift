@@ -27,8 +27,8 @@ package struct Parameters {
             guard !pair.contains(UInt8(ascii: ";")) else { throw V2Error(.invalidForm, "invalid semicolon separator in query") }
             let equals = pair.firstIndex(of: UInt8(ascii: "=")) ?? pair.endIndex
             do throws(PercentEncoding.Fault) {
-                let name = try PercentEncoding.decoded(pair[..<equals], plusIsBlank: true)
-                values.append((name, try PercentEncoding.decoded(pair[min(equals + 1, pair.endIndex)...], plusIsBlank: true)))
+                let name = try PercentEncoding.decoded(strictly: pair[..<equals], plusIsBlank: true)
+                values.append((name, try PercentEncoding.decoded(strictly: pair[min(equals + 1, pair.endIndex)...], plusIsBlank: true)))
             } catch {
                 throw V2Error(.invalidForm, "invalid URL escape \"\(error.escape)\"")
             }

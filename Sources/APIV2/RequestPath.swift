@@ -18,7 +18,7 @@ package struct RequestPath: Equatable {
         let end = bytes.firstIndex(of: UInt8(ascii: "?")) ?? bytes.endIndex
         let path: String
         do throws(PercentEncoding.Fault) {
-            let decoded = try PercentEncoding.decoded(bytes[..<end], plusIsBlank: false)
+            let decoded = try PercentEncoding.decoded(strictly: bytes[..<end], plusIsBlank: false)
             // Different bytes that are no text would become the same key.
             guard let text = String(validating: decoded, as: UTF8.self) else {
                 throw PercentEncoding.Fault(escape: String(decoding: bytes[..<end], as: UTF8.self))
@@ -33,7 +33,9 @@ package struct RequestPath: Equatable {
         text = Self.clean(path)
         let hasSlash = path.utf8.last == UInt8(ascii: "/") && text != "/"
         guard path == (hasSlash ? text + "/" : text) else {
-            let location = PercentEncoding.encoded(path: hasSlash ? text + "/" : text) + String(decoding: bytes[end...], as: UTF8.self)
+            // What Go keeps in a path.
+            let location =
+                PercentEncoding.encoded(hasSlash ? text + "/" : text, keeping: "-_.~$&+,/:;=@") + String(decoding: bytes[end...], as: UTF8.self)
             throw Refusal(answer: Self.redirect(to: location))
         }
     }

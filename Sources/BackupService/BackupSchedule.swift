@@ -35,7 +35,7 @@ struct BackupSchedule {
                     ["reason": .string(error.reason.rawValue), "error": .string(error.description), "next-attempt-in": .interval(pause)])
                 let end = Clock.now + pause
                 while Clock.now < end { waker.park(until: end) }
-                pause = min(pause + pause, Self.retryPauses.last, max(settings.interval, Self.retryPauses.first))
+                pause = pause.backedOff(upTo: min(Self.retryPauses.last, max(settings.interval, Self.retryPauses.first)))
             }
         }
     }

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdHTTP
+import EtcdWire
 import Gateway
 
 /// Decides on each request under `/ui` before its body is read: the host, the caller, the session, the method, and the read-only mode.
@@ -7,12 +8,9 @@ import Gateway
 /// Calls become gRPC calls as in the gateway, so the service checks permissions and writes the audit log as for any client. What else it admits
 /// goes to `ConsolePages`. One for each server, on its loop's thread.
 package final class ConsoleGate: RequestGate {
-    /// What the read-only mode lets through. A call that is added to the gateway is refused until it is added here.
-    private static let reads = [
-        "kv/range", "watch", "usage/children", "usage/search", "usage/top", "lease/timetolive", "lease/leases", "cluster/member/list",
-        "maintenance/status", "maintenance/snapshot", "auth/authenticate", "auth/status", "auth/user/get", "auth/user/list", "auth/role/get",
-        "auth/role/list",
-    ]
+    /// What the read-only mode lets through: the methods that only read, by their present paths. The console shows no hashes and no elections.
+    private static let reads = Set(
+        GRPCMethod.allCases.filter { $0.onlyReads && $0.service != .election && ![.hash, .hashKV].contains($0) }.compactMap(\.jsonPaths.first))
 
     private static let shortBody = limit(64 << 10)
     /// For the base64 of the largest value that is decoded, and its key.

@@ -63,7 +63,7 @@ enum ConsoleRoute: Equatable {
     /// The v2 API redirects a path with `.`, `..` or an empty part, possibly to its members or users.
     private static func staysAmongKeys(_ key: String) -> Bool {
         guard key.isEmpty || key.utf8.first == UInt8(ascii: "/") else { return false }
-        let parts = WebAddress.decoded(key[...]).split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).dropFirst()
+        let parts = PercentEncoding.decoded(key.utf8).split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).dropFirst()
         return !parts.dropLast().contains { $0.isEmpty } && !parts.contains { $0.elementsEqual(".".utf8) || $0.elementsEqual("..".utf8) }
     }
 

@@ -51,7 +51,7 @@ struct DNSSearch {
                     ])
             }
             loop.pause(pause)
-            pause = min(pause.scaled(by: 2), .seconds(10))
+            pause = pause.backedOff(upTo: .seconds(10))
         }
     }
 

@@ -54,7 +54,7 @@ struct TokenSearch<Registry: FounderRegistry> {
                     "retry connecting to discovery service",
                     ["place": .string(registry.place), "reason": .string(reason), "backoff": .string(pause.text)])
                 registry.pause(pause)
-                pause = min(pause.scaled(by: 2), .seconds(30))
+                pause = pause.backedOff(upTo: .seconds(30))
             }
         }
     }

@@ -100,7 +100,7 @@ final class Registry {
             }
             $0.success = [.with { $0.request = .requestPut(put) }]
         }
-        ask(.repeatableTxn, request, done) { (_: Etcdserverpb.TxnResponse) in done(.success(())) }
+        ask(.txn, request, repeatable: true, done) { (_: Etcdserverpb.TxnResponse) in done(.success(())) }
     }
 
     func read(_ token: String, _ done: @escaping Answer<Founders>) {
@@ -199,9 +199,10 @@ final class Registry {
     }
 
     private func ask<Response: WireMessage, Value>(
-        _ method: GRPCMethod, _ request: some WireMessage, _ done: @escaping Answer<Value>, then next: @escaping (Response) -> Void
+        _ method: GRPCMethod, _ request: some WireMessage, repeatable: Bool = false, _ done: @escaping Answer<Value>,
+        then next: @escaping (Response) -> Void
     ) {
-        channel.unary(method, request.encoded(), deadline: Clock.now + Self.timeout) { outcome in
+        channel.unary(method, request.encoded(), deadline: Clock.now + Self.timeout, repeatable: repeatable) { outcome in
             switch outcome {
             case .success(let bytes):
                 guard let response = try? Response(decoding: bytes) else {

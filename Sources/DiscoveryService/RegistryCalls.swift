@@ -3,25 +3,14 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import Service
 
 /// The v3 protocol of discovery: members of 3.6 read, register and watch keys of their token as if this were an etcd.
 ///
 /// Lets through what they need, below one token at a time, and nothing else: nobody can list tokens, or keep other data here. Loop's
 /// thread.
 final class RegistryCalls: GRPCService {
-    private enum Method: UInt8, CaseIterable {
-        case range, put, watch, authenticate
-
-        var path: String {
-            switch self {
-            case .range: "/etcdserverpb.KV/Range"
-            case .put: "/etcdserverpb.KV/Put"
-            case .watch: "/etcdserverpb.Watch/Watch"
-            case .authenticate: "/etcdserverpb.Auth/Authenticate"
-            }
-        }
-    }
-
+    private let table = ServiceTable([.range, .put, .watch, .authenticate])
     private let registry: Registry
     private let metrics: ServiceMetrics
     private let limit: WriteLimit
@@ -36,26 +25,17 @@ final class RegistryCalls: GRPCService {
         self.limit = limit
     }
 
-    func route(_ path: RawSpan) -> GRPCRoute {
-        let text = String(decoding: path.array, as: UTF8.self)
-        guard let method = Method.allCases.first(where: { $0.path == text }) else { return .unimplemented }
-        return method == .watch ? .streaming(method.rawValue) : .unary(method.rawValue)
-    }
-
-    func hasService(_ name: RawSpan) -> Bool {
-        ["etcdserverpb.KV", "etcdserverpb.Watch", "etcdserverpb.Auth"].contains(String(decoding: name.array, as: UTF8.self))
-    }
+    func route(_ path: RawSpan) -> GRPCRoute { table.route(path) }
+    func hasService(_ name: RawSpan) -> Bool { table.hasService(name) }
 
     // MARK: Keys
 
     func unary(_ stream: StreamHandle, method: UInt8, message: RawSpan, _ metadata: borrowing CallMetadata) {
         do throws(GRPCStatus) {
-            switch Method(rawValue: method) {
-            case .range: try range(stream, try Self.decode(message))
-            case .put: try put(stream, try Self.decode(message))
-            case .authenticate: throw GRPCStatus(code: GRPCCode.failedPrecondition, message: GRPCError.authNotEnabled.text)
-            case .watch, nil: throw GRPCStatus(code: GRPCCode.unimplemented, message: "unknown method")
-            }
+            if method == GRPCMethod.range.rawValue { return try range(stream, try Self.decode(message)) }
+            if method == GRPCMethod.put.rawValue { return try put(stream, try Self.decode(message)) }
+            // The table has only one other unary method, the login.
+            throw GRPCStatus(code: GRPCCode.failedPrecondition, message: GRPCError.authNotEnabled.text)
         } catch {
             server.fail(stream, code: error.code, message: error.message)
         }

@@ -303,7 +303,7 @@ package final class Examination {
             return done()
         }
         let request = Etcdserverpb.AlarmRequest.with { $0.action = .get }
-        client.channel(to: address.endpoint).unary(.alarmList, request.encoded(), deadline: Clock.now + patience) { [self] outcome in
+        client.channel(to: address.endpoint).unary(.alarm, request.encoded(), deadline: Clock.now + patience, repeatable: true) { [self] outcome in
             if case .failure(let status) = outcome { facts.probeFailure = refusal(status) } else { facts.probeFailure = nil }
             done()
         }

@@ -14,7 +14,7 @@ package struct TransportURL: Hashable, Sendable {
     package var isUnix: Bool { scheme == .unix || scheme == .unixs }
 
     /// The path of a unix socket.
-    package var socketPath: String { String(decoding: WebAddress.decoded(host[...]), as: UTF8.self) }
+    package var socketPath: String { String(decoding: PercentEncoding.decoded(host.utf8), as: UTF8.self) }
 
     /// What the certificate behind a unix socket has to be valid for, as in etcd: `localhost` for `unixs://localhost:2380`.
     package var unixHost: String { String((socketPath.split(separator: "/").last ?? "localhost").prefix { $0 != ":" }) }

@@ -36,41 +36,14 @@ package struct WebAddress: Hashable, Sendable, CustomStringConvertible {
     package var description: String { server.text + path }
 
     /// Encodes what may not be in a path (RFC 3986 §3.3). What is encoded already stays as it is.
-    package static func encoded(path: String) -> String { encode(path, keeping: "/%-._~!$&'()*+,;=:@") }
+    package static func encoded(path: String) -> String { PercentEncoding.encoded(path, keeping: "/%-._~!$&'()*+,;=:@") }
 
     /// A part of a form or a query, as browsers encode it.
-    package static func encoded(form text: String) -> String { encode(text, keeping: "-._~ ").replacingSpaces }
+    package static func encoded(form text: String) -> String { PercentEncoding.encoded(text, keeping: "-._~ ").replacingSpaces }
 
     /// Keeps only what RFC 3986 §2.3 calls unreserved, which signatures of requests demand.
     package static func encoded(strictly text: String, keepingSlashes: Bool = false) -> String {
-        encode(text, keeping: keepingSlashes ? "-._~/" : "-._~")
-    }
-
-    /// The bytes that a part of a URL stands for. A percent sign without two hexadecimal digits stands for itself.
-    package static func decoded(_ text: Substring) -> [UInt8] {
-        var rest = text.utf8[...]
-        var out: [UInt8] = []
-        while let byte = rest.popFirst() {
-            let digits = byte == UInt8(ascii: "%") ? rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue } : []
-            out.append(digits.count == 2 ? UInt8(digits[0] << 4 | digits[1]) : byte)
-            if digits.count == 2 { rest.removeFirst(2) }
-        }
-        return out
-    }
-
-    private static func encode(_ text: String, keeping kept: String) -> String {
-        let kept = Set(kept.utf8)
-        let digits = Array("0123456789ABCDEF".utf8)
-        var out: [UInt8] = []
-        for byte in text.utf8 {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"):
-                out.append(byte)
-            case _ where kept.contains(byte): out.append(byte)
-            default: out += [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-            }
-        }
-        return String(decoding: out, as: UTF8.self)
+        PercentEncoding.encoded(text, keeping: keepingSlashes ? "-._~/" : "-._~")
     }
 }
 

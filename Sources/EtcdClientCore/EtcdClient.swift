@@ -77,10 +77,11 @@ public final class EtcdClient {
 
     /// Sends a request and waits for its answer.
     package func call<Request: WireMessage, Response: WireMessage>(
-        _ method: GRPCMethod, _ request: Request, returning: Response.Type = Response.self, on channel: Channel? = nil
+        _ method: GRPCMethod, _ request: Request, returning: Response.Type = Response.self, repeatable: Bool = false,
+        on channel: Channel? = nil
     ) throws(ClientError) -> Response {
         var outcome: Result<Bytes, GRPCStatus>?
-        let call = (channel ?? self.channel).unary(method, request.encoded(), deadline: deadline) { outcome = $0 }
+        let call = (channel ?? self.channel).unary(method, request.encoded(), deadline: deadline, repeatable: repeatable) { outcome = $0 }
         if timeout == nil, let reachTimeout {
             try wait(for: call, reachingWithin: Interval(seconds: reachTimeout)) { outcome != nil }
         }

@@ -17,8 +17,3 @@ package enum CoordinationStep: Sendable, Hashable {
 package enum CoordinationQuestion: Sendable, Hashable {
     case range, txn, deleteRange, leaseGrant
 }
-
-/// The calls of v3lockpb.Lock and v3electionpb.Election.
-package enum CoordinationMethod: UInt8, Sendable, CaseIterable {
-    case lock, unlock, campaign, proclaim, leader, resign, observe
-}

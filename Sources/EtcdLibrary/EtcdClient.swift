@@ -85,16 +85,16 @@ public nonisolated(nonsending) func withEtcdClient<Result>(
 extension EtcdClient {
     var deadline: Instant { Clock.now + timeout }
 
-    /// Sends a request and waits for its response. `needsLeader`: see `Channel.unary`. With `address`, only that member is asked.
+    /// Sends a request and waits for its response. `needsLeader`, `repeatable`: see `Channel.unary`. With `address`, only that member is asked.
     func call<Response: WireMessage>(
         _ method: GRPCMethod, _ message: some WireMessage, returning: Response.Type = Response.self, needsLeader: Bool = true,
-        at address: String? = nil
+        repeatable: Bool = false, at address: String? = nil
     ) async throws(EtcdError) -> Response {
-        let (bytes, deadline) = (message.encoded(), deadline)
+        let (bytes, deadline, repeatable) = (message.encoded(), deadline, repeatable || method.isRepeatable)
         let outcome: Result<Bytes, GRPCStatus> = try await thread.perform { engine, request throws(EtcdError) in
             let channel = try engine.channel(to: address)
             engine.noteCalls(1)
-            let call = channel.unary(method, bytes, deadline: deadline, needsLeader: needsLeader) { outcome in
+            let call = channel.unary(method, bytes, deadline: deadline, needsLeader: needsLeader, repeatable: repeatable) { outcome in
                 engine.noteCalls(-1)
                 engine.release(channel)
                 request.finish(.success(outcome.mapError(engine.endpoints.explain)))
@@ -103,11 +103,11 @@ extension EtcdClient {
                 engine.noteCalls(-1)
                 engine.release(channel)
                 defer { call.cancel() }
-                return call.isAtMember && !method.isRepeatable ? .unknown : .notDone
+                return call.isAtMember && !repeatable ? .unknown : .notDone
             }
         }
         // In the caller's task, so that large responses do not hold up the client's thread.
-        do { return try Response(answer: outcome) } catch { throw EtcdError(error, writes: !method.isRepeatable) }
+        do { return try Response(answer: outcome) } catch { throw EtcdError(error, writes: !repeatable) }
     }
 
     /// The same for a response that says nothing but success.

@@ -106,6 +106,12 @@ package struct JSONWriter: ~Copyable {
         out.append(text)
     }
 
+    /// A value that is JSON already.
+    package mutating func literal(json: [UInt8]) {
+        separate()
+        out.append(json)
+    }
+
     private mutating func number(isNegative: Bool, _ magnitude: UInt64) {
         separate()
         if style != .go { out.append(UInt8(ascii: "\"")) }

@@ -41,9 +41,7 @@ enum StatusCommand {
             var fields: ReportCell.Fields = [("hash", .number(Int64(status.hash))), ("revision", .number(status.revision))]
             fields += [("totalKey", .count(status.entries)), ("totalSize", .number(status.byteCount))]
             if let warning { fields.append(("warning", .text(warning))) }
-            var json = ByteBuffer()
-            ReportCell.object(fields).write(json: &json)
-            return String(decoding: json.span.array, as: UTF8.self) + "\n"
+            return String(decoding: ReportCell.object(fields).jsonText, as: UTF8.self) + "\n"
         case .fields:
             return "\"Hash\" : \(status.hash)\n\"Revision\" : \(status.revision)\n\"Keys\" : \(status.entries)\n\"Size\" : \(status.byteCount)\n"
         case .table:

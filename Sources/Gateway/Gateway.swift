@@ -68,7 +68,7 @@ package final class Gateway: RequestGate {
         guard isEnabled, let name = RouteTable.name(head.target) else { return Admission(fields: fields) }
         guard let calls = routes.calls(name) else { return Admission(fields: fields, answer: Failure.answer(5, "Not Found")) }
         if head.asksForWebSocket {
-            guard calls.route.shape != .unary else { return Admission(fields: fields, answer: Failure.answer(3, Gateway.noStream)) }
+            guard calls.route.kind != .unary else { return Admission(fields: fields, answer: Failure.answer(3, Gateway.noStream)) }
         } else {
             guard head.methodText.equals("POST") else { return Admission(fields: fields, answer: Failure.answer(12, "Method Not Allowed")) }
         }

@@ -21,7 +21,7 @@ final class JSONCall {
     var path: Bytes { route.call }
     /// Of successful responses.
     var fields: ResponseFields { route.fields }
-    var isUnary: Bool { route.shape == .unary }
+    var isUnary: Bool { if case .unary = route.kind { true } else { false } }
 
     // MARK: Requests
 
@@ -29,9 +29,9 @@ final class JSONCall {
     /// text is the body of a streaming call that had no message.
     func message(from text: RawSpan, into message: inout ByteBuffer) throws(GRPCStatus) {
         let isEmpty = blanks(before: text) == text.byteCount
-        hasRequest = route.shape == .serverStream
+        hasRequest = route.kind.isServerStream
         guard !isEmpty else {
-            guard route.shape != .bidirectional else {
+            guard !route.kind.isBidirectional else {
                 throw GRPCStatus(code: GRPCCode.invalidArgument, message: "the body is empty: \(route.path) takes one JSON object for each request")
             }
             return
@@ -65,14 +65,9 @@ final class JSONCall {
     }
 
     /// For one long answer of a unary call. Nil: it can only be translated at once.
-    func longAnswer() -> LongAnswerText? {
-        switch route.call.string {
-        case "/etcdserverpb.KV/Range": LongAnswerText(.range, writer())
-        case "/etcdserverpb.KV/DeleteRange": LongAnswerText(.deletion, writer())
-        case "/etcdserverpb.KV/Txn": LongAnswerText(.transaction, writer())
-        default: nil
-        }
-    }
+    func longAnswer() -> LongAnswerText? { Self.longAnswers[route.method].map { LongAnswerText($0, writer()) } }
+
+    private static let longAnswers: [GRPCMethod: LongAnswerText.Kind] = [.range: .range, .deleteRange: .deletion, .txn: .transaction]
 
     /// One message of a stream, in one or two parts.
     func part(_ message: Bytes, rest: Bytes?) throws(GRPCStatus) -> Bytes {
@@ -100,7 +95,7 @@ final class JSONCall {
     }
 
     func failure(_ status: GRPCStatus) -> PlainAnswer {
-        guard route.shape != .unary else { return Failure.answer(status.code, status.message) }
+        guard !isUnary else { return Failure.answer(status.code, status.message) }
         return Failure.answer(status.code, status.message, lastPart(status))
     }
 

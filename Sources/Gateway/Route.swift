@@ -4,14 +4,6 @@ import EtcdWire
 
 /// A path of the gateway and the gRPC call behind it.
 struct Route {
-    enum Shape {
-        case unary
-        /// One request, any number of responses.
-        case serverStream
-        /// The body is a sequence of JSON objects, each a request.
-        case bidirectional
-    }
-
     /// Between a call's JSON and its messages.
     struct Codec {
         let readRequest: (RawSpan, _ bytesAreText: Bool, inout ByteBuffer) throws(JSONError) -> Void
@@ -20,11 +12,22 @@ struct Route {
 
     /// After "/v3/".
     let path: String
-    /// "/service/method"
+    let method: GRPCMethod
+    /// The method's path.
     let call: Bytes
-    let shape: Shape
+    /// If it is bidirectional, the body is a sequence of JSON objects, each a request.
+    let kind: GRPCMethod.Kind
     let codec: Codec
     let fields: ResponseFields
+
+    static func all() -> [Route] {
+        let fields = ResponseFields([("Content-Type", "application/json"), ("Grpc-Metadata-Content-Type", "application/grpc")])
+        return GRPCMethod.allCases.flatMap { method in
+            let (request, response) = method.messages
+            let codec = Codec(request, response)
+            return method.jsonPaths.map { Route(path: $0, method: method, call: Bytes(method.path), kind: method.kind, codec: codec, fields: fields) }
+        }
+    }
 }
 
 extension Route.Codec {
@@ -53,10 +56,10 @@ struct RouteTable {
         }
 
         func translation(bytesAreText: Bool) -> JSONCall {
-            switch route.shape {
+            switch route.kind {
             case .unary: break
             // A snapshot is no text, whatever its pieces look like.
-            case .serverStream where route.path == "maintenance/snapshot":
+            case .serverStream(.snapshot):
                 return JSONCall(route, bytesAreText: false, shared.text.longTranslations)
             case .serverStream, .bidirectional: return JSONCall(route, bytesAreText: bytesAreText, shared.text.longTranslations)
             }

@@ -1,16 +1,18 @@
 import EtcdBase
 import EtcdHTTP
+import EtcdWire
 
-/// Finds a `ServedMethod` by its path.
+/// Finds a `GRPCMethod` by its path.
 ///
 /// Looked up once per call: the candidates of the path's length are compared, which is at most four comparisons of memory
 /// and no hashing.
 package struct ServiceTable {
     private var byLength: [[(path: Bytes, route: GRPCRoute)]] = []
-    private let services = Set(ServedMethod.allCases.map(\.service))
+    private let services: Set<String>
 
-    package init() {
-        for method in ServedMethod.allCases {
+    package init(_ methods: [GRPCMethod] = GRPCMethod.allCases) {
+        services = Set(methods.map(\.service.rawValue))
+        for method in methods {
             let path = Bytes(method.path)
             while byLength.count <= path.count { byLength.append([]) }
             byLength[path.count].append((path, method.kind == .unary ? .unary(method.rawValue) : .streaming(method.rawValue)))

@@ -214,6 +214,29 @@ private final class Printed: Sendable {
                 """)
     }
 
+    @Test func `a report's table repeats its titles when a column has become wider`() {
+        var table = TextTable(["key", "size"], style: .report)
+        var out = ByteBuffer()
+        table.append(["a", "1"]) { $0 == 1 }
+        table.flush(into: &out)
+        table.append(["longer", "22"]) { $0 == 1 }
+        table.finish(into: &out)
+        let text = String(decoding: out.span.array, as: UTF8.self)
+        #expect(
+            text == """
+                +-----+------+
+                | KEY | SIZE |
+                +-----+------+
+                | a   |    1 |
+                +--------+------+
+                | KEY    | SIZE |
+                +--------+------+
+                | longer |   22 |
+                +--------+------+
+
+                """)
+    }
+
     @Test func `completion scripts name all commands`() {
         for shell in ["bash", "zsh", "fish"] {
             let result = run(["completion", shell])

@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdWire
 import Testing
 
 @testable import Gateway
@@ -13,14 +14,9 @@ import Testing
                 comparison.add(row["path"], .notThere)
                 continue
             }
-            let shape: Route.Shape =
-                switch row["streaming"].prefix(4) {
-                case "none": .unary
-                case "bidi": .bidirectional
-                default: .serverStream
-                }
-            let isSame = route.call.string == "/" + row["rpc"] && route.shape == shape
-            comparison.add(row["path"], isSame ? .asInTheContract : .different("\(route.call.string), \(route.shape)"))
+            let streaming = route.kind == .unary ? "none" : route.kind.isBidirectional ? "bidi" : "serv"
+            let isSame = route.call.string == "/" + row["rpc"] && row["streaming"].hasPrefix(streaming)
+            comparison.add(row["path"], isSame ? .asInTheContract : .different("\(route.call.string), \(route.kind)"))
         }
         comparison.add(ours: routes.keys, notIn: Set(contract.rows.map { $0["path"] }))
         try comparison.check()

@@ -1,12 +1,10 @@
+import EtcdWire
 import Replica
-import Service
 import Testing
 
-@testable import Member
-
 @Suite struct TrackedMethodsTests {
-    @Test(arguments: ServedMethod.allCases)
-    func `a proxy tracks exactly the calls that a replica can`(method: ServedMethod) {
+    @Test(arguments: GRPCMethod.allCases)
+    func `a proxy tracks exactly the calls that a replica can`(method: GRPCMethod) {
         guard case .replica(let request) = method.handler else {
             #expect(!method.isTrackable)
             return

@@ -81,6 +81,8 @@ import Testing
     @Test(arguments: [
         (JSONWebTokenMethod.rs256, Fixtures.rsaTraditional, Fixtures.rsaPublicTraditional), (.ps256, Fixtures.rsaPrivate, Fixtures.rsaCertificate),
         (.es256, Fixtures.p256Traditional, ""), (.rs256, Fixtures.rsaPrivate.replacing("\n", with: "\r\n"), ""),
+        (.rs256, Fixtures.rsaPrivate.replacing("\n", with: " \t\n") + " ", Fixtures.rsaPublic.replacing("\n", with: " \r\n")),
+        (.rs256, "\u{FEFF}" + Fixtures.rsaPrivate, ""),
     ])
     func `keys are read in all their forms`(method: JSONWebTokenMethod, privateKey: String, publicKey: String) throws {
         let tokens = try JSONWebTokens(

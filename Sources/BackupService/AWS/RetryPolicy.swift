@@ -19,7 +19,8 @@ struct RetryPolicy {
 
     /// From half of the backoff to all of it, and at least what the server's `Retry-After` asks for. Attempts count from 1.
     static func pause(after attempt: Int, retryAfter: String?, random: UInt64) -> Interval {
-        let backoff = min(firstPauseMilliseconds << min(attempt - 1, 10), pauseMillisecondsMax)
+        let backoff = Interval.milliseconds(firstPauseMilliseconds).backedOff(times: attempt - 1, upTo: .milliseconds(pauseMillisecondsMax))
+            .milliseconds
         let asked = Int64(retryAfter.flatMap { UInt32($0) } ?? 0) * 1000
         return .milliseconds(max(backoff - Int64(random % UInt64(backoff / 2)), min(asked, pauseMillisecondsMax)))
     }

@@ -7,41 +7,37 @@ extension ClusterMember {
     /// `{"id":N,"peerURLs":[…],"isLearner":true?,"name":"…"?,"clientURLs":[…]?,"endsOnV2":true?,"replaces":N?}`; etcd does not know the
     /// last two.
     package var json: String {
-        var json = JSONText()
-        json.raw("{\"id\":\(id),\"peerURLs\":")
-        json.strings(peerURLs)
-        if isLearner { json.raw(",\"isLearner\":true") }
-        if !name.isEmpty {
-            json.raw(",\"name\":")
-            json.string(name)
+        Self.object { json in
+            json.field("id", always: id.rawValue)
+            json.list("peerURLs", texts: peerURLs)
+            json.field("isLearner", bool: isLearner)
+            json.field("name", string: name)
+            json.field("clientURLs", list: clientURLs)
+            json.field("endsOnV2", bool: endsOnV2)
+            if let replaces { json.field("replaces", always: replaces.rawValue) }
         }
-        if !clientURLs.isEmpty {
-            json.raw(",\"clientURLs\":")
-            json.strings(clientURLs)
-        }
-        if endsOnV2 { json.raw(",\"endsOnV2\":true") }
-        if let replaces { json.raw(",\"replaces\":\(replaces)") }
-        json.raw("}")
-        return json.text
     }
 
     package var attributesJSON: String {
-        var json = JSONText()
-        json.raw("{\"name\":")
-        json.string(name)
-        json.raw(",\"clientURLs\":")
-        json.strings(clientURLs)
-        json.raw("}")
-        return json.text
+        Self.object { json in
+            json.field("name", always: name)
+            json.list("clientURLs", texts: clientURLs)
+        }
     }
 
     package var raftAttributesJSON: String {
-        var json = JSONText()
-        json.raw("{\"peerURLs\":")
-        json.strings(peerURLs)
-        if isLearner { json.raw(",\"isLearner\":true") }
-        json.raw("}")
-        return json.text
+        Self.object { json in
+            json.list("peerURLs", texts: peerURLs)
+            json.field("isLearner", bool: isLearner)
+        }
+    }
+
+    private static func object(_ fields: (inout JSONWriter) -> Void) -> String {
+        var json = JSONWriter(.go)
+        json.open()
+        fields(&json)
+        json.close()
+        return String(decoding: json.text, as: UTF8.self)
     }
 }
 

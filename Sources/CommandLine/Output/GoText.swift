@@ -73,7 +73,16 @@ package enum GoText {
     package static func quote(_ text: String) -> String { quote(Array(text.utf8)) }
 
     /// As `%q` prints bytes: printable characters as they are, the rest escaped.
-    package static func quote(_ bytes: [UInt8]) -> String {
+    package static func quote(_ bytes: [UInt8]) -> String { quote(bytes, onlyASCII: false) }
+
+    /// As `%q` prints a character.
+    package static func quote(character: Unicode.Scalar, onlyASCII: Bool) -> String {
+        if character == "'" || character == "\"" { return character == "'" ? #"'\''"# : #"'"'"# }
+        return "'" + String(decoding: quote(Array(character.utf8), onlyASCII: onlyASCII).utf8.dropFirst().dropLast(), as: UTF8.self) + "'"
+    }
+
+    /// `onlyASCII`: as `%+q`.
+    package static func quote(_ bytes: [UInt8], onlyASCII: Bool) -> String {
         var out: [UInt8] = []
         out.reserveCapacity(3 * bytes.count + 2)
         out.append(UInt8(ascii: "\""))
@@ -82,7 +91,7 @@ package enum GoText {
             let byte = bytes[position]
             let length = sequenceLength(bytes, position)
             if length > 1 {
-                appendQuoted(character: bytes[position..<position + length], to: &out)
+                appendQuoted(character: bytes[position..<position + length], onlyASCII: onlyASCII, to: &out)
             } else if let letter = escapeLetter(byte) {
                 appendEscape(letter, 0, digits: 0, to: &out)
             } else if byte >= 0x20, byte < 0x7F {
@@ -124,9 +133,9 @@ package enum GoText {
     }
 
     /// Requires a well-formed character of several bytes.
-    private static func appendQuoted(character: ArraySlice<UInt8>, to out: inout [UInt8]) {
+    private static func appendQuoted(character: ArraySlice<UInt8>, onlyASCII: Bool, to out: inout [UInt8]) {
         let value = character.dropFirst().reduce(UInt32(character[character.startIndex] & (0x7F >> character.count))) { $0 << 6 | UInt32($1 & 0x3F) }
-        if let scalar = Unicode.Scalar(value), isPrintable(scalar) { return out.append(contentsOf: character) }
+        if !onlyASCII, let scalar = Unicode.Scalar(value), isPrintable(scalar) { return out.append(contentsOf: character) }
         appendEscape(value < 0x10000 ? "u" : "U", value, digits: value < 0x10000 ? 4 : 8, to: &out)
     }
 

@@ -1,30 +1,82 @@
-/// A table in the format of etcd's tools up to 3.6: titles are centred, all other cells are aligned to the right.
+import EtcdBase
+
+/// A table with a frame. It can be printed as a whole (`text`), or in parts with bounded memory (`flush`, then `finish`).
 package struct TextTable {
-    package let titles: [String]
-    package private(set) var rows: [[String]] = []
+    package enum Style: Sendable {
+        /// As etcd's tools up to 3.6 print it: titles are centred, and all other cells are aligned to the right.
+        case etcd
+        /// Text is aligned to the left, where keys with one prefix can be compared. A very long cell pushes the rest of its row aside, instead
+        /// of making all rows as long.
+        case report
+    }
 
-    package init(_ titles: [String]) { self.titles = titles.map { $0.uppercased() } }
+    private enum Alignment { case left, centre, right }
+    private typealias Cell = (text: String, width: Int, alignment: Alignment)
 
-    /// Requires as many cells as titles.
-    package mutating func append(_ row: [String]) {
+    private static let reportWidthMax = 120
+
+    private let style: Style
+    private let titles: [Cell]
+    /// The cells of the rows that are not printed yet, whose widths have to be known first.
+    private var waiting: [Cell] = []
+    private var widths: [Int]
+    private var printedWidths: [Int]?
+
+    package init(_ titles: [String], style: Style = .etcd) {
+        self.style = style
+        self.titles = titles.map { $0.uppercased() }.map { ($0, $0.unicodeScalars.count, style == .etcd ? .centre : .left) }
+        widths = self.titles.map(\.width)
+    }
+
+    package var waitingRows: Int { waiting.count / max(1, titles.count) }
+
+    /// Requires as many cells as titles. `isNumber` is asked with the column: numbers are aligned to the right in every style.
+    package mutating func append(_ row: [String], isNumber: (Int) -> Bool = { _ in false }) {
         precondition(row.count == titles.count)
-        rows.append(row)
+        for (column, text) in row.enumerated() {
+            let width = text.unicodeScalars.count
+            waiting.append((text, width, style == .etcd || isNumber(column) ? .right : .left))
+            if style == .etcd || width <= Self.reportWidthMax { widths[column] = max(widths[column], width) }
+        }
     }
 
     package var text: String {
-        let widths = titles.indices.map { column in ([titles] + rows).map { $0[column].unicodeScalars.count }.max() ?? 0 }
-        let line = "+" + widths.map { String(repeating: "-", count: $0 + 2) }.joined(separator: "+") + "+\n"
-        var text = line + "|" + zip(titles, widths).map { " \(TextTable.centred($0, $1)) " }.joined(separator: "|") + "|\n" + line
-        for row in rows {
-            text += "|" + zip(row, widths).map { " \(TextTable.spaces($1 - $0.unicodeScalars.count) + $0) " }.joined(separator: "|") + "|\n"
-        }
-        return rows.isEmpty ? text : text + line
+        var table = self
+        var out = ByteBuffer()
+        table.finish(into: &out)
+        return String(decoding: out.span.array, as: UTF8.self)
     }
 
-    private static func spaces(_ count: Int) -> String { String(repeating: " ", count: max(0, count)) }
+    /// Prints the rows that wait. The titles are repeated when a column has become wider.
+    package mutating func flush(into out: inout ByteBuffer) {
+        if widths != printedWidths {
+            printedWidths = widths
+            out.append(rule)
+            write(titles, into: &out)
+            out.append(rule)
+        }
+        write(waiting, into: &out)
+        waiting.removeAll(keepingCapacity: true)
+    }
 
-    private static func centred(_ text: String, _ width: Int) -> String {
-        let gap = width - text.unicodeScalars.count
-        return spaces(gap / 2) + text + spaces(gap - gap / 2)
+    package mutating func finish(into out: inout ByteBuffer) {
+        let isEmpty = waiting.isEmpty && printedWidths == nil
+        flush(into: &out)
+        if !isEmpty || style == .report { out.append(rule) }
+    }
+
+    private var rule: String { "+" + widths.map { String(repeating: "-", count: $0 + 2) + "+" }.joined() + "\n" }
+
+    private func write(_ cells: [Cell], into out: inout ByteBuffer) {
+        for (index, cell) in cells.enumerated() {
+            let column = index % widths.count
+            let gap = max(0, widths[column] - cell.width)
+            let before = cell.alignment == .right ? gap : cell.alignment == .centre ? gap / 2 : 0
+            out.append(UInt8(ascii: "|"))
+            for _ in 0...before { out.append(UInt8(ascii: " ")) }
+            out.append(cell.text)
+            for _ in 0...(gap - before) { out.append(UInt8(ascii: " ")) }
+            if column == widths.count - 1 { out.append("|\n") }
+        }
     }
 }

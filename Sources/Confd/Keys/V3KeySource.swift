@@ -63,7 +63,7 @@ final class V3KeySource: KeySource {
         var options = GetOptions()
         options.revision = reading.revision
         let request = Etcdserverpb.TxnRequest.with { $0.success = batch.map { Operation.get($0.range, options).message } }
-        channel.unary(.repeatableTxn, request.encoded(), deadline: deadline) { [self] outcome in
+        channel.unary(.txn, request.encoded(), deadline: deadline, repeatable: true) { [self] outcome in
             do throws(ClientError) {
                 let more = Self.adding(try Etcdserverpb.TxnResponse(answer: outcome), for: batch, to: reading)
                 collect(paths[batch.endIndex...], into: more, deadline: deadline, done)

@@ -59,7 +59,7 @@ struct ConfdSettings: Sendable {
 
     /// The pause after so many failures in a row.
     func retryPause(after failures: Int) -> Interval {
-        min(retryPauses.lowerBound.scaled(by: 1 << Int64(min(failures - 1, 30))), retryPauses.upperBound)
+        retryPauses.lowerBound.backedOff(times: failures - 1, upTo: retryPauses.upperBound)
     }
 
     init(_ input: CommandInput, _ variables: Variables) throws(UsageError) {

@@ -72,8 +72,8 @@ struct YAMLValueWriter {
     private static func string(_ bytes: [UInt8], blockIndent: Int?) throws -> [UInt8] {
         guard let text = String(validating: bytes, as: UTF8.self) else { return Array("!!binary ".utf8) + TextFunctions.base64(bytes) }
         let runes = text.unicodeScalars
-        guard runes.allSatisfy({ GoText.isPrintable($0) || $0 == "\n" }), !looksLikeAnotherType(text) else { return GoEscapes.quoted(bytes) }
-        if runes.contains("\n") { return try blockIndent.flatMap { try block(bytes, indent: $0) } ?? GoEscapes.quoted(bytes) }
+        guard runes.allSatisfy({ GoText.isPrintable($0) || $0 == "\n" }), !looksLikeAnotherType(text) else { return Array(GoText.quote(bytes).utf8) }
+        if runes.contains("\n") { return try blockIndent.flatMap { try block(bytes, indent: $0) } ?? Array(GoText.quote(bytes).utf8) }
         let spaced = bytes + " ".utf8
         let hasIndicator =
             "#,[]{}&*!|>'\"%@` ".utf8.contains(bytes[0]) || ["- ", "? ", "---", "..."].contains { spaced.starts(with: $0.utf8) }

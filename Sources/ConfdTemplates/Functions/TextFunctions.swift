@@ -33,7 +33,7 @@ enum TextFunctions {
         all["snakecase"] = { LetterCase.words($0, joinedBy: "_") }
         all["kebabcase"] = { LetterCase.words($0, joinedBy: "-") }
         all["camelcase"] = LetterCase.camel
-        all["quote"] = { GoEscapes.quoted($0) }
+        all["quote"] = { Array(GoText.quote($0).utf8) }
         all["squote"] = singleQuoted
         all["base64Encode"] = base64
         all["base64Decode"] = fromBase64

@@ -69,7 +69,7 @@ extension EtcdClient {
     public func disarm(_ alarm: Alarm) throws(ClientError) { _ = try alarmDisarm(alarm.memberID, alarm.message.alarm) }
 
     package func alarmList(on channel: Channel? = nil) throws(ClientError) -> Etcdserverpb.AlarmResponse {
-        try call(.alarmList, Etcdserverpb.AlarmRequest.with { $0.action = .get }, on: channel)
+        try call(.alarm, Etcdserverpb.AlarmRequest.with { $0.action = .get }, repeatable: true, on: channel)
     }
 
     /// Disarms an alarm of a member; with 0 and no kind, all of all members. Returns those that were armed.

@@ -16,7 +16,7 @@ package final class RangeLoad {
     private let range: KeyRange
     private let done: (Outcome) -> Void
     private var call: UnaryCall?
-    private var options = GetOptions()
+    private var pages: RangePages
     private var keys: [Mvccpb.KeyValue] = []
 
     /// `done` is called once after `start`, unless the load is cancelled.
@@ -24,17 +24,17 @@ package final class RangeLoad {
         self.channel = channel
         self.range = range
         self.done = done
-        options.limit = 512
+        pages = RangePages(.with { ($0.key, $0.rangeEnd, $0.limit) = (range.key, range.end, 512) })
     }
 
     package func start() {
-        let rest = keys.last.map { KeyRange(key: $0.key + [0], end: range.end) } ?? range
-        call = channel.unary(.range, options.request(rest).encoded(), deadline: Clock.now + .seconds(10)) { [self] outcome in
+        call = channel.unary(.range, pages.request.encoded(), deadline: Clock.now + .seconds(10)) { [self] outcome in
             do throws(ClientError) { take(try .init(answer: outcome), bytes: (try? outcome.get().count) ?? 0) } catch {
                 guard error.isCompacted else { return done(.failure(error)) }
-                (keys, options.revision) = ([], 0)
+                (keys, pages.request.revision) = ([], 0)
+                pages.move(to: range)
                 // Fewer pages may be done before the next compaction.
-                options.limit = saturatingSum(options.limit, options.limit)
+                pages.request.limit = saturatingSum(pages.request.limit, pages.request.limit)
                 start()
             }
         }
@@ -45,10 +45,10 @@ package final class RangeLoad {
     package func cancel() { call?.cancel() }
 
     private func take(_ page: Etcdserverpb.RangeResponse, bytes: Int) {
-        if options.revision == 0 { options.revision = page.header?.revision ?? 0 }
+        pages.advance(past: page)
         keys += page.kvs
-        guard page.more else { return done(.success((keys, options.revision))) }
-        if bytes < RangeLoad.pageBytes { options.limit *= 4 }
+        guard pages.hasMore else { return done(.success((keys, pages.request.revision))) }
+        if bytes < RangeLoad.pageBytes { pages.request.limit *= 4 }
         start()
     }
 }

@@ -5,7 +5,7 @@ import EtcdWire
 
 /// One request and its answer, over as many attempts as it takes and is safe.
 ///
-/// Decides whether to try again: after "unavailable", if the method is repeatable or the request certainly had no effect, and after the
+/// Decides whether to try again: after "unavailable", if the request is repeatable or certainly had no effect, and after the
 /// refusal of a token, with the next one. Every other outcome is the answer. Loop's thread.
 package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private let channel: Channel
@@ -13,6 +13,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private let request: Bytes
     private let deadline: Instant
     private let needsLeader: Bool
+    private let isRepeatable: Bool
     private var done: ((Result<Bytes, GRPCStatus>) -> Void)?
     private var response: Bytes?
     private var call: GRPCClientCall?
@@ -28,10 +29,11 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private var tokensReplaced = 0
 
     init(
-        _ channel: Channel, _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool,
+        _ channel: Channel, _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool, repeatable: Bool,
         _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
     ) {
         self.needsLeader = needsLeader
+        isRepeatable = repeatable || method.isRepeatable
         self.channel = channel
         self.method = method
         self.request = request
@@ -84,7 +86,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         response = nil
         var status = status
         // The official etcd also says this of a promotion that it has forwarded to a leader which was then lost.
-        if needsLeader, status.message == GRPCError.noLeader.text, method.path != GRPCMethod.memberPromote.path { status.mayHaveRun = false }
+        if needsLeader, status.message == GRPCError.noLeader.text, method != .memberPromote { status.mayHaveRun = false }
         guard !channel.isClosed else { return finish(.failure(status)) }
         if method.carriesToken, channel.login.canMend(status.message, after: tokensReplaced) { return replaceToken() }
         if !status.mayHaveRun, status.code == GRPCCode.unavailable, returns < 3 {
@@ -96,7 +98,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
             return pause()
         }
         channel.onAttemptFailed?(attempt, status)
-        let mayRepeat = method.isRepeatable || !status.mayHaveRun
+        let mayRepeat = isRepeatable || !status.mayHaveRun
         guard status.code == GRPCCode.unavailable, mayRepeat, Clock.now < deadline else { return finish(.failure(status)) }
         attempt += 1
         earlierMayHaveRun = earlierMayHaveRun || status.mayHaveRun
@@ -133,13 +135,13 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
 
 extension Channel {
     /// Sends a request; `done` is called once, unless the call is cancelled. With `needsLeader`, a member that has no leader refuses it
-    /// before processing it, and the next one is asked.
+    /// before processing it, and the next one is asked. `repeatable`: the method may write, but this request does no harm the second time.
     @discardableResult
     package func unary(
-        _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool = false,
+        _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool = false, repeatable: Bool = false,
         _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
     ) -> UnaryCall {
-        let call = UnaryCall(self, method, request, deadline: deadline, needsLeader: needsLeader, done)
+        let call = UnaryCall(self, method, request, deadline: deadline, needsLeader: needsLeader, repeatable: repeatable, done)
         call.start()
         return call
     }

@@ -19,7 +19,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     /// The fields for the token with that number.
     private var madeMetadata: (tokenNumber: Int, fields: GRPCMetadata)?
     /// The head of the last unary call, which the next one mostly has too.
-    private var lastHead: (head: GRPCRequestHead, tokenNumber: Int, needsLeader: Bool)?
+    private var lastHead: (head: GRPCRequestHead, method: GRPCMethod, tokenNumber: Int, needsLeader: Bool)?
     /// Is called for each failed attempt of a unary call, with its number and status.
     package var onAttemptFailed: ((Int, GRPCStatus) -> Void)?
     /// Is called when a connection changes, with words for people.
@@ -183,13 +183,13 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     }
 
     func head(_ method: GRPCMethod, needsLeader: Bool) -> GRPCRequestHead {
-        if let last = lastHead, last.tokenNumber == login.tokenNumber, last.needsLeader == needsLeader, last.head.path == method.path {
+        if let last = lastHead, last.tokenNumber == login.tokenNumber, last.needsLeader == needsLeader, last.method == method {
             return last.head
         }
         var fields = method.carriesToken ? ownMetadata : makeMetadata(nil)
         if needsLeader { fields.append("hasleader", "true") }
         let head = GRPCRequestHead(method.path, fields)
-        lastHead = (head, login.tokenNumber, needsLeader)
+        lastHead = (head, method, login.tokenNumber, needsLeader)
         return head
     }
 

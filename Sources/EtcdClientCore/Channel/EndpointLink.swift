@@ -144,7 +144,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
     private func fail(_ dialError: String?, _ reason: String = "") {
         guard !isClosed else { return }
         lastError = dialError.map { "connection error: desc = \"transport: Error while dialing \($0)\"" } ?? "connection error: desc = \"\(reason)\""
-        let pause = min(channel.configuration.redialPauseMax, .milliseconds(50 << Int64(min(attempts, 6))))
+        let pause = Interval.milliseconds(50).backedOff(times: attempts, upTo: channel.configuration.redialPauseMax)
         attempts += 1
         timer = channel.loop.schedule(Clock.now + pause, self)
     }

@@ -52,7 +52,9 @@ package final class CoordinationRun {
     }
 
     private func ask(_ question: CoordinationQuestion, _ message: Bytes) {
-        self.question = client.channel.unary(question.method, message, deadline: .distantFuture) { [weak self] outcome in
+        // The transactions of locks and elections change nothing the second time.
+        let method = question.method
+        self.question = client.channel.unary(method, message, deadline: .distantFuture, repeatable: method == .txn) { [weak self] outcome in
             guard let self else { return }
             self.question = nil
             switch outcome {
@@ -104,11 +106,10 @@ package final class CoordinationRun {
 }
 
 extension CoordinationQuestion {
-    /// The transactions of locks and elections change nothing the second time.
     fileprivate var method: GRPCMethod {
         switch self {
         case .range: .range
-        case .txn: .repeatableTxn
+        case .txn: .txn
         case .deleteRange: .deleteRange
         case .leaseGrant: .leaseGrant
         }

@@ -119,7 +119,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
 
     package func failed(_ error: ClientError) {
         halt()
-        wait(.milliseconds(min(50 << Int64(min(failures, 5)), 1000)))
+        wait(Interval.milliseconds(50).backedOff(times: failures, upTo: .seconds(1)))
         failures += 1
         report?(.failed(error))
     }
@@ -153,7 +153,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
             guard present >= known else { return reload() }
             guard present > revision else { return confirm(revision, began) }
             guard revision == known else { return lag(behind: present, began) }
-            ask(.repeatableTxn, comparison) { [self] (response: Etcdserverpb.TxnResponse) in
+            ask(.txn, comparison) { [self] (response: Etcdserverpb.TxnResponse) in
                 let present = response.header?.revision ?? 0
                 guard revision == known, Self.count(in: response) == count else { return lag(behind: present, began) }
                 // The comparison reads every key, so that a large range is compared less often.
@@ -192,7 +192,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         let (began, known, count) = (Clock.now, revision, keyCount)
         (hurry, hurriedAt) = (.asking, known)
         channel.loop.cancel(timer)
-        ask(.repeatableTxn, comparison) { [self] (response: Etcdserverpb.TxnResponse) in
+        ask(.txn, comparison) { [self] (response: Etcdserverpb.TxnResponse) in
             let present = response.header?.revision ?? 0
             guard present >= known else { return reload() }
             // The pause grows with the work that the member has had.
@@ -222,8 +222,9 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         wait(confirmEvery)
     }
 
+    /// Only for requests that change nothing.
     private func ask<Response: WireMessage>(_ method: GRPCMethod, _ request: some WireMessage, _ take: @escaping (Response) -> Void) {
-        call = channel.unary(method, request.encoded(), deadline: Clock.now + .seconds(3)) { [self] outcome in
+        call = channel.unary(method, request.encoded(), deadline: Clock.now + .seconds(3), repeatable: true) { [self] outcome in
             do throws(ClientError) { take(try Response(answer: outcome)) } catch {
                 // A cluster that was away as a whole may come back restored, with another history for the same revisions.
                 guard channel.hasMember, error.mayHaveRun else { return failed(error) }

@@ -33,7 +33,7 @@ struct GRPCResponseHead {
         case 12 where name.equals("content-type"):
             hasGRPCContent = value.byteCount >= 16 && value._extracting(unchecked: 0, count: 16).equals("application/grpc")
             if !hasGRPCContent { contentType = GRPCResponseHead.text(value) }
-        case 12 where name.equals("grpc-message"): grpcMessage = percentDecoded(value)
+        case 12 where name.equals("grpc-message"): grpcMessage = String(decoding: PercentEncoding.decoded(value.array), as: UTF8.self)
         default: if !GRPCMetadata.isReserved(name) { metadata.append(GRPCResponseHead.text(name), GRPCResponseHead.text(value)) }
         }
         return true
@@ -107,33 +107,5 @@ struct GRPCResponseHead {
         case 429, 502, 503, 504: GRPCCode.unavailable
         default: GRPCCode.unknown
         }
-    }
-}
-
-/// The text that a grpc-message stands for: %XX is a byte, anything else stays as it is.
-private func percentDecoded(_ value: RawSpan) -> String {
-    var bytes: [UInt8] = []
-    var position = 0
-    while position < value.byteCount {
-        let byte = value.byte(at: position)
-        if byte == UInt8(ascii: "%"), position + 2 < value.byteCount,
-            let high = hexDigit(value.byte(at: position + 1)), let low = hexDigit(value.byte(at: position + 2))
-        {
-            bytes.append(high << 4 | low)
-            position += 3
-        } else {
-            bytes.append(byte)
-            position += 1
-        }
-    }
-    return String(decoding: bytes, as: UTF8.self)
-}
-
-private func hexDigit(_ byte: UInt8) -> UInt8? {
-    switch byte {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-    default: nil
     }
 }

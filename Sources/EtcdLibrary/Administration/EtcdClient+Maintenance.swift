@@ -43,7 +43,8 @@ extension EtcdClient {
 
         /// The alarms of all members.
         public func alarms() async throws(EtcdError) -> [Alarm] {
-            let response: Etcdserverpb.AlarmResponse = try await client.call(.alarmList, Etcdserverpb.AlarmRequest.with { $0.action = .get })
+            let response: Etcdserverpb.AlarmResponse = try await client.call(
+                .alarm, Etcdserverpb.AlarmRequest.with { $0.action = .get }, repeatable: true)
             return response.alarms.map { Alarm(Alarm.Kind(rawValue: $0.alarm.rawValue), member: MemberID(rawValue: $0.memberID)) }
         }
 

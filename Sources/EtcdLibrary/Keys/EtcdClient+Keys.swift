@@ -23,13 +23,11 @@ extension EtcdClient {
         of range: KeyRange, size: Int = 1000, at revision: Revision? = nil, keysOnly: Bool = false,
         _ body: nonisolated(nonsending) (ReadResult) async throws -> Void
     ) async throws {
-        var (rest, options) = (range, ReadOptions(revision: revision, limit: max(size, 1), keysOnly: keysOnly))
-        while true {
-            let page = try await get(rest, options)
-            try await body(page)
-            guard page.hasMore, let last = page.last else { return }
-            options.revision = page.revision
-            rest = KeyRange(start: last.key + "\0", end: range.end)
+        var pages = RangePages(ReadOptions(revision: revision, limit: max(size, 1), keysOnly: keysOnly).request(namespace.stored(range)))
+        while pages.hasMore {
+            let page: Etcdserverpb.RangeResponse = try await call(.range, pages.request)
+            try await body(ReadResult(page, for: pages.request, in: namespace))
+            pages.advance(past: page)
         }
     }
 

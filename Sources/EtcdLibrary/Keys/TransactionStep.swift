@@ -94,6 +94,6 @@ extension EtcdClient {
     ) async throws(EtcdError) -> TransactionResult {
         let writes = success.contains(where: \.writes) || failure.contains(where: \.writes)
         let request = TransactionStep.request(conditions, success, failure, in: namespace)
-        return TransactionResult(try await call(writes ? .txn : .repeatableTxn, request), for: request, in: namespace)
+        return TransactionResult(try await call(.txn, request, repeatable: !writes), for: request, in: namespace)
     }
 }

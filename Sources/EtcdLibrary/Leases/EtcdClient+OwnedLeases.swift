@@ -13,7 +13,8 @@ extension EtcdClient {
         let (message, sentAt, deadline) = (try Self.grantRequest(id, timeToLive), Clock.now, deadline)
         return try await thread.perform { engine, request in
             engine.unsettleLease()
-            engine.channel.unary(.repeatableLeaseGrant, message.encoded(), deadline: deadline, needsLeader: true) { outcome in
+            // The id is chosen here, so the lease is recognized in the refusal of a second attempt.
+            engine.channel.unary(.leaseGrant, message.encoded(), deadline: deadline, needsLeader: true, repeatable: true) { outcome in
                 var seconds = message.ttl
                 do throws(ClientError) {
                     seconds = try Etcdserverpb.LeaseGrantResponse(answer: outcome.mapError(engine.endpoints.explain)).ttl
@@ -73,9 +74,10 @@ extension ClientEngine {
 
         // The first attempts are short, because a member that is frozen does not fail them.
         func attempt(timeout: Interval) {
-            channel.unary(.repeatableLeaseRevoke, message, deadline: Clock.now + timeout, needsLeader: true) { [self] outcome in
+            // A lease that is gone is as good as a revoked one.
+            channel.unary(.leaseRevoke, message, deadline: Clock.now + timeout, needsLeader: true, repeatable: true) { [self] outcome in
                 if case .failure(let status) = outcome, status.message != GRPCError.leaseNotFound.text {
-                    if status.isPassing, Clock.now < limit { return attempt(timeout: min(timeout.scaled(by: 2), .seconds(8))) }
+                    if status.isPassing, Clock.now < limit { return attempt(timeout: timeout.backedOff(upTo: .seconds(8))) }
                     log(.warning, "the lease \(id) could not be revoked, and is left to expire: \(status.message)")
                 }
                 done()

@@ -37,7 +37,7 @@ package struct ForwardProxy: Equatable, Sendable, CustomStringConvertible {
         if let at = authority.lastIndex(of: "@") {
             let user = authority[..<at].prefix { $0 != ":" }
             let password = authority[user.endIndex..<at].dropFirst()
-            login = Login(user: WebAddress.decoded(user), password: WebAddress.decoded(password))
+            login = Login(user: PercentEncoding.decoded(user.utf8), password: PercentEncoding.decoded(password.utf8))
             authority = authority[at...].dropFirst()
         }
         guard let found = HostAndPort(inURL: authority) ?? HostAndPort(inURL: authority + ":"), !found.host.isEmpty else { return nil }

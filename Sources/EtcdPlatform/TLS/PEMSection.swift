@@ -1,15 +1,15 @@
 import CEtcdOpenSSL
 
 /// What stands between `-----BEGIN …-----` and `-----END …-----` in a file (RFC 7468).
-struct PEMSection {
-    let label: String
+package struct PEMSection {
+    package let label: String
     /// It has lines such as `Proc-Type: 4,ENCRYPTED` before its data.
     private(set) var hasHeaders = false
-    private(set) var contents: [UInt8] = []
+    package private(set) var contents: [UInt8] = []
 
     /// As Go reads them: any text may stand between blocks, lines have any length and may end with CRLF, blanks in the data are ignored,
     /// and a damaged block is left out. A byte order mark before a block is ignored too.
-    static func all(in file: [UInt8]) -> [PEMSection] {
+    package static func all(in file: [UInt8]) -> [PEMSection] {
         var blocks: [PEMSection] = []
         var open: PEMSection?
         var data: [UInt8] = []

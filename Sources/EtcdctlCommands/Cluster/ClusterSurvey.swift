@@ -11,8 +11,8 @@ import EtcdWire
 final class ClusterSurvey {
     /// What is known of one address.
     private struct Address {
-        /// The paths of the calls that have not ended.
-        var openCalls: [String] = []
+        /// The calls that have not ended.
+        var openCalls: [GRPCMethod] = []
         /// A learner of etcd 3.5 refuses the member list as "unavailable", so the client would try until the time is up.
         var refusesAsLearner = false
         var failure: ClientError?
@@ -21,7 +21,7 @@ final class ClusterSurvey {
         /// The header of its last answer.
         var header: Etcdserverpb.ResponseHeader?
 
-        var isAwaited: Bool { refusesAsLearner ? openCalls.contains(GRPCMethod.status.path) : !openCalls.isEmpty }
+        var isAwaited: Bool { refusesAsLearner ? openCalls.contains(.status) : !openCalls.isEmpty }
     }
 
     private let client: EtcdClient
@@ -117,14 +117,14 @@ final class ClusterSurvey {
     private func call<Response: WireMessage>(
         _ method: GRPCMethod, _ request: some WireMessage, at endpoint: Endpoint, _ answered: @escaping (Response) -> Void
     ) {
-        addresses[endpoint, default: Address()].openCalls.append(method.path)
+        addresses[endpoint, default: Address()].openCalls.append(method)
         let channel = client.channel(to: endpoint)
         channel.onAttemptFailed = { [self] attempt, status in
             client.channel.onAttemptFailed?(attempt, status)
             if status.message == GRPCError.notSupportedForLearner.text { addresses[endpoint]?.refusesAsLearner = true }
         }
         channel.unary(method, request.encoded(), deadline: client.deadline) { [self] outcome in
-            if let position = addresses[endpoint]?.openCalls.firstIndex(of: method.path) { addresses[endpoint]?.openCalls.remove(at: position) }
+            if let position = addresses[endpoint]?.openCalls.firstIndex(of: method) { addresses[endpoint]?.openCalls.remove(at: position) }
             switch outcome {
             case .success(let bytes):
                 if let response = try? Response(decoding: bytes) { return answered(response) }

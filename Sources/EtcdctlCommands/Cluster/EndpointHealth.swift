@@ -47,7 +47,7 @@ enum EndpointHealth {
                     return
                 }
                 let list = Etcdserverpb.AlarmRequest.with { $0.action = .get }
-                channel.unary(.alarmList, list.encoded(), deadline: deadline) { outcome in
+                channel.unary(.alarm, list.encoded(), deadline: deadline, repeatable: true) { outcome in
                     rows.append(Row(endpoint: endpoint.text, took: took, error: alarms(outcome)))
                 }
             }

@@ -63,32 +63,25 @@ final class Mirror {
 
     /// False if the revision was compacted on the way.
     private func copyPages(_ present: inout Set<Int>) throws(ExitError) -> Bool {
-        let range = KeyRange.prefix(names.prefix)
         var options = GetOptions()
         options.limit = Self.pageKeys
-        var first = range.key
-        while true {
-            let page: GetResponse
-            do throws(ClientError) {
-                page = try source.page(.range(first, range.end), options)
-            } catch {
+        var pages = RangePages(options.request(.prefix(names.prefix)))
+        while pages.hasMore {
+            let page: [Mvccpb.KeyValue]
+            do throws(ClientError) { page = try source.page(&pages) } catch {
                 guard error.isCompacted else { throw source.exit(error) }
                 return false
             }
-            if options.revision == 0 { options.revision = page.header.revision }
             var batch = MirrorBatch(operationsMax: operationsMax)
-            for pair in page.message.kvs {
+            for pair in page {
                 let name = try names.copy(of: pair.key)
                 present.insert(name.hashValue)
                 try add([MirrorBatch.Change(key: name, value: pair.value)], to: &batch)
             }
             try write(&batch)
-            guard page.more, let last = page.message.kvs.last else {
-                revision = options.revision
-                return true
-            }
-            first = last.key + [0]
         }
+        revision = pages.request.revision
+        return true
     }
 
     /// Deletes keys of the destination by the hashes of their names.
@@ -143,20 +136,15 @@ final class Mirror {
     }
 
     private func read(_ end: MirrorEnd, under prefix: [UInt8], at revision: Int64, _ take: ([[UInt8]]) throws(ExitError) -> Void) throws(ExitError) {
-        let range = KeyRange.prefix(prefix)
         var options = GetOptions()
         options.revision = revision
         options.limit = Self.pageKeys
         options.keysOnly = true
-        var first = range.key
-        while true {
-            let page: GetResponse
-            do throws(ClientError) {
-                page = try end.page(.range(first, range.end), options)
-            } catch { throw end.exit(error) }
-            try take(page.message.kvs.map(\.key))
-            guard page.more, let last = page.message.kvs.last else { return }
-            first = last.key + [0]
+        var pages = RangePages(options.request(.prefix(prefix)), pinsRevision: false)
+        while pages.hasMore {
+            let page: [Mvccpb.KeyValue]
+            do throws(ClientError) { page = try end.page(&pages) } catch { throw end.exit(error) }
+            try take(page.map(\.key))
         }
     }
 

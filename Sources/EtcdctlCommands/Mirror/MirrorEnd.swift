@@ -43,17 +43,20 @@ final class MirrorEnd {
 
     /// Some of the keys. A page has no time limit, because large values may take long on a slow line: a connection that is dead is found by
     /// its pings. Whether the cluster answers at all is found out within the limit before the first.
-    func page(_ range: KeyRange, _ options: GetOptions) throws(ClientError) -> GetResponse {
+    func page(_ pages: inout RangePages) throws(ClientError) -> [Mvccpb.KeyValue] {
+        let request = pages.request
         if !isKnown {
-            var first = options
+            var first = request
             first.limit = 1
             first.keysOnly = true
-            _ = try ask { client throws(ClientError) in try client.get(range, first) }
+            _ = try ask { client throws(ClientError) in try client.call(.range, first, returning: Etcdserverpb.RangeResponse.self) }
         }
         let timeout = client.timeout
         client.timeout = nil
         defer { client.timeout = timeout }
-        return try ask { client throws(ClientError) in try client.get(range, options) }
+        let page = try ask { client throws(ClientError) in try client.call(.range, request, returning: Etcdserverpb.RangeResponse.self) }
+        pages.advance(past: page)
+        return page.kvs
     }
 
     /// Waits until no earlier attempt can be carried out any more. It would undo what is written next.

@@ -10,10 +10,7 @@ final class KeyPages {
     private static let limitMax = 4096
 
     private let cluster: PatientClient
-    private let end: [UInt8]
-    private var options = GetOptions()
-    /// Where the next page begins; nil after the last one.
-    private var start: [UInt8]?
+    private var pages: RangePages
     private var page: [Mvccpb.KeyValue] = []
     private var position = 0
     /// The user may not read the whole range.
@@ -23,15 +20,14 @@ final class KeyPages {
 
     init(_ cluster: PatientClient, _ range: KeyRange, at revision: Int64) {
         self.cluster = cluster
-        (start, end) = (range.key, range.end)
-        (options.revision, options.limit) = (revision, 16)
+        pages = RangePages(.with { ($0.key, $0.rangeEnd, $0.revision, $0.limit) = (range.key, range.end, revision, 16) }, pinsRevision: false)
     }
 
     /// The next key, unless it is greater than `last`.
     func next(through last: [UInt8]? = nil) throws(ClientError) -> Mvccpb.KeyValue? {
         while position == page.count {
-            guard let start else { return nil }
-            try load(from: start)
+            guard pages.hasMore else { return nil }
+            try load()
         }
         if let last, page[position].key.compare(last.rawSpan) > 0 { return nil }
         position += 1
@@ -40,9 +36,13 @@ final class KeyPages {
 
     /// Passes over the keys before `key`, without reading pages that have only such keys.
     func find(_ key: [UInt8]) throws(ClientError) -> Mvccpb.KeyValue? {
-        if readsSingleKeys { return try cluster.ask { client throws(ClientError) in try client.get(.key(key), options) }.message.kvs.first }
+        if readsSingleKeys {
+            var options = GetOptions()
+            options.revision = pages.request.revision
+            return try cluster.ask { client throws(ClientError) in try client.get(.key(key), options) }.message.kvs.first
+        }
         while position < page.count, page[position].key.compare(key.rawSpan) < 0 { position += 1 }
-        if position == page.count, start != nil { start = key }
+        if position == page.count { pages.request.key = key }
         do throws(ClientError) { return try next(through: key) } catch {
             guard error.known == .permissionDenied else { throw error }
             readsSingleKeys = true
@@ -50,22 +50,19 @@ final class KeyPages {
         }
     }
 
-    private func load(from key: [UInt8]) throws(ClientError) {
+    private func load() throws(ClientError) {
         (page, position) = ([], 0)
-        let answer = try cluster.ask { client throws(ClientError) in try read(.range(key, end), client) }
+        let answer = try cluster.ask { client throws(ClientError) in try read(client) }
         page = answer.kvs
         total = max(total, Int(answer.count))
-        start = answer.more ? page.last.map { $0.key + [0] } : nil
-        var bytes = 1
-        for pair in page { bytes += pair.key.count + pair.value.count }
-        options.limit = Int64(max(1, min(page.count * Self.pageBytes / bytes, page.count * 4, Self.limitMax)))
+        pages.advance(past: answer)
+        pages.fitLimit(to: answer, bytes: Self.pageBytes, keysMax: Self.limitMax)
     }
 
-    private func read(_ range: KeyRange, _ client: EtcdClient) throws(ClientError) -> Etcdserverpb.RangeResponse {
+    private func read(_ client: EtcdClient) throws(ClientError) -> Etcdserverpb.RangeResponse {
         while true {
-            do throws(ClientError) { return try client.get(range, options).message } catch {
-                guard options.limit > 1, error.isTimeout || error.code == GRPCCode.resourceExhausted else { throw error }
-                options.limit = max(1, options.limit / 8)
+            do throws(ClientError) { return try client.call(.range, pages.request) } catch {
+                guard error.isTimeout || error.code == GRPCCode.resourceExhausted, pages.reduceLimit() else { throw error }
                 if error.isTimeout { throw error }
             }
         }

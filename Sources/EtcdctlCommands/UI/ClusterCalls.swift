@@ -22,13 +22,12 @@ final class ClusterCalls: GRPCService {
 
     private static let loginsMax = 16
 
-    /// The calls that the console may make. Locks and elections are not among them.
-    private static let methods: [GRPCMethod] = [
-        .range, .put, .deleteRange, .txn, .compact, .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseLeases, .children, .search, .top, .memberAdd,
-        .memberRemove, .memberUpdate, .memberList, .memberPromote, .alarm, .status, .defragment, .hash, .hashKV, .moveLeader, .downgrade,
-        .authenticate, .authEnable, .authDisable, .authStatus, .userAdd, .userGet, .userList, .userDelete, .userChangePassword, .userGrantRole,
-        .userRevokeRole, .roleAdd, .roleGet, .roleList, .roleDelete, .roleGrantPermission, .roleRevokePermission,
-    ]
+    private static func isOffered(_ service: GRPCMethod.Service) -> Bool {
+        switch service {
+        case .kv, .watch, .lease, .maintenance, .cluster, .auth, .usage: true
+        case .health, .lock, .election: false
+        }
+    }
 
     init(_ client: EtcdClient, ownName: String?) {
         self.client = client
@@ -46,21 +45,21 @@ final class ClusterCalls: GRPCService {
     func hasService(_ name: RawSpan) -> Bool { table.hasService(name) }
 
     func unary(_ stream: StreamHandle, method: UInt8, message: RawSpan, _ metadata: borrowing CallMetadata) {
-        guard let served = ServedMethod(rawValue: method), let method = Self.methods.first(where: { $0.path == served.path }) else {
+        guard let method = GRPCMethod(rawValue: method), Self.isOffered(method.service) else {
             return server.fail(stream, code: GRPCCode.unimplemented, message: "the console does not make this call")
         }
-        let (request, caller) = (Bytes(copying: message), caller(served == .authenticate ? nil : metadata.token))
-        let isSlow = [.compact, .defragment, .hash, .hashKV].contains(served)
+        let (request, caller) = (Bytes(copying: message), caller(method == .authenticate ? nil : metadata.token))
+        let isSlow = [.compact, .defragment, .hash, .hashKV].contains(method)
         var isOver = false
         let call = caller.channel.unary(method, request, deadline: metadata.deadline ?? (isSlow ? .distantFuture : client.deadline)) {
             [self] outcome in
             (isOver, calls[stream]) = (true, nil)
             switch outcome {
-            case .failure(let status) where status.code == GRPCCode.unimplemented && (served == .children || served == .search):
+            case .failure(let status) where status.code == GRPCCode.unimplemented && (method == .children || method == .search):
                 var configuration = caller.channel.configuration
                 configuration.token = caller.channel.login.token
-                return usage.begin(stream, RangeUsage.Job(served, request, configuration, userName: caller.name, timeout: client.timeout))
-            case .success(let answer) where served == .authenticate:
+                return usage.begin(stream, RangeUsage.Job(method, request, configuration, userName: caller.name, timeout: client.timeout))
+            case .success(let answer) where method == .authenticate:
                 let name = try? Etcdserverpb.AuthenticateRequest(decoding: request).name
                 if let token = try? Etcdserverpb.AuthenticateResponse(decoding: answer).token { _ = self.caller(token, name: name) }
             case .success, .failure: break
@@ -90,7 +89,7 @@ final class ClusterCalls: GRPCService {
     }
 
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
-        guard let method = ServedMethod(rawValue: method) else { return }
+        guard let method = GRPCMethod(rawValue: method) else { return }
         let call = ClusterStream(method, stream, server, caller(metadata.token).channel) { [unowned self] in streams[stream] = nil }
         streams[stream] = call
         call.start()

@@ -3,14 +3,13 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
-import Service
 
 /// A streaming call of the console at a member: a watch or a download.
 ///
 /// Until its first message it is made again if a new token, or another member than a learner, can help. A page that does not read holds its
 /// member back. Loop's thread.
 final class ClusterStream: GRPCClientCallHandler {
-    private let method: ServedMethod
+    private let method: GRPCMethod
     private let stream: StreamHandle
     private unowned let server: HTTPServer
     private let channel: Channel
@@ -24,7 +23,7 @@ final class ClusterStream: GRPCClientCallHandler {
     private var tokenNumber = 0
     private var repeats = 0
 
-    init(_ method: ServedMethod, _ stream: StreamHandle, _ server: HTTPServer, _ channel: Channel, onEnd: @escaping () -> Void) {
+    init(_ method: GRPCMethod, _ stream: StreamHandle, _ server: HTTPServer, _ channel: Channel, onEnd: @escaping () -> Void) {
         self.method = method
         self.stream = stream
         self.server = server

@@ -3,7 +3,6 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
-import Service
 import Synchronization
 
 /// Answers the usage calls for members that lack them, from paged ranges (`UsageSource`). Each call has a thread and a client of its own, and stops
@@ -44,7 +43,7 @@ final class RangeUsage: TurnHandler {
 
     final class Job: Sendable {
         fileprivate let isWanted = Atomic(true)
-        private let method: ServedMethod
+        private let method: GRPCMethod
         private let request: Bytes
         private let configuration: ClientConfiguration
         private let userName: String?
@@ -54,7 +53,7 @@ final class RangeUsage: TurnHandler {
         /// not begin with short pages again.
         private static let pageKeys = Atomic(1)
 
-        init(_ method: ServedMethod, _ request: Bytes, _ configuration: ClientConfiguration, userName: String?, timeout: Double?) {
+        init(_ method: GRPCMethod, _ request: Bytes, _ configuration: ClientConfiguration, userName: String?, timeout: Double?) {
             self.method = method
             self.request = request
             self.configuration = configuration

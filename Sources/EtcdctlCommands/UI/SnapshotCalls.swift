@@ -53,7 +53,7 @@ final class SnapshotCalls: GRPCService, HTTPService {
     func hasService(_ name: RawSpan) -> Bool { table.hasService(name) }
 
     func unary(_ stream: StreamHandle, method: UInt8, message: RawSpan, _ metadata: borrowing CallMetadata) {
-        do { server.respond(stream, message: try answer(ServedMethod(rawValue: method), Bytes(copying: message))) } catch {
+        do { server.respond(stream, message: try answer(GRPCMethod(rawValue: method), Bytes(copying: message))) } catch {
             let failure = ClientError(any: error)
             server.fail(stream, code: failure.code, message: failure.message)
         }
@@ -70,7 +70,7 @@ final class SnapshotCalls: GRPCService, HTTPService {
 
     private static let needsCluster = "this call needs a running cluster, and the console shows a file"
 
-    private func answer(_ method: ServedMethod?, _ message: Bytes) throws -> Bytes {
+    private func answer(_ method: GRPCMethod?, _ message: Bytes) throws -> Bytes {
         switch method {
         case .range:
             var response = try keys.range(.init(decoding: message))

@@ -62,7 +62,7 @@ final class UsageSource {
             showProgress(done, of: done + pages.remaining)
         }
         var response = tally.finish()
-        (response.revision, response.partial) = (pages.request.revision, pages.isPartial)
+        (response.revision, response.partial) = (pages.range.request.revision, pages.isPartial)
         return response
     }
 
@@ -71,12 +71,12 @@ final class UsageSource {
         var search: KeySearch
         do throws(UsageRefusal) { search = try KeySearch(request) } catch { throw ClientError(error) }
         var pages = try pages(request.prefix, from: request.start, at: request.revision, isSerializable: request.serializable)
-        pages.request.keysOnly = !search.readsValues
+        pages.range.request.keysOnly = !search.readsValues
         var unread = try next(&pages)?[...] ?? []
         while !search.isFull, let pair = unread.popFirst() { search.add(pair.key.rawSpan, pair.value.rawSpan, modRevision: pair.modRevision) }
         var response = search.response
         (response.next, response.remaining) = (unread.first?.key ?? pages.parts.first?.start ?? [], pages.remaining + Int64(unread.count))
-        (response.revision, response.partial) = (pages.request.revision, pages.isPartial)
+        (response.revision, response.partial) = (pages.range.request.revision, pages.isPartial)
         return response
     }
 
@@ -98,8 +98,8 @@ final class UsageSource {
     private struct Pages {
         var parts: ArraySlice<(start: [UInt8], end: [UInt8])>
         let isPartial: Bool
-        /// After the first page it has that page's revision.
-        var request = Etcdserverpb.RangeRequest()
+        /// Of the first of `parts`.
+        var range = RangePages(.init())
         /// Keys that are left in the present part.
         var remaining: Int64 = 0
     }
@@ -108,39 +108,33 @@ final class UsageSource {
         let keys = try readableKeys(under: prefix)
         guard !keys.parts(ofPrefix: prefix).isEmpty else { throw ClientError(.permissionDenied) }
         var pages = Pages(parts: keys.parts(ofPrefix: prefix, from: start)[...], isPartial: !keys.contains(prefix: prefix))
-        (pages.request.revision, pages.request.serializable) = (revision, isSerializable)
+        (pages.range.request.revision, pages.range.request.serializable) = (revision, isSerializable)
         return pages
     }
 
     private func next(_ pages: inout Pages) throws(ClientError) -> [Mvccpb.KeyValue]? {
         guard let part = pages.parts.first else { return nil }
-        (pages.request.key, pages.request.rangeEnd) = part
+        pages.range.move(to: .range(part.start, part.end))
         guard isWanted?() ?? true else { throw ClientError(code: GRPCCode.cancelled, message: "context canceled") }
-        let response = try read(pages.request)
+        let response = try read(&pages.range)
         header = response.header
-        if pages.request.revision == 0 { pages.request.revision = response.header?.revision ?? 0 }
         pages.remaining = max(0, response.count - Int64(response.kvs.count))
-        if response.more, let last = response.kvs.last {
-            pages.parts[pages.parts.startIndex].start = last.key + [0]
-        } else {
-            pages.parts.removeFirst()
-        }
+        if pages.range.hasMore { pages.parts[pages.parts.startIndex].start = pages.range.request.key } else { pages.parts.removeFirst() }
         return response.kvs
     }
 
     /// A page that is too large to be sent is asked for again with fewer keys.
-    private func read(_ request: Etcdserverpb.RangeRequest) throws(ClientError) -> Etcdserverpb.RangeResponse {
-        var request = request
+    private func read(_ range: inout RangePages) throws(ClientError) -> Etcdserverpb.RangeResponse {
+        range.request.limit = Int64(pageKeys)
+        defer { pageKeys = Int(range.request.limit) }
         while true {
-            request.limit = Int64(pageKeys)
             do throws(ClientError) {
-                let response: Etcdserverpb.RangeResponse = try client.call(.range, request)
-                let keyBytes = response.encodedSize / max(1, response.kvs.count) + 1
-                if response.more { pageKeys = max(1, min(Self.pageBytes / keyBytes, 4 * pageKeys, Self.pageKeysMax)) }
+                let response: Etcdserverpb.RangeResponse = try client.call(.range, range.request)
+                range.advance(past: response)
+                range.fitLimit(to: response, bytes: Self.pageBytes, keysMax: Self.pageKeysMax)
                 return response
             } catch {
-                guard error.code == GRPCCode.resourceExhausted, pageKeys > 1 else { throw error }
-                pageKeys = max(1, pageKeys / 8)
+                guard error.code == GRPCCode.resourceExhausted, range.reduceLimit() else { throw error }
             }
         }
     }

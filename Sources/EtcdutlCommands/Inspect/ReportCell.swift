@@ -114,40 +114,33 @@ enum ReportCell {
         return text
     }
 
-    func write(json out: inout ByteBuffer) {
-        switch self {
-        case .none: out.append("null")
-        case .number, .flag: out.append(text)
-        case .size(let bytes): out.append(String(bytes))
-        case .text(let text): out.append(jsonString: text)
-        case .json(let json): out.append(json)
-        case .either(_, let cell): cell.write(json: &out)
-        case .bytes(let bytes):
-            if let text = String(validating: bytes, as: UTF8.self) { return out.append(jsonString: text) }
-            out.append(#"{"base64":""#)
-            Base64.encode(bytes, into: &out)
-            out.append(#""}"#)
-        case .list(let cells):
-            out.append(UInt8(ascii: "["))
-            for index in cells.indices {
-                if index > 0 { out.append(UInt8(ascii: ",")) }
-                cells[index].write(json: &out)
-            }
-            out.append(UInt8(ascii: "]"))
-        case .object(let fields):
-            out.append(UInt8(ascii: "{"))
-            Self.write(fields, json: &out)
-            out.append(UInt8(ascii: "}"))
-        }
+    var jsonText: [UInt8] {
+        var json = JSONWriter(.gatewayText)
+        write(&json)
+        return json.text
     }
 
-    /// Without the braces. Names are ours, and need no escapes.
-    static func write(_ fields: Fields, json out: inout ByteBuffer) {
-        for index in fields.indices {
-            out.append(index > 0 ? ",\"" : "\"")
-            out.append(fields[index].name)
-            out.append("\":")
-            fields[index].cell.write(json: &out)
+    /// Unlike in the gateway, numbers have no quotes.
+    private func write(_ json: inout JSONWriter) {
+        switch self {
+        case .none: json.literal("null")
+        case .number, .flag: json.literal(text)
+        case .size(let bytes): json.literal(String(bytes))
+        case .text(let text): json.value(text)
+        case .json(let text): json.literal(json: text)
+        case .either(_, let cell): cell.write(&json)
+        case .bytes(let bytes): json.value(bytes)
+        case .list(let cells):
+            json.openList()
+            for cell in cells { cell.write(&json) }
+            json.closeList()
+        case .object(let fields):
+            json.open()
+            for (name, cell) in fields {
+                json.name(name)
+                cell.write(&json)
+            }
+            json.close()
         }
     }
 }

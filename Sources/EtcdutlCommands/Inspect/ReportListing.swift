@@ -3,28 +3,21 @@ import EtcdBase
 
 /// Prints a report of any length with bounded memory: as a table, as lines of fields, or as one JSON object with a list.
 ///
-/// Nothing is printed before the first row, so that a failure before it leaves standard output empty. Unlike in `TextTable`, text is aligned to the
-/// left, where keys with one prefix can be compared.
+/// Nothing is printed before the first row, so that a failure before it leaves standard output empty.
 struct ReportListing: ~Copyable {
     private let format: ReportFormat
     private let columns: [String]
     private var out = ByteBuffer()
     private(set) var count = 0
-    /// The cells of the rows of a table that are not printed yet, whose widths have to be known first.
-    private var waiting: [(text: String, width: Int, isNumber: Bool)] = []
-    private var widths: [Int]
-    private var printedWidths: [Int] = []
+    private var table: TextTable
+    private var hasTableRows = false
     private static let waitingRowsMax = 1000
-    /// A longer cell pushes the rest of its row aside, instead of making all rows as long.
-    private static let widthMax = 120
 
     /// In JSON the rows are the list `name`, behind the fields of `head`.
     init(_ format: ReportFormat, _ name: String, head: ReportCell.Fields = [], columns: [String]) {
-        (self.format, self.columns, widths) = (format, columns, columns.map(\.utf8.count))
-        guard format == .json else { return }
-        out.append("{")
-        ReportCell.write(head, json: &out)
-        out.append("\(head.isEmpty ? "" : ",")\"\(name)\":[")
+        (self.format, self.columns, table) = (format, columns, TextTable(columns.map(Self.words), style: .report))
+        // The list and the object stay open.
+        if format == .json { out.append(Array(ReportCell.object(head + [(name, .list([]))]).jsonText.dropLast(2))) }
     }
 
     /// False if standard output takes no more. `simple`: the row in that format; nil for a row of the table.
@@ -42,8 +35,7 @@ struct ReportListing: ~Copyable {
 
     mutating func finish() {
         if format == .json { out.append("]}\n") }
-        if !waiting.isEmpty || (format == .table && count == 0) { appendWaiting() }
-        if !printedWidths.isEmpty { appendRule() }
+        if hasTableRows || format == .table { table.finish(into: &out) }
         _ = flush()
     }
 
@@ -51,7 +43,7 @@ struct ReportListing: ~Copyable {
     static func print(_ fields: ReportCell.Fields, _ format: ReportFormat) {
         var listing = ReportListing(format == .json ? .fields : format, "", columns: ["property", "value"])
         switch format {
-        case .json: ReportCell.object(fields).write(json: &listing.out)
+        case .json: listing.out.append(ReportCell.object(fields).jsonText)
         case .fields: listing.appendLines(fields)
         case .simple, .table: for (name, cell) in fields where !cell.isNone { listing.add([.text(words(name)), .text(cell.text)]) }
         }
@@ -65,51 +57,24 @@ struct ReportListing: ~Copyable {
         switch format {
         case .json:
             if count > 1 { out.append(",\n") }
-            ReportCell.object(cells.indices.map { (columns[$0], cells[$0]) }).write(json: &out)
+            out.append(ReportCell.object(cells.indices.map { (columns[$0], cells[$0]) }).jsonText)
         case .fields:
             appendLines(cells.indices.map { (columns[$0], cells[$0]) })
             out.append("\n")
         case .simple, .table:
-            for column in columns.indices {
-                let text = cells[column].text
-                let width = text.unicodeScalars.count
-                waiting.append((text, width, cells[column].isNumber))
-                if width <= Self.widthMax { widths[column] = max(widths[column], width) }
-            }
-            if waiting.count >= Self.waitingRowsMax * columns.count { appendWaiting() }
+            hasTableRows = true
+            table.append(columns.indices.map { cells[$0].text }) { cells[$0].isNumber }
+            if table.waitingRows >= Self.waitingRowsMax { table.flush(into: &out) }
         }
     }
 
     private mutating func appendLines(_ fields: ReportCell.Fields) {
         for (name, cell) in fields {
             out.append("\"\(name)\" : ")
-            cell.write(json: &out)
+            out.append(cell.jsonText)
             out.append("\n")
         }
     }
-
-    /// The titles are repeated when a column has become wider.
-    private mutating func appendWaiting() {
-        if widths != printedWidths {
-            printedWidths = widths
-            appendRule()
-            for column in columns.indices { appendCell((Self.words(columns[column]).uppercased(), columns[column].utf8.count, false), column) }
-            appendRule()
-        }
-        for index in waiting.indices { appendCell(waiting[index], index % columns.count) }
-        waiting.removeAll(keepingCapacity: true)
-    }
-
-    private mutating func appendCell(_ cell: (text: String, width: Int, isNumber: Bool), _ column: Int) {
-        let gap = max(0, widths[column] - cell.width)
-        out.append(UInt8(ascii: "|"))
-        for _ in 0...(cell.isNumber ? gap : 0) { out.append(UInt8(ascii: " ")) }
-        out.append(cell.text)
-        for _ in 0...(cell.isNumber ? 0 : gap) { out.append(UInt8(ascii: " ")) }
-        if column == columns.count - 1 { out.append("|\n") }
-    }
-
-    private mutating func appendRule() { out.append("+" + widths.map { String(repeating: "-", count: $0 + 2) + "+" }.joined() + "\n") }
 
     private mutating func flush() -> Bool {
         defer { out.removeAll() }

@@ -35,22 +35,6 @@ package enum GoEscapes {
         return result
     }
 
-    /// A Go string constant.
-    package static func quoted(_ text: [UInt8], onlyASCII: Bool = false) -> [UInt8] {
-        let quoted = Array(GoText.quote(text).utf8)
-        guard onlyASCII else { return quoted }
-        return replacing(in: quoted) { rune, _ in
-            rune.isASCII ? nil : (rune.value > 0xFFFF ? "\\U" : "\\u") + GoText.hex(UInt64(rune.value), width: rune.value > 0xFFFF ? 8 : 4)
-        }
-    }
-
-    /// A Go character constant.
-    static func quoted(_ rune: Unicode.Scalar, onlyASCII: Bool) -> [UInt8] {
-        if rune == "'" || rune == "\"" { return Array((rune == "'" ? #"'\''"# : #"'"'"#).utf8) }
-        let quote = [UInt8(ascii: "'")]
-        return quote + quoted(Array(rune.utf8), onlyASCII: onlyASCII).dropFirst().dropLast() + quote
-    }
-
     /// Whether the text can stand between back quotes on one line.
     static func fitsRawString(_ text: [UInt8]) -> Bool {
         String(validating: text, as: UTF8.self)?.unicodeScalars.allSatisfy {

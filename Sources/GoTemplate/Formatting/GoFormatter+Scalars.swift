@@ -17,7 +17,7 @@ extension GoFormatter {
         case "o", "O": digits(number, radix: 8, prefix: verb == "O" ? "0o" : "")
         case "x", "X": digits(number, radix: 16, prefix: flags.sharp ? "0\(verb)" : "", isUppercase: verb == "X")
         case "c": pad(String(rune ?? GoRunes.replacement))
-        case "q": pad(GoEscapes.quoted(rune ?? GoRunes.replacement, onlyASCII: flags.plus))
+        case "q": pad(Array(GoText.quote(character: rune ?? GoRunes.replacement, onlyASCII: flags.plus).utf8))
         case "U":
             let code = GoText.hex(UInt64(truncatingIfNeeded: number), width: max(4, flags.precision ?? 0)).uppercased()
             pad("U+" + code + (rune.flatMap { flags.sharp && GoText.isPrintable($0) ? " '\($0)'" : nil } ?? ""), allowsZeros: false)
@@ -85,7 +85,7 @@ extension GoFormatter {
         case "v" where !flags.isGoSyntax, "s": pad(text)
         case "v", "q":
             let quote = [UInt8(ascii: "`")]
-            pad(flags.sharp && GoEscapes.fitsRawString(text) ? quote + text + quote : GoEscapes.quoted(text, onlyASCII: flags.plus))
+            pad(flags.sharp && GoEscapes.fitsRawString(text) ? quote + text + quote : Array(GoText.quote(text, onlyASCII: flags.plus).utf8))
         case "x", "X": pad(hexadecimal(bytes.prefix(flags.precision ?? bytes.count), verb))
         default: return false
         }

@@ -4,7 +4,6 @@ import EtcdPlatform
 import EtcdWire
 import MVCC
 import Replica
-import Service
 
 /// What the audit log says about a call: when, from where, by which user, which call, about which keys, users, roles, leases or members,
 /// and how it ended. Never a value or a password.

@@ -12,7 +12,7 @@ extension ClientLoop: GRPCService {
     func hasService(_ name: RawSpan) -> Bool { services.hasService(name) }
 
     func unary(_ stream: StreamHandle, method: UInt8, message: RawSpan, _ metadata: borrowing CallMetadata) {
-        let handler = ServedMethod(rawValue: method)!.handler
+        let handler = GRPCMethod(rawValue: method)!.handler
         guard case .replica(let method) = handler else { return serve(stream, handler, message, metadata) }
         if metadata.hasLeader, !shared.expectsLeader {
             if method.isTrackable { replicaMetrics.countRefusedWrite() }
@@ -35,7 +35,7 @@ extension ClientLoop: GRPCService {
     }
 
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
-        let method = ServedMethod(rawValue: method)!
+        let method = GRPCMethod(rawValue: method)!
         if shared.isMereLearner, method != .snapshot {
             return server.finish(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text)
         }
@@ -48,12 +48,13 @@ extension ClientLoop: GRPCService {
             calls.leaderBound.insert(stream)
         }
         if !metadata.tokenBytes.isEmpty { calls.tokens[stream] = Bytes(copying: metadata.tokenBytes) }
-        switch method {
-        case .observe: calls.streams[stream] = .observe
-        case .leaseKeepAlive: calls.streams[stream] = .keepAlive(unanswered: 0, isEnding: false)
-        case .watch: calls.streams[stream] = .watch(unreported: 0)
-        case .rangeStream: calls.streams[stream] = .range(isAsked: false)
-        default: calls.streams[stream] = .snapshot(nil)
+        switch method.kind {
+        case .bidirectional(.keepAlive): calls.streams[stream] = .keepAlive(unanswered: 0, isEnding: false)
+        case .bidirectional(.watch): calls.streams[stream] = .watch(unreported: 0)
+        case .serverStream(.leaders): calls.streams[stream] = .observe
+        case .serverStream(.range): calls.streams[stream] = .range(isAsked: false)
+        case .serverStream(.snapshot): calls.streams[stream] = .snapshot(nil)
+        case .serverStream(.health), .unary: preconditionFailure("\(method.path) has no stream here")
         }
     }
 

@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
-import Service
+import EtcdWire
 import Synchronization
 
 /// gRPC calls of all client loops (metrics.tsv, `grpc_server_…`). Each loop counts its own; they are added up when they are asked for.
@@ -17,10 +17,10 @@ final class CallMetrics: Sendable {
 
     init(_ registry: MetricsRegistry, isTiming: Bool) {
         self.isTiming = isTiming
-        let methods = ServedMethod.allCases.sorted { ($0.service, $0.name) < ($1.service, $1.name) }.map { call in
+        let methods = GRPCMethod.allCases.sorted { ($0.service.rawValue, $0.name) < ($1.service.rawValue, $1.name) }.map { call in
             Method(
                 method: call.rawValue, isUnary: call.kind == .unary,
-                labels: MetricsRegistry.text([("grpc_method", call.name), ("grpc_service", call.service), ("grpc_type", call.kind.rawValue)]))
+                labels: MetricsRegistry.text([("grpc_method", call.name), ("grpc_service", call.service.rawValue), ("grpc_type", call.kind.label)]))
         }
         func collect(
             _ name: String, _ help: String, _ kind: MetricsRegistry.Kind = .counter,
@@ -81,8 +81,8 @@ final class CallMetrics: Sendable {
 
     /// Streams that ended because a message could not be read, or because the client did not take what it had asked for.
     private func registerFailures(_ registry: MetricsRegistry) {
-        let streams = ServedMethod.allCases.filter { $0.kind == .both }.map { call in
-            (Method(method: call.rawValue, isUnary: false, labels: ""), call.name == "Watch" ? "watch" : "lease-keepalive")
+        let streams = GRPCMethod.allCases.filter { $0.kind.isBidirectional }.map { call in
+            (Method(method: call.rawValue, isUnary: false, labels: ""), call == .watch ? "watch" : "lease-keepalive")
         }
         registry.collected(
             "etcd_network_server_stream_failures_total",
@@ -95,6 +95,17 @@ final class CallMetrics: Sendable {
                     lines.add(MetricsRegistry.text([("API", name), ("Type", type)]), Double(count))
                 }
             }
+        }
+    }
+}
+
+extension GRPCMethod.Kind {
+    /// In the words of gRPC's metrics.
+    fileprivate var label: String {
+        switch self {
+        case .unary: "unary"
+        case .serverStream: "server_stream"
+        case .bidirectional: "bidi_stream"
         }
     }
 }

@@ -1,8 +1,8 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
+import EtcdWire
 import Replica
-import Service
 
 /// Writes down what took long, in the words for which operators search etcd's log, and not more often than a log can bear. One for each
 /// thread that writes.

@@ -3,7 +3,6 @@ import EtcdBase
 import EtcdHTTP
 import EtcdWire
 import MemberFlags
-import Service
 
 /// Traced calls as OpenTelemetry's protocol has them (opentelemetry-proto, `ExportTraceServiceRequest`), with the attributes that etcd sends.
 /// Only the encoding of the few fields that are needed: nothing of it is ever read here.
@@ -16,7 +15,7 @@ struct TraceEncoding {
         TraceEncoding.attribute(0x0A, "service.name", settings.serviceName, to: &resource)
         if !settings.instanceID.isEmpty { TraceEncoding.attribute(0x0A, "service.instance.id", settings.instanceID, to: &resource) }
         self.resource = Bytes(resource.freeze())
-        names = Dictionary(uniqueKeysWithValues: ServedMethod.allCases.map { ($0.rawValue, ($0.service, $0.name)) })
+        names = Dictionary(uniqueKeysWithValues: GRPCMethod.allCases.map { ($0.rawValue, ($0.service.rawValue, $0.name)) })
     }
 
     func request(_ spans: [CallSpan]) -> Bytes {

@@ -44,7 +44,7 @@ final class MetadResponder {
 
     /// The decoded path. Nil: it has `//`, `.` or `..`, and the client was sent to the clean one.
     func path(of request: HTTPRequest, _ stream: StreamHandle) -> MetadataPath? {
-        let written = WebAddress.decoded(Substring(request.target.utf8.prefix { $0 != UInt8(ascii: "?") }))
+        let written = PercentEncoding.decoded(request.target.utf8.prefix { $0 != UInt8(ascii: "?") })
         let path = MetadataPath(written)
         let clean = path.bytes + (path.names.isEmpty || written.last == MetadataPath.slash ? [MetadataPath.slash] : [])
         guard clean != written else { return path }

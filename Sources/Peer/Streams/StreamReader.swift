@@ -72,7 +72,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         guard !isStopped else { return }
         let limits = transport.limits
         timer = transport.loop.schedule(transport.loop.now + delay, self)
-        delay = min(delay + delay, limits.redialDelayMax)
+        delay = delay.backedOff(upTo: limits.redialDelayMax)
     }
 
     /// At once, but not again and again: a peer may close each stream as soon as it is open.

@@ -12,7 +12,7 @@ import EtcdWire
 final class RenewalStream: GRPCClientCallHandler, TimerHandler {
     private let relay: GRPCRelay
     private let caller: CallerIdentity
-    private let method: RelayedMethod
+    private let method: GRPCMethod
     private var renewals = SharedRenewals()
     private var call: GRPCClientCall?
     /// The stream will be opened again after a moment.
@@ -28,7 +28,7 @@ final class RenewalStream: GRPCClientCallHandler, TimerHandler {
     /// Of one client without an answer.
     private static let openRequestsMax = 65_536
 
-    init(_ relay: GRPCRelay, _ method: RelayedMethod, _ caller: CallerIdentity) {
+    init(_ relay: GRPCRelay, _ method: GRPCMethod, _ caller: CallerIdentity) {
         self.relay = relay
         self.method = method
         self.caller = caller

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdHTTP
+import EtcdWire
 
 /// In whose name calls go to a member: what a client says about itself in the head of a call.
 ///
@@ -44,10 +45,10 @@ final class CallerIdentity {
     }
 
     /// The head of this caller's calls of a method.
-    func head(_ method: RelayedMethod) -> GRPCRequestHead {
-        for entry in heads where entry.method == method.number { return entry.head }
+    func head(_ method: GRPCMethod) -> GRPCRequestHead {
+        for entry in heads where entry.method == method.rawValue { return entry.head }
         let head = GRPCRequestHead(method.path, metadata)
-        heads.append((method.number, head))
+        heads.append((method.rawValue, head))
         return head
     }
 }

@@ -17,7 +17,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         case shared(Int)
     }
 
-    let method: RelayedMethod
+    let method: GRPCMethod
     let reader: Reader
     let request: Bytes
     private let relay: GRPCRelay
@@ -54,7 +54,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
     /// How long a call is tried again after its first failure.
     static let patience = Interval.seconds(5)
 
-    init(_ relay: GRPCRelay, _ method: RelayedMethod, _ request: Bytes, of caller: CallerIdentity, deadline: Instant, for reader: Reader) {
+    init(_ relay: GRPCRelay, _ method: GRPCMethod, _ request: Bytes, of caller: CallerIdentity, deadline: Instant, for reader: Reader) {
         self.relay = relay
         self.method = method
         self.request = request
@@ -82,7 +82,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         if let asking = inquiry?.call, relay.channel.isLeftOut(asking.connection) { return asking.end(status) }
         guard inquiry == nil, !isPartlyAnswered, let call, let connection = call.connection, relay.channel.isLeftOut(connection) else { return }
         let request = request
-        if ReadOnlyCalls.permits(method.path, request.span) { return call.end(status) }
+        if method.isRead(request.span) { return call.end(status) }
         if let tracked { inquire(about: tracked, on: connection, otherwise: nil) }
     }
 
@@ -224,7 +224,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         if relay.channel.isRefusedByLearner(status, connection) { return true }
         guard status.code == GRPCCode.unavailable else { return false }
         let request = request
-        return !status.mayHaveRun || ReadOnlyCalls.permits(method.path, request.span)
+        return !status.mayHaveRun || method.isRead(request.span)
     }
 
     func timerFired(_ tag: UInt64, now: Instant) { start() }

@@ -2,13 +2,14 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
+import EtcdWire
 
 /// A streaming call that has a call of its own at a member.
 ///
 /// A member that fails before its first message is replaced by another: all these calls only read. A client that does not read holds
 /// its member back. Loop's thread.
 final class ForwardedStream: GRPCClientCallHandler, TimerHandler {
-    let method: RelayedMethod
+    let method: GRPCMethod
     let stream: StreamHandle
     private let relay: GRPCRelay
     private let client: RelayClient
@@ -22,7 +23,7 @@ final class ForwardedStream: GRPCClientCallHandler, TimerHandler {
     private var hasAnswered = false
     private var retriesUntil: Instant?
 
-    init(_ relay: GRPCRelay, _ method: RelayedMethod, _ stream: StreamHandle, of client: RelayClient, deadline: Instant) {
+    init(_ relay: GRPCRelay, _ method: GRPCMethod, _ stream: StreamHandle, of client: RelayClient, deadline: Instant) {
         self.relay = relay
         self.method = method
         self.stream = stream
@@ -42,8 +43,8 @@ final class ForwardedStream: GRPCClientCallHandler, TimerHandler {
     private static let waitingBytesMax = 1 << 20
 
     func send(_ message: Bytes) {
-        // All methods but this one take one request. Members ignore what follows it.
-        guard case .keepAlive = method.handling else {
+        // The others take one request. Members ignore what follows it.
+        guard method.kind.isBidirectional else {
             guard requests.isEmpty, !hasAnswered else { return }
             return pass(message)
         }

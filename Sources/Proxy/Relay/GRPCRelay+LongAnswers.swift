@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdHTTP
+import EtcdWire
 
 /// A long answer to a unary call passes in parts, so that the proxy does not hold a gigabyte for one range. The client's pace is the member's.
 extension GRPCRelay {
@@ -15,7 +16,7 @@ extension GRPCRelay {
         if case .shared = call.reader, Self.isSerializable(call.request) { return .whole }
         guard server.isTranslated(stream) else { return .parts }
         // Only of ranges can text be made before all has come.
-        guard case .range = call.method.handling, length > Self.takenBytesMax else { return .whole }
+        guard case .range = call.method, length > Self.takenBytesMax else { return .whole }
         return .partsOfWholeFields
     }
 

@@ -9,7 +9,7 @@ import EtcdWire
 /// Members differ in how far behind they are, and successive calls go to different ones. So that a client never goes back in time by that, an answer
 /// that is older than what the client's host has seen is replaced by that of another member.
 extension GRPCRelay {
-    func read(_ stream: StreamHandle, _ method: RelayedMethod, _ request: Bytes, _ client: RelayClient, deadline: Instant) {
+    func read(_ stream: StreamHandle, _ method: GRPCMethod, _ request: Bytes, _ client: RelayClient, deadline: Instant) {
         let now = channel.loop.now
         let key = ReadKey(caller: client.caller.number, request: request)
         if Self.isSerializable(request) {

@@ -39,7 +39,6 @@ final class GRPCRelay: GRPCService, TimerHandler {
     }
     private var watches: WatchRelay!
     private let table = ServiceTable()
-    private let methods = RelayedMethod.all()
     var clients = ClientTable()
     var open = StreamTable<OpenCall>()
 
@@ -118,26 +117,26 @@ final class GRPCRelay: GRPCService, TimerHandler {
     func hasService(_ name: RawSpan) -> Bool { table.hasService(name) }
 
     func unary(_ stream: StreamHandle, method: UInt8, message: RawSpan, _ metadata: borrowing CallMetadata) {
-        guard let method = methods[Int(method)] else { return }
-        if case .memberList = method.handling, !settings.advertisedAddress.isEmpty { return listProxies(stream) }
+        guard let method = GRPCMethod(rawValue: method) else { return }
+        if case .memberList = method, !settings.advertisedAddress.isEmpty { return listProxies(stream) }
         guard let request = admitted(message, to: stream, method) else { return }
         let client = client(of: stream, metadata)
         let deadline = metadata.deadline ?? .distantFuture
-        if settings.sharesWork, case .range = method.handling { return read(stream, method, request, client, deadline: deadline) }
-        if case .contest = method.handling { server.setAside(stream) }
+        if settings.sharesWork, case .range = method { return read(stream, method, request, client, deadline: deadline) }
+        if method.waitsForOtherClients { server.setAside(stream) }
         let call = ForwardedCall(self, method, request, of: client.caller, deadline: deadline, for: .client(stream, host: client.host))
         open[stream] = .forwarded(call)
         call.start()
     }
 
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
-        guard let method = methods[Int(method)] else { return }
+        guard let method = GRPCMethod(rawValue: method) else { return }
         let client = client(of: stream, metadata)
-        if case .watch = method.handling {
+        if case .watch = method {
             open[stream] = .watch
             return watches.opened(stream, client.caller.metadata)
         }
-        if settings.sharesWork, case .keepAlive = method.handling {
+        if settings.sharesWork, case .leaseKeepAlive = method {
             let renewals = renewalStreams[client.caller.number] ?? RenewalStream(self, method, client.caller)
             renewalStreams[client.caller.number] = renewals
             open[stream] = .renewals(renewals)
@@ -203,8 +202,8 @@ final class GRPCRelay: GRPCService, TimerHandler {
     static let unreadableText = "grpc: error unmarshalling request"
 
     /// The message as members get it. Nil: the call has been refused.
-    private func admitted(_ message: RawSpan, to stream: StreamHandle, _ method: RelayedMethod) -> Bytes? {
-        if settings.isReadOnly, !ReadOnlyCalls.permits(method.path, message) {
+    private func admitted(_ message: RawSpan, to stream: StreamHandle, _ method: GRPCMethod) -> Bytes? {
+        if settings.isReadOnly, !method.isRead(message) {
             let name = method.path.dropFirst()
             server.fail(stream, code: GRPCCode.permissionDenied, message: "\(Self.readOnlyText), and \(name) is none here")
             return nil
@@ -214,8 +213,8 @@ final class GRPCRelay: GRPCService, TimerHandler {
             return nil
         }
         // A proxy in front of this one gets the ordinary status, and so tracks no calls: this one does.
-        if method.number == ServedMethod.status.rawValue, TrackedCall.isStatusRequest(message) { return Bytes() }
-        guard let namespace, let kind = method.request else { return Bytes(copying: message) }
+        if case .status = method, TrackedCall.isStatusRequest(message) { return Bytes() }
+        guard let namespace, let kind = method.keys.request else { return Bytes(copying: message) }
         do throws(WireError) { return try namespace.translated(message, as: kind, .request) } catch {
             server.fail(stream, code: GRPCCode.internal, message: "\(Self.unreadableText): \(error)")
             return nil
@@ -251,14 +250,14 @@ final class GRPCRelay: GRPCService, TimerHandler {
         case .client(let stream, let host):
             open[stream] = nil
             note(revision, seenBy: host)
-            if case .permissions = call.method.handling { cache.removeAll() }
+            if call.method.changesPermissions { cache.removeAll() }
             if !trailers.isEmpty { server.setTrailers(stream, trailers) }
             server.respond(stream, message: answer)
         }
     }
 
     func failed(_ call: ForwardedCall, _ status: GRPCStatus) {
-        if case .permissions = call.method.handling, status.mayHaveRun { cache.removeAll() }
+        if call.method.changesPermissions, status.mayHaveRun { cache.removeAll() }
         switch call.reader {
         case .shared(let read): readFailed(read, status)
         case .client(let stream, _): finish(stream, status)
@@ -274,19 +273,19 @@ final class GRPCRelay: GRPCService, TimerHandler {
     }
 
     /// Passes on one message of a streaming call. Returns the bytes that wait for the client; nil: the call is over.
-    func pass(_ message: Bytes, of method: RelayedMethod, to stream: StreamHandle, host: Int) -> Int? {
+    func pass(_ message: Bytes, of method: GRPCMethod, to stream: StreamHandle, host: Int) -> Int? {
         guard let answer = translated(message, method) else {
             streamClosed(stream)
             server.fail(stream, code: GRPCCode.internal, message: "the member's answer cannot be read")
             return nil
         }
-        note(ResponseRevision.read(message.span, isInParts: method.response == .rangeStreamResponse), seenBy: host)
+        note(ResponseRevision.read(message.span, isInParts: method.keys.response == .rangeStreamResponse), seenBy: host)
         return server.send(stream, message: answer)
     }
 
     /// The message as clients get it; nil when it cannot be read.
-    private func translated(_ message: Bytes, _ method: RelayedMethod) -> Bytes? {
-        guard let namespace, let kind = method.response else { return message }
+    private func translated(_ message: Bytes, _ method: GRPCMethod) -> Bytes? {
+        guard let namespace, let kind = method.keys.response else { return message }
         return try? namespace.translated(message.span, as: kind, .response)
     }
 

@@ -125,7 +125,7 @@ final class WatchRelay: TurnHandler, TimerHandler {
         case .send(let link, let message): streams[link]?.send(message)
         case .ask(let link, let metadata, let question, let request):
             let deadline = channel.loop.now + watches.limits.questionTimeout
-            let call = GRPCClientCall(GRPCMethod.repeatableTxn.path, metadata: metadata, deadline: deadline, LinkQuestion(self, link, question))
+            let call = GRPCClientCall(GRPCMethod.txn.path, metadata: metadata, deadline: deadline, LinkQuestion(self, link, question))
             questions[link] = call
             call.send(request)
             call.closeSend()

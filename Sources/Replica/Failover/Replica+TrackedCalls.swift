@@ -17,18 +17,6 @@ extension CallOutcomes {
     }
 }
 
-extension RequestMethod {
-    /// Whether the call becomes one entry of the log, and its response is made from that entry alone.
-    package var isTrackable: Bool {
-        switch self {
-        case .put, .deleteRange, .txn, .compact, .leaseGrant, .leaseRevoke, .alarm, .authEnable, .authDisable, .userAdd, .userDelete,
-            .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleDelete, .roleGrantPermission, .roleRevokePermission:
-            true
-        default: false
-        }
-    }
-}
-
 extension Request {
     /// Takes the prefix of a `TrackedCall` out of `range`, if there is one.
     @inline(__always)

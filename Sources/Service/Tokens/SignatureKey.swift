@@ -1,4 +1,5 @@
 import CEtcdOpenSSL
+import EtcdPlatform
 
 /// A key that signs or verifies, for one method. It never changes, so that threads may share it: OpenSSL's keys allow that.
 @safe
@@ -23,11 +24,11 @@ final class SignatureKey: @unchecked Sendable {
 
     /// PKCS#8, PKCS#1 (RSA) or SEC 1 (EC).
     convenience init(_ method: JSONWebTokenMethod, privateKey file: [UInt8]) throws(JSONWebTokenError) {
-        guard let block = PEMBlock(file) else { throw .badKey(.privateKey, reason: "the file has no PEM block with a key") }
+        guard let block = Self.firstKey(in: file) else { throw .badKey(.privateKey, reason: "the file has no PEM block with a key") }
         guard block.label != "ENCRYPTED PRIVATE KEY" else {
             throw .badKey(.privateKey, reason: "it is encrypted; decrypt it with `openssl pkey`")
         }
-        let key = unsafe block.content.withUnsafeBufferPointer { content in
+        let key = unsafe block.contents.withUnsafeBufferPointer { content in
             var position = content.baseAddress
             return unsafe d2i_AutoPrivateKey(nil, &position, content.count)
         }
@@ -38,8 +39,8 @@ final class SignatureKey: @unchecked Sendable {
 
     /// A public key of its own, or the one of a certificate.
     convenience init(_ method: JSONWebTokenMethod, publicKey file: [UInt8]) throws(JSONWebTokenError) {
-        guard let block = PEMBlock(file) else { throw .badKey(.publicKey, reason: "the file has no PEM block with a key") }
-        let key = unsafe block.content.withUnsafeBufferPointer { content in
+        guard let block = Self.firstKey(in: file) else { throw .badKey(.publicKey, reason: "the file has no PEM block with a key") }
+        let key = unsafe block.contents.withUnsafeBufferPointer { content in
             var position = content.baseAddress
             switch block.label {
             case "RSA PUBLIC KEY": return unsafe d2i_PublicKey(EVP_PKEY_RSA, nil, &position, content.count)
@@ -53,6 +54,11 @@ final class SignatureKey: @unchecked Sendable {
         guard let key = unsafe key else { throw .badKey(.publicKey, reason: "the block \"\(block.label)\" has no public key") }
         unsafe self.init(method, owning: key)
         try check(.publicKey)
+    }
+
+    /// Passes over blocks that are neither a key nor a certificate, such as the parameters that OpenSSL writes before an EC key.
+    private static func firstKey(in file: [UInt8]) -> PEMSection? {
+        PEMSection.all(in: file).first { $0.label.hasSuffix("KEY") || $0.label == "CERTIFICATE" }
     }
 
     private func check(_ kind: JSONWebTokenError.PublicOrPrivate) throws(JSONWebTokenError) {

@@ -1,5 +1,5 @@
 /// The messages of etcd's services that hold keys, and where: what a namespace has to change in them.
-enum KeyedMessage {
+package enum KeyedMessage: Sendable {
     case rangeRequest, putRequest, deleteRequest, txnRequest, compare, operation
     case rangeResponse, rangeStreamResponse, putResponse, deleteResponse, txnResponse, result, pair
     case watchRequest, watchCreation, watchResponse, event
@@ -9,7 +9,7 @@ enum KeyedMessage {
     case leaderInFirst, leaderInSecond, leaderKey, leaderResponse
 
     /// What a field means to a namespace.
-    enum Field {
+    package enum Field {
         /// It is copied.
         case other
         case key
@@ -20,7 +20,7 @@ enum KeyedMessage {
         case message(KeyedMessage)
     }
 
-    func field(_ number: UInt32) -> Field {
+    package func field(_ number: UInt32) -> Field {
         switch (self, number) {
         case (.rangeRequest, 1), (.putRequest, 1), (.deleteRequest, 1), (.watchCreation, 1), (.compare, 3): .key
         case (.rangeRequest, 2), (.deleteRequest, 2), (.watchCreation, 2), (.compare, 64): .end
@@ -47,7 +47,7 @@ enum KeyedMessage {
 
     /// A key that stands for a missing one. Members refuse an empty key, and a namespace must not turn it into one that exists; but a
     /// watch without a key begins with the first, and a lock may have the empty name.
-    var missingKey: [UInt8]? {
+    package var missingKey: [UInt8]? {
         switch self {
         case .watchCreation: [0]
         case .namedRequest: []

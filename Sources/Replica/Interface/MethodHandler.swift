@@ -1,16 +1,14 @@
-import EtcdCoordination
-import Replica
-import Service
+import EtcdWire
 
 /// Who answers a gRPC method in a member.
-enum MethodHandler: Equatable {
+package enum MethodHandler: Equatable {
     case replica(RequestMethod)
     case coordination(CoordinationMethod)
-    case health(ServedMethod)
+    case health(GRPCMethod)
 }
 
-extension ServedMethod {
-    var handler: MethodHandler {
+extension GRPCMethod {
+    package var handler: MethodHandler {
         switch self {
         case .range: .replica(.range)
         case .put: .replica(.put)
@@ -71,9 +69,11 @@ extension ServedMethod {
 
 extension RequestMethod {
     /// Nil: no gRPC call stands behind it.
-    var served: ServedMethod? { Self.servedMethods[self] }
+    package var served: GRPCMethod? { Self.grpcMethods[Int(rawValue)] }
 
-    private static let servedMethods: [RequestMethod: ServedMethod] = ServedMethod.allCases.reduce(into: [:]) { all, served in
-        if case .replica(let method) = served.handler { all[method] = served }
-    }
+    package var isTrackable: Bool { Self.trackable[Int(rawValue)] }
+
+    private static let grpcMethods = allCases.map { method in GRPCMethod.allCases.first { $0.handler == .replica(method) } }
+    /// Asked for each write that a proxy sends.
+    private static let trackable = grpcMethods.map { $0?.isTrackable ?? false }
 }

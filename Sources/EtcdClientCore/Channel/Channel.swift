@@ -19,7 +19,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     /// The fields for the token with that number.
     private var madeMetadata: (tokenNumber: Int, fields: GRPCMetadata)?
     /// The head of the last unary call, which the next one mostly has too.
-    private var lastHead: (head: GRPCRequestHead, tokenNumber: Int, needsLeader: Bool)?
+    private var lastHead: (head: GRPCRequestHead, method: GRPCMethod, tokenNumber: Int, needsLeader: Bool)?
     /// Is called for each failed attempt of a unary call, with its number and status.
     package var onAttemptFailed: ((Int, GRPCStatus) -> Void)?
     /// Is called when a connection changes, with words for people.
@@ -183,13 +183,13 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     }
 
     func head(_ method: GRPCMethod, needsLeader: Bool) -> GRPCRequestHead {
-        if let last = lastHead, last.tokenNumber == login.tokenNumber, last.needsLeader == needsLeader, last.head.path == method.path {
+        if let last = lastHead, last.tokenNumber == login.tokenNumber, last.needsLeader == needsLeader, last.method == method {
             return last.head
         }
         var fields = method.carriesToken ? ownMetadata : makeMetadata(nil)
         if needsLeader { fields.append("hasleader", "true") }
         let head = GRPCRequestHead(method.path, fields)
-        lastHead = (head, login.tokenNumber, needsLeader)
+        lastHead = (head, method, login.tokenNumber, needsLeader)
         return head
     }
 
@@ -228,9 +228,9 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
 
     func forget(_ link: EndpointLink) { retired.removeAll { $0 === link } }
 
-    /// Whether a member gets calls only when there is no other, because it has no leader or does not answer.
-    package func leaveOut(_ endpoint: Endpoint, _ isLeftOut: Bool) {
-        for link in links where link.endpoint == endpoint { link.isLeftOut = isLeftOut }
+    /// Whether a member gets calls only when there is no other, because it has no leader or does not answer. `isBarred`: not even then.
+    package func leaveOut(_ endpoint: Endpoint, _ isLeftOut: Bool, isBarred: Bool = false) {
+        for link in links where link.endpoint == endpoint { (link.isLeftOut, link.isBarred) = (isLeftOut, isBarred) }
         onLeftOut?()
     }
 
@@ -249,7 +249,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     private func rotate(except others: [GRPCClientConnection]) -> EndpointLink? {
         let now = Clock.now
         return next(except: others) { !$0.isLeftOut && $0.learnerUntil <= now } ?? next(except: others) { !$0.isLeftOut }
-            ?? next(except: others) { _ in true }
+            ?? next(except: others) { !$0.isBarred }
     }
 
     private func next(except others: [GRPCClientConnection], where isWanted: (EndpointLink) -> Bool) -> EndpointLink? {

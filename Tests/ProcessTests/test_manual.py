@@ -12,6 +12,8 @@ SETTINGS = "cluster.md#settings-of-a-member"
 CLUSTER = [SETTINGS, "cluster.md#start-a-new-cluster"]
 ALL_HAVE_THE_KEY = "m1,m2,m3$ ETCDCTL_ENDPOINTS=127.0.0.1:2379 etcdctl get hello\nhello\nworld"
 CHANGE = "ops$ etcdctl put hello later"
+# Disks are compared by their last syncs. In an idle cluster, one slow sync would keep the preferred member from leading.
+KEEP_WRITING = "ops$ while true; do etcdctl put tick now; sleep 1; done >/dev/null 2>&1 &"
 
 
 def crash(machines):
@@ -55,7 +57,7 @@ SCENARIOS = {
         "inspect.md#leases-users-and-members", "inspect.md#compare-two-copies", "inspect.md#read-the-log", "inspect.md#find-the-newest-member",
     ],
     "failover": [
-        *CLUSTER, "failover.md#how-many-members-may-fail", "failover.md#ask-before-stopping-a-member", "failover.md#choose-the-leader",
+        *CLUSTER, "failover.md#how-many-members-may-fail", "failover.md#ask-before-stopping-a-member", KEEP_WRITING, "failover.md#choose-the-leader",
         "failover.md#a-learner-that-serves-and-a-spare", voters(3), "failover.md#choose-the-election-timeout",
     ],
     "the majority is lost": [

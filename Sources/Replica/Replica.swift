@@ -11,8 +11,8 @@ import Storage
 /// `step` takes one input. `flush` closes a turn, so that all requests of the turn share its costs. Both add to `Effects`, which the
 /// driver carries out: clocks, files, sockets and threads are its business. The replica's thread owns this value; there are no locks.
 ///
-/// Each part below decides something of its own and keeps its data to itself as far as it can. The extensions of `Replica` connect
-/// them; each lies in the folder of the part that it is about.
+/// Each part below decides something of its own and keeps its data to itself. The extensions of `Replica` connect them; each lies in the folder of the
+/// part that it is about. `Replica+Parts.swift` gives every part its turn and asks it for its deadline.
 package struct Replica: ~Copyable {
     var configuration: ReplicaConfiguration
 
@@ -23,13 +23,11 @@ package struct Replica: ~Copyable {
     /// Requests on their way into the log, and the clients that wait for them.
     var proposals: ProposalQueue
     /// What the prefixes with a quota hold, and the writes that wait to be judged.
-    var quotas: QuotaLedger
+    var quotas: PrefixQuotas
     /// What shows that proposals are lost.
     var fences: FenceTracking
-    /// What became of the proxies' calls, the buffer in which a response is made for that, and the proxies that wait to be told.
-    var outcomes: CallOutcomes
-    var outcomeResponse = ByteBuffer()
-    var inquiries: [Inquiry] = []
+    /// What became of the proxies' calls, and the proxies that wait to be told.
+    var trackedCalls: TrackedCalls
     /// What was known to be committed when the member started. It may have to be applied again.
     let committedAtStart: LogIndex
     /// Linearizable reads that wait until enough is applied.
@@ -43,9 +41,9 @@ package struct Replica: ~Copyable {
     /// What the present turn's requests may still read at once.
     var turn: TurnBudget
     /// Calls about leases that wait for the leader, or for this leader to catch up.
-    var leaseCalls = ForwardedLeaseCalls()
+    var leaseCalls: ForwardedLeaseCalls
     /// Whether this leader may answer renewals, and the deadlines that it takes over.
-    var leaseLeadership = LeaseLeadership()
+    var leaseLeadership: LeaseLeadership
     /// Requests that wait for a computation with a password.
     var passwords = PasswordQueue()
     /// With a root password: what waits until authentication is enabled.
@@ -67,7 +65,7 @@ package struct Replica: ~Copyable {
     var leadership: Leadership
     var leaderWatch = LeaderWatch()
     /// What the leader does about spares, priorities and slow disks.
-    var supervision = Supervision()
+    var supervision: Supervision
     /// Messages to followers that wait a moment for the next entries.
     var commitNews: CommitNews
     /// Membership changes, versions and comparisons of the data.
@@ -80,8 +78,8 @@ package struct Replica: ~Copyable {
     var published = PublishedCluster()
     var counted = ReplicaCounters()
     var meter: RequestMeter
-    /// Who has read and written which keys in the last minutes.
-    var traffic: TrafficLog
+    /// What is stored below which prefixes, and who uses them.
+    var usage: UsageTracking
 
     /// The time of the present input. It never goes back.
     var now: Instant
@@ -101,10 +99,10 @@ package struct Replica: ~Copyable {
         self.state = state
         committedAtStart = self.raft.committed
         proposals = ProposalQueue(firstID: requestIDSeed &+ 1, bytesMax: configuration.maxRequestBytes)
-        quotas = QuotaLedger(countPatience: Interval(nanoseconds: configuration.requestTimeout.nanoseconds / 2))
+        quotas = PrefixQuotas(requestTimeout: configuration.requestTimeout)
         quotas.rebuild(from: self.state.store, now: now)
         fences = FenceTracking(last: self.state.applied)
-        outcomes = CallOutcomes(configuration, completeAfter: max(self.state.applied, self.state.consistentIndex))
+        trackedCalls = TrackedCalls(configuration, completeAfter: max(self.state.applied, self.state.consistentIndex))
         reads = ReadQueue()
         early = EarlyRequests(logEnd: self.raft.lastKept)
         turn = TurnBudget(bytesMax: configuration.answerBytesAtOnce)
@@ -117,7 +115,10 @@ package struct Replica: ~Copyable {
         origins = OriginMonitor(own: configuration.origin)
         commitNews = CommitNews(wait: configuration.commitNewsWait)
         meter = RequestMeter(clock: configuration.stopwatch)
-        traffic = TrafficLog(now: now)
+        usage = UsageTracking(sliceEffort: configuration.scanSliceEffort, now: now)
+        leaseCalls = ForwardedLeaseCalls(countMax: configuration.forwardedLeaseCallsMax)
+        leaseLeadership = LeaseLeadership(configuration, now: now)
+        supervision = Supervision(configuration)
         self.now = now
         nextTick = now + configuration.tick
         random = RandomSource(seed: requestIDSeed)
@@ -205,10 +206,10 @@ package struct Replica: ~Copyable {
         advance(to: now)
         switch input {
         case .requests(let batch):
-            commitNews.turnWeight += batch.weight
+            turn.weight += batch.weight
             admit(batch, into: &effects)
         case .persisted(let number, let entries):
-            commitNews.turnWeight += entries.count
+            turn.weight += entries.count
             raft.persisted(through: number)
             installIfDurable(through: number, into: &effects)
         case .snapshotSaved(let index): snapshotSaved(index)
@@ -217,6 +218,7 @@ package struct Replica: ~Copyable {
         case .peer(let messages):
             // It was due before these messages came, and must not count as silence after them.
             if nextTick <= self.now, self.now < tickDeadline { tickIfDue(into: &effects) }
+            turn.weight += Input.weight(of: messages)
             commitNews.note(messages, now: self.now)
             receive(messages, isConfirmed: true, into: &effects)
         case .posted(let messages): receive(messages, isConfirmed: false, into: &effects)
@@ -244,45 +246,16 @@ package struct Replica: ~Copyable {
     /// Closes a turn. To be called after one or more `step`s, and when `nextDeadline` has come. Spurious calls are harmless.
     package mutating func flush(now: Instant, into effects: inout Effects) {
         advance(to: now)
-        runPhases(into: &effects)
-        holdBackCommitNews(&effects)
+        effects.lateHeartbeat = lateHeartbeat.take()
+        try? takeTurns(into: &effects)
+        turn.weight = 0
         // Whatever this turn has made may come from the damaged data: answers, entries, messages, rows.
         if state.store.backend.isDamaged { effects.fatal = state.store.backend.fault?.reasonToEnd }
         precondition(state.applied <= raft.committed, "only committed entries may be applied")
     }
 
-    /// When `flush` has to be called even if nothing else happens.
-    ///
-    /// A part in which clients wait reports its own deadline. What only a leader does from time to time, such as asking the members for
-    /// their versions, is done with the ticks, so that an idle member need not wake more often.
-    package var nextDeadline: Instant? {
-        var next = tickDeadline
-        func consider(_ deadline: Instant?) { if let deadline, deadline < next { next = deadline } }
-        consider(proposals.hasUnproposed ? now : proposals.nextDeadline)
-        consider(reads.nextDeadline)
-        consider(early.nextDeadline)
-        consider(passwords.nextDeadline)
-        consider(leaseCalls.nextDeadline)
-        consider(leadership.nextDeadline)
-        consider(leaderWatch.nextDeadline)
-        if raft.isLeader { consider(leaseLeadership.nextDeadline(now: now)) }
-        consider(commitNews.deadline)
-        consider(monitors.nextDeadline(after: now))
-        consider(compactions.nextDeadline)
-        consider((watches.hasWork || longAnswers.hasWork) && !isBacklogged ? now : watches.nextDeadline)
-        if raft.hasEntriesToApply || quotas.hasWork { consider(now) }
-        if !isInstalling {
-            if state.store.needsCompactionTurn, !isCompactionHeld { consider(now) }
-            // While the database has as many batches as it may have, the next turn is that of the first batch's end.
-            if state.store.backend.openOperations > 0, commits.inFlight < configuration.commitsInFlight { consider(nextCommit) }
-        }
-        consider(nextV2Sweep)
-        if raft.isLeader, let deadline = state.lessor.nextDeadline { consider(max(deadline, leadership.nextLeaseExpiry)) }
-        return next
-    }
-
     /// A follower's tick waits for the leader's next heartbeat, so that one turn does for both. The wait is too short to be taken for a pause.
-    private var tickDeadline: Instant {
+    var tickDeadline: Instant {
         guard raft.role == .follower, raft.leader != .zero, let heardAt = leaderWatch.heardAt else { return nextTick }
         return max(nextTick, heardAt + .nanoseconds(configuration.tick.nanoseconds / 4 * 5))
     }
@@ -302,45 +275,9 @@ package struct Replica: ~Copyable {
     }
 }
 
-// MARK: - The phases of a turn
+// MARK: - Time, and the exchange with Raft
 
 extension Replica {
-    private mutating func runPhases(into effects: inout Effects) {
-        tickIfDue(into: &effects)
-        watchLeader()
-        effects.lateHeartbeat = lateHeartbeat.take()
-        proposeLogins(into: &effects)
-        exchangeWithRaft(into: &effects)
-        // An entry may have been applied in part, and no phase can go on from there.
-        guard !state.store.backend.isDamaged else { return }
-        watchDisk(into: &effects)
-        watchDiskSpace()
-        compareOrigins(into: &effects)
-        weighAccusations(into: &effects)
-        tendQuotas(into: &effects)
-        admitEarlyRequests(into: &effects)
-        proposeByItself(into: &effects)
-        answerWaiting(into: &effects)
-        // A second time, for what the two phases above have proposed, and for reads that have become proposals. Otherwise that would wait
-        // for the next turn, which comes with the next tick where nothing else happens.
-        exchangeWithRaft(into: &effects)
-        guard !state.store.backend.isDamaged else { return }
-        // Calls that wait come before the next turn's requests, which could otherwise use up the budget every time.
-        turn = TurnBudget(bytesMax: configuration.answerBytesAtOnce, isBesideParts: longAnswers.isSendingParts(now: now))
-        continueForwardedLeaseCalls(into: &effects)
-        finishTransfers(into: &effects)
-        checkForCorruption(into: &effects)
-        writeDatabase(into: &effects)
-        publish(into: &effects)
-    }
-
-    private mutating func holdBackCommitNews(_ effects: inout Effects) {
-        defer { commitNews.turnWeight = 0 }
-        guard commitNews.wait > .zero, !effects.messages.isEmpty || commitNews.deadline <= now else { return }
-        let hasAnswers = effects.responses.contains { !$0.isEmpty }
-        commitNews.sift(&effects.messages, hasAnswers: hasAnswers, now: now)
-    }
-
     private mutating func advance(to time: Instant) {
         noticePause(time)
         noticeLateHeartbeat(time)
@@ -356,29 +293,21 @@ extension Replica {
         lateHeartbeat = time - due
     }
 
-    private mutating func tickIfDue(into effects: inout Effects) {
+    mutating func tickIfDue(into effects: inout Effects) {
         // After a pause one tick is made up for. The rest of the lost time must not count against the leader.
         guard nextTick <= now else { return }
-        raft.tick()
-        reads.repeatConfirmation(with: &raft)
-        answerInquiries(into: &effects)
-        outcomes.dropOld(now: now)
-        traffic.age(now: now)
-        fences.age(now: now, requestTimeout: configuration.requestTimeout)
-        superviseMembers(into: &effects)
-        noteSnapshotWait()
-        forgetSharedEntries()
+        tickParts(into: &effects)
         nextTick = max(nextTick + configuration.tick, now)
     }
 
     /// Gives Raft the turn's reads and proposals, and carries out what it wants until it wants nothing more.
-    private mutating func exchangeWithRaft(into effects: inout Effects) {
+    mutating func exchangeWithRaft(into effects: inout Effects) throws(DamagedDatabase) {
         reads.requestIndex(from: &raft, deadline: now + configuration.requestTimeout)
         if leaseLeadership.isConfirmationWanted { leaseLeadership.confirm(with: &raft, now: now) }
         proposeToRaft(into: &effects)
         while true {
             raft.takeOutput(into: &output)
-            if output.isEmpty { return }
+            if output.isEmpty { break }
             for refusal in output.refusals {
                 if refusal.isContradiction { noteContradiction(refusal) } else { warnOfPeer(refusal.description, into: &effects) }
             }
@@ -392,13 +321,14 @@ extension Replica {
                 }
             }
             apply(into: &effects)
-            guard !state.store.backend.isDamaged else { return }
+            guard !state.store.backend.isDamaged else { break }
             if fences.isNew { passFence(into: &effects) }
             finishReads(into: &effects)
             leadershipChanged()
             // A member that starts may have all of its log to apply. What a turn changes stays in memory until its end.
-            if output.hasEntriesToApply, raft.hasEntriesToApply { return }
+            if output.hasEntriesToApply, raft.hasEntriesToApply { break }
         }
+        if state.store.backend.isDamaged { throw DamagedDatabase() }
     }
 
     private mutating func handOverMessages(into effects: inout Effects) {
@@ -427,54 +357,5 @@ extension Replica {
         } else {
             effects.log.append(.append(write, entries: entries))
         }
-    }
-
-    /// What is due without a request: elections, leases that have run out, compactions, and what the cluster needs.
-    private mutating func proposeByItself(into effects: inout Effects) {
-        campaignIfAlone()
-        requestFence()
-        inheritLeases(into: &effects)
-        beginTransfers(into: &effects)
-        expireLeases()
-        expireV2Keys()
-        compactByItself()
-        disarmIfRoom()
-        announce()
-        enableAuthentication(into: &effects)
-        continuePromotions(into: &effects)
-        promoteByItself()
-        monitorVersions(into: &effects)
-        proposeChanges()
-    }
-
-    /// The only voter leads as soon as it knows that it is alone.
-    private mutating func campaignIfAlone() {
-        guard raft.leader == .zero, raft.role == .follower, raft.confState.voters == [configuration.memberID],
-            raft.confState.votersOutgoing.isEmpty
-        else { return }
-        raft.campaign()
-    }
-
-    private mutating func answerWaiting(into effects: inout Effects) {
-        expireProposals(into: &effects)
-        finishReads(into: &effects)
-        continueLongAnswers(into: &effects)
-    }
-
-    private mutating func writeDatabase(into effects: inout Effects) {
-        advanceCompaction(into: &effects)
-        deliverWatches(into: &effects)
-        commitIfDue(into: &effects)
-    }
-
-    private mutating func publish(into effects: inout Effects) {
-        if let version = state.ignoredVersion.take() {
-            effects.warnings.append(
-                "ignored a log entry that sets the cluster's version to \(version), which is above this member's release \(configuration.version)")
-        }
-        stopIfRemoved(into: &effects)
-        remindOfLostDatabase(into: &effects)
-        publishPeers(into: &effects)
-        publishStatus(into: &effects)
     }
 }

@@ -22,6 +22,13 @@ struct CodecTests {
                 learnersNext: [MemberID(4)], autoLeave: true)
             let metadata = SnapshotMetadata(index: LogIndex(70_000), term: Term(299), confState: state)
             message.snapshot = Snapshot(metadata: metadata, data: Bytes("{}"))
+        case .heartbeat:
+            (message.logTerm, message.index, message.rejectHint) = (.zero, .zero, .zero)
+            message.detail = .leaderReport(LeaderReport(lastFence: LogIndex(70_000), heldByAll: LogIndex(5), lacksEntries: true))
+        case .heartbeatResponse:
+            (message.index, message.commit, message.rejectHint) = (.zero, .zero, .zero)
+            message.detail = .memberReport(MemberReport(priority: 7, spareAfter: .seconds(9), syncTime: .milliseconds(2)))
+        case .readIndex: (message.index, message.detail) = (.zero, .senderTerm(Term(300)))
         default: break
         }
         return message

@@ -6,7 +6,7 @@ import Testing
     /// What member 1 sends to leader 2 of term 3 for a proposal.
     private func fencedProposal(after index: UInt64) throws -> Message {
         let one = try TestNode()
-        one.step(.heartbeat, from: 2, term: 3) { $0.index = LogIndex(1) }
+        one.step(.heartbeat, from: 2, term: 3) { $0.detail = .leaderReport(LeaderReport(lastFence: LogIndex(1))) }
         one.turn()
         _ = try one.node.propose(batch: [Bytes("a")], after: LogIndex(index))
         var message = try #require(one.turn().first)
@@ -14,9 +14,9 @@ import Testing
         return message
     }
 
-    @Test func `a fenced proposal has a term, for which etcd drops it later, and a later log term, for which earlier releases refuse it`() throws {
+    @Test func `a fenced proposal names its term and its index`() throws {
         let message = try fencedProposal(after: 5)
-        #expect(message.term == Term(3) && message.logTerm > message.term && message.index == LogIndex(5))
+        #expect(message.term == Term(3) && message.detail == .fenced(after: LogIndex(5)))
     }
 
     @Test(arguments: [(term: 2, after: 1, isAppended: true), (2, 0, false), (3, 1, false)])
@@ -34,7 +34,7 @@ import Testing
         #expect(one.turn().map(\.kind) == [.heartbeatResponse])
     }
 
-    @Test func `a leader of etcd is told nothing in the unused fields of a heartbeat's response`() throws {
+    @Test func `a leader of etcd gets no report in a heartbeat's response`() throws {
         let one = try TestNode()
         one.node.report = MemberReport(priority: 7, spareAfter: .seconds(9), syncTime: .milliseconds(2))
         one.step(.heartbeat, from: 2, term: 3)

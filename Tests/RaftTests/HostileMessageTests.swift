@@ -62,6 +62,9 @@ import Testing
             #expect(refused(kind, term: 1 << 40).map(\.reason) == [.outOfRange])
             #expect(refused(kind) { $0.index = LogIndex(1 << 50) }.map(\.reason) == [.outOfRange])
         }
+        let far = LogIndex(1 << 50)
+        #expect(refused(.heartbeat) { $0.detail = .leaderReport(LeaderReport(lastFence: far)) }.map(\.reason) == [.outOfRange])
+        #expect(refused(.proposal) { $0.detail = .fenced(after: far) }.map(\.reason) == [.outOfRange])
         #expect(refused(.vote) { $0.logTerm = Term(2) }.map(\.reason) == [.logTermAfterTerm])
         #expect(one.node.term == Term(1))
         let beyond = refused(.heartbeat) { $0.commit = LogIndex(9) }
@@ -132,6 +135,12 @@ import Testing
                 MessageKind.allCases.randomElement(using: &random)!, from: MemberID(number() % 6), to: MemberID(1),
                 term: Bool.random(using: &random) ? one.node.term : Term(number()), logTerm: Term(number()), index: LogIndex(number()),
                 commit: LogIndex(number()), reject: Bool.random(using: &random), rejectHint: LogIndex(number()), context: bytes())
+            let report = LeaderReport(lastFence: LogIndex(max(1, number())), heldByAll: LogIndex(number()), missesAnswers: message.reject)
+            let details: [Message.Detail] = [
+                .none, .none, .fenced(after: LogIndex(number())), .commitNotice, .leaderReport(report),
+                .memberReport(MemberReport(priority: number())), .senderTerm(Term(number())),
+            ]
+            message.detail = details.randomElement(using: &random)!
             let consecutive = Bool.random(using: &random)
             for offset in 0..<UInt64.random(in: 0...3, using: &random) {
                 message.entries.append(

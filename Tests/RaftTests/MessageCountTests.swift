@@ -51,7 +51,7 @@ import Testing
         one.acknowledge(from: 2, 1)
         one.turn()
         one.step(.readIndex, from: UInt64(from), term: 0, isConfirmed: isConfirmed) {
-            $0.index = LogIndex(UInt64(term))
+            $0.detail = term == 0 ? .none : .senderTerm(Term(UInt64(term)))
             $0.entries = [Entry(term: .zero, index: .zero, data: Bytes("context"))]
         }
         #expect(one.turn().map(\.kind) == (confirms ? [.readIndexResponse] : [.heartbeat, .heartbeat]))

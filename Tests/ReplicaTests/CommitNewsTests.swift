@@ -14,7 +14,8 @@ import Testing
     private func append(_ to: MemberID, commit: UInt64, entries: Int = 0) -> Message {
         let new = (0..<entries).map { Entry(term: Term(3), index: LogIndex(commit + 1 + UInt64($0)), kind: .normal, data: Bytes()) }
         return Message(
-            .append, to: to, term: Term(3), logTerm: Term(3), index: LogIndex(commit), entries: new, commit: LogIndex(commit), reject: new.isEmpty)
+            .append, to: to, term: Term(3), logTerm: Term(3), index: LogIndex(commit), entries: new, commit: LogIndex(commit),
+            detail: new.isEmpty ? .commitNotice : .none)
     }
 
     /// A client writes one key after the other.
@@ -90,8 +91,7 @@ import Testing
 
     @Test func `nothing waits in a turn for many clients`() {
         var news = inRow
-        news.turnWeight = Replica.Input.lightWeight + 1
-        #expect(news.pass([append(one, commit: 7)], mayWait: true, now: start) == [append(one, commit: 7)])
+        #expect(news.pass([append(one, commit: 7)], mayWait: true, turnWeight: Replica.Input.lightWeight + 1, now: start) == [append(one, commit: 7)])
     }
 
     @Test func `entries and what answers nobody here leave at once`() {
@@ -104,10 +104,9 @@ import Testing
 
 extension CommitNews {
     /// What leaves of a turn's messages.
-    fileprivate mutating func pass(_ messages: [Message], mayWait: Bool, now: Instant) -> [Message] {
+    fileprivate mutating func pass(_ messages: [Message], mayWait: Bool, turnWeight: Int = 0, now: Instant) -> [Message] {
         var outgoing = messages.map { OutgoingMessage(message: $0, after: nil) }
-        sift(&outgoing, hasAnswers: mayWait, now: now)
-        turnWeight = 0
+        sift(&outgoing, hasAnswers: mayWait, turnWeight: turnWeight, now: now)
         return outgoing.map(\.message)
     }
 

@@ -22,7 +22,7 @@ extension TestCluster {
         lets = { [unowned self] message in
             guard message.kind == .heartbeat else { return true }
             var plain = message
-            plain.index = .zero
+            plain.detail = .none
             if self[message.to.rawValue].isUp { self[message.to.rawValue].step(.peer([plain]), now: now) }
             return false
         }

@@ -13,7 +13,7 @@ import Testing
     @Test(arguments: [false, true])
     func `a follower that hears the leader and cannot reach it has no leader, and disturbs nobody`(isLeaderEtcd: Bool) throws {
         let cluster = try TestCluster()
-        if isLeaderEtcd { cluster.alters = { if $0.kind == .heartbeat { ($0.index, $0.reject, $0.logTerm) = (.zero, false, .zero) } } }
+        if isLeaderEtcd { cluster.alters = { if $0.kind == .heartbeat { $0.detail = .none } } }
         let (leader, member) = (cluster.elect(), cluster.followers[0])
         let term = leader.status.term
         for _ in 0..<100 {

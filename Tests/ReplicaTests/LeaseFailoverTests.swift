@@ -41,7 +41,7 @@ import Testing
 
     @Test func `a lease outlasts the renewals of a cut-off etcd leader, although its successor ends at once`() throws {
         let cluster = try TestCluster(5)
-        cluster.alters = { if $0.kind == .heartbeat { $0.index = .zero } }
+        cluster.alters = { if $0.kind == .heartbeat { $0.detail = .none } }
         let official = cluster.elect()
         let grant = Etcdserverpb.LeaseGrantRequest.with { ($0.id, $0.ttl) = (5, 10) }
         _ = try #require(try cluster.call(official, .leaseGrant, grant, Etcdserverpb.LeaseGrantResponse.self))

@@ -60,6 +60,7 @@ extension RaftpbCodec {
         let limits: PeerCodecLimits
         var message = Message(.heartbeat, to: .zero)
         var kind: UInt64 = 0
+        var fields = SharedFields()
         /// The first part that is well-formed but not allowed.
         var problem: PeerCodecError?
 
@@ -79,18 +80,18 @@ extension RaftpbCodec {
                 case 2: message.to = MemberID(try cursor.number(span, tag))
                 case 3: message.from = MemberID(try cursor.number(span, tag))
                 case 4: message.term = Term(try cursor.number(span, tag))
-                case 5: message.logTerm = Term(try cursor.number(span, tag))
-                case 6: message.index = LogIndex(try cursor.number(span, tag))
+                case 5: fields.logTerm = try cursor.number(span, tag)
+                case 6: fields.index = try cursor.number(span, tag)
                 case 7:
                     guard message.entries.count < limits.entriesMax else {
                         problem = .tooManyEntries(UInt64(message.entries.count) + 1, max: limits.entriesMax)
                         return
                     }
                     message.entries.append(try RaftpbCodec.decodeEntry(bytes, try cursor.nested(try cursor.range(span, tag)), &problem))
-                case 8: message.commit = LogIndex(try cursor.number(span, tag))
+                case 8: fields.commit = try cursor.number(span, tag)
                 case 9: message.snapshot = try snapshot(try cursor.nested(try cursor.range(span, tag)))
-                case 10: message.reject = try cursor.number(span, tag) != 0
-                case 11: message.rejectHint = LogIndex(try cursor.number(span, tag))
+                case 10: fields.reject = try cursor.number(span, tag) != 0
+                case 11: fields.rejectHint = try cursor.number(span, tag)
                 case 12: message.context = slice(try cursor.range(span, tag))
                 default: try cursor.skip(span, tag)
                 }
@@ -104,6 +105,7 @@ extension RaftpbCodec {
             message.kind = known
             // Up to 3.5 every message carries an empty snapshot.
             if known != .snapshot { message.snapshot = nil } else if message.snapshot == nil { throw .snapshotMissing }
+            fields.fill(&message)
             return message
         }
 

@@ -4,33 +4,30 @@ import Raft
 
 /// raftpb.Message as bytes. Encodes in the dialect up to 3.6, in which every scalar is written, zero or not; decodes that and
 /// the later one. Pure functions; any thread.
-///
-/// Answers to votes are written without the index and log term that our own messages carry. etcd leaves these fields empty there, and
-/// Go members might misread them.
 package enum RaftpbCodec {
     // MARK: Encoding
 
     package static func encode(_ message: borrowing Message, into out: inout ByteBuffer) {
-        let isVoteAnswer = message.kind == .voteResponse || message.kind == .preVoteResponse
+        let fields = SharedFields(message)
         out.field(0x08, always: UInt64(message.kind.rawValue))
         out.field(0x10, always: message.to.rawValue)
         out.field(0x18, always: message.from.rawValue)
         out.field(0x20, always: message.term.rawValue)
-        out.field(0x28, always: isVoteAnswer ? 0 : message.logTerm.rawValue)
-        out.field(0x30, always: isVoteAnswer ? 0 : message.index.rawValue)
+        out.field(0x28, always: fields.logTerm)
+        out.field(0x30, always: fields.index)
         for index in message.entries.indices {
             out.append(0x3A)
             out.append(varint: UInt64(size(message.entries[index])))
             encode(message.entries[index], into: &out)
         }
-        out.field(0x40, always: message.commit.rawValue)
+        out.field(0x40, always: fields.commit)
         if let snapshot = message.snapshot {
             out.append(0x4A)
             out.append(varint: UInt64(size(snapshot)))
             encode(snapshot, into: &out)
         }
-        out.field(0x50, always: message.reject ? 1 : 0)
-        out.field(0x58, always: message.rejectHint.rawValue)
+        out.field(0x50, always: fields.reject ? 1 : 0)
+        out.field(0x58, always: fields.rejectHint)
         if !message.context.isEmpty { out.field(0x62, always: message.context.span) }
     }
 

@@ -18,7 +18,7 @@ package enum AppendStreamCodec {
 
         /// Whether `message` continues what was sent: type 1. That has no room for the mark of a commit notice.
         package func continues(_ message: borrowing Message) -> Bool {
-            message.index == index && message.logTerm == term && message.logTerm == message.term && !message.reject
+            message.index == index && message.logTerm == term && message.logTerm == message.term && !message.isCommitNotice
         }
 
         package mutating func encode(_ message: borrowing Message, into out: inout ByteBuffer) {

@@ -2,7 +2,7 @@ import EtcdBase
 
 /// What a member tells its leader about itself in each answer to a heartbeat. Raft only carries it.
 ///
-/// It travels in four fields that such an answer does not use, and only to a leader that keeps fences. From other programs it is all zero.
+/// It goes only to a leader that keeps fences. From other programs it is all zero.
 package struct MemberReport: Sendable, Equatable {
     /// `--leader-priority`
     package var priority: UInt64 = 0
@@ -18,21 +18,4 @@ package struct MemberReport: Sendable, Equatable {
         self.spareAfter = spareAfter
         self.syncTime = syncTime
     }
-
-    init(heartbeatResponse message: borrowing Message) {
-        priority = message.index.rawValue
-        isDiskLow = message.reject
-        spareAfter = Interval(nanoseconds: Int64(clamping: message.rejectHint.rawValue))
-        syncTime = Interval(nanoseconds: Int64(min(message.commit.rawValue, Self.syncNanosecondsMax)))
-    }
-
-    func write(toHeartbeatResponse message: inout Message) {
-        message.index = LogIndex(priority)
-        message.reject = isDiskLow
-        message.rejectHint = LogIndex(UInt64(clamping: spareAfter.nanoseconds))
-        message.commit = LogIndex(min(UInt64(clamping: syncTime.nanoseconds), Self.syncNanosecondsMax))
-    }
-
-    /// An hour. Multiples of it do not overflow.
-    private static var syncNanosecondsMax: UInt64 { 3_600_000_000_000 }
 }

@@ -19,23 +19,40 @@ package enum MessageKind: UInt8, Sendable, CaseIterable {
     case preVoteResponse = 18
 }
 
-/// raftpb.Message. Which fields mean something depends on the kind:
+/// A message between members. A field means the same in every kind that has it, and is zero in the others. What only one kind says is its `Detail`.
 ///
 /// | kind | fields |
 /// | --- | --- |
-/// | proposal | entries (term and index unset); term is zero, unless it is fenced (`RaftNode+Fences.swift`) |
-/// | append | logTerm and index: the entry before `entries`; commit; reject: it is a commit notice (etcd ignores that, and answers) |
+/// | proposal | entries (term and index unset); term is zero, unless it is fenced |
+/// | append | logTerm and index: the entry before `entries`; commit |
 /// | appendResponse | index: last entry known to match, or with `reject` the refused index, rejectHint and logTerm: where to look next |
 /// | vote, preVote | index and logTerm of the candidate's last entry; context: `CampaignTransfer` if the leader requested the election |
 /// | voteResponse, preVoteResponse | reject; index (= commit) and logTerm: the voter's last committed entry (zero from etcd) |
-/// | snapshot | snapshot |
-/// | heartbeat | commit; context: of a read round, to be echoed; index: the last fence; rejectHint: what all members have; reject: no answers arrive; logTerm: not zero if a snapshot is needed (all four zero from etcd) |
-/// | heartbeatResponse | context; index, commit, reject and rejectHint: a `MemberReport` (zero from etcd) |
+/// | heartbeat | commit; context: of a read round, to be echoed |
+/// | heartbeatResponse | context |
 /// | transferLeader | from: the future leader |
-/// | readIndex | entries[0].data: the request's context; term is zero; index: the sender's term (zero from etcd) |
+/// | readIndex | entries[0].data: the request's context; term is zero |
 /// | readIndexResponse | index: read at this applied index or later; entries[0].data |
 package struct Message: Sendable, Equatable {
+    /// Of these, etcd sends only the snapshot. Where the others go in a raftpb.Message is the codec's business.
+    package enum Detail: Sendable, Equatable {
+        case none
+        /// Of a proposal: it may be appended only if no fence follows this index (`RaftNode+Fences.swift`).
+        case fenced(after: LogIndex)
+        /// Of an append without entries: it only says how far the log is committed. A follower answers it only to reject it.
+        case commitNotice
+        /// On the heap, because it is rare and would double the size of every message.
+        indirect case snapshot(Snapshot)
+        /// Of a heartbeat. A leader that sends one keeps fences.
+        case leaderReport(LeaderReport)
+        /// Of the answer to such a heartbeat.
+        case memberReport(MemberReport)
+        /// Of a request for a read index: the term in which its sender was.
+        case senderTerm(Term)
+    }
+
     package var kind: MessageKind
+    package var reject: Bool
     package var from: MemberID
     package var to: MemberID
     /// Zero in readIndex and in ordinary proposals, which are not bound to a term.
@@ -44,21 +61,14 @@ package struct Message: Sendable, Equatable {
     package var index: LogIndex
     package var entries: [Entry]
     package var commit: LogIndex
-    package var reject: Bool
     package var rejectHint: LogIndex
     package var context: Bytes
-    /// On the heap, because it is rare and would double the size of every message.
-    private var attachment: Attachment
-
-    private enum Attachment: Sendable, Equatable {
-        case none
-        indirect case snapshot(Snapshot)
-    }
+    package var detail: Detail
 
     package init(
         _ kind: MessageKind, from: MemberID = .zero, to: MemberID, term: Term = .zero, logTerm: Term = .zero, index: LogIndex = .zero,
         entries: [Entry] = [], commit: LogIndex = .zero, reject: Bool = false, rejectHint: LogIndex = .zero,
-        context: Bytes = Bytes(), snapshot: Snapshot? = nil
+        context: Bytes = Bytes(), detail: Detail = .none
     ) {
         self.kind = kind
         self.from = from
@@ -71,14 +81,33 @@ package struct Message: Sendable, Equatable {
         self.reject = reject
         self.rejectHint = rejectHint
         self.context = context
-        attachment = snapshot.map(Attachment.snapshot) ?? .none
+        self.detail = detail
+    }
+
+    package init(_ kind: MessageKind, from: MemberID = .zero, to: MemberID, term: Term = .zero, snapshot: Snapshot) {
+        self.init(kind, from: from, to: to, term: term, detail: .snapshot(snapshot))
     }
 
     package var snapshot: Snapshot? {
-        get { if case .snapshot(let snapshot) = attachment { snapshot } else { nil } }
-        set { attachment = newValue.map(Attachment.snapshot) ?? .none }
+        get { if case .snapshot(let snapshot) = detail { snapshot } else { nil } }
+        set { detail = newValue.map(Detail.snapshot) ?? .none }
     }
 
-    /// An append that only says how far the log is committed. A follower answers it only to reject it.
-    package var isCommitNotice: Bool { kind == .append && reject && entries.isEmpty }
+    package var isCommitNotice: Bool { if case .commitNotice = detail { true } else { false } }
+
+    package var isFencedProposal: Bool { if case .fenced = detail { true } else { false } }
+
+    package var leaderReport: LeaderReport? { if case .leaderReport(let report) = detail { report } else { nil } }
+
+    /// All zero if the sender has made none.
+    var memberReport: MemberReport { if case .memberReport(let report) = detail { report } else { MemberReport() } }
+
+    /// The entry that the message is about.
+    package var subject: LogIndex {
+        switch detail {
+        case .fenced(let index): index
+        case .leaderReport(let report): report.lastFence
+        case .none, .commitNotice, .snapshot, .memberReport, .senderTerm: index
+        }
+    }
 }

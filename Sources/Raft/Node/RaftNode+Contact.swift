@@ -32,9 +32,10 @@ extension RaftNode {
     /// For each message of the present term's leader.
     mutating func noteLeader(_ message: borrowing Message) {
         if message.kind == .heartbeat {
-            contact.isToldByHeartbeats = message.index != .zero
-            contact.lacksEntries = contact.isToldByHeartbeats && message.logTerm != .zero
-            if contact.isToldByHeartbeats, !message.reject { contact.unansweredTicks = 0 }
+            let report = message.leaderReport
+            contact.isToldByHeartbeats = report != nil
+            contact.lacksEntries = report?.lacksEntries ?? false
+            if let report, !report.missesAnswers { contact.unansweredTicks = 0 }
         }
         // The answer to a question also waits for a quorum.
         let isReached = contact.unansweredTicks <= configuration.electionTicks * (contact.isToldByHeartbeats ? 1 : 2)

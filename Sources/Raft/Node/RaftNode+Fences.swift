@@ -30,21 +30,10 @@ extension RaftNode {
     }
 
     /// Whether this member may append a fenced proposal.
-    func isWithinFence(_ message: borrowing Message) -> Bool {
+    func isWithinFence(after index: LogIndex, in term: Term) -> Bool {
         #if PLANTED_BUGS
             if PlantedBug.isActive(.fenceIgnored) { return role == .leader }
         #endif
-        return role == .leader && message.term == term && lastFence <= message.index
+        return role == .leader && term == self.term && lastFence <= index
     }
-}
-
-extension Message {
-    /// A leader that is killed may start again as another program, and then get the proposal. etcd ignores it because of its term. Earlier releases do
-    /// not look at that, but refuse a message whose `logTerm` is later than its `term`.
-    mutating func fence(after index: LogIndex, in term: Term) {
-        precondition(kind == .proposal)
-        (self.term, logTerm, self.index) = (term, term.next, index)
-    }
-
-    package var isFencedProposal: Bool { kind == .proposal && term != .zero && logTerm.rawValue &- 1 == term.rawValue }
 }

@@ -93,7 +93,7 @@ extension RaftNode {
 
     mutating func handleHeartbeat(_ message: borrowing Message) {
         precondition(role == .follower)
-        if isStepConfirmed, message.index != .zero { (lastFencedTerm, heldByAll) = (term, message.rejectHint) }
+        if isStepConfirmed, let report = message.leaderReport { (lastFencedTerm, heldByAll) = (term, report.heldByAll) }
         #if PLANTED_BUGS
             if PlantedBug.isActive(.commitBeyondLogBelieved), message.commit > log.lastIndex { _ = log.commit(to: log.lastIndex) }
         #endif
@@ -116,9 +116,7 @@ extension RaftNode {
     }
 
     private mutating func answerHeartbeat(of leader: MemberID, context: Bytes) {
-        var response = Message(.heartbeatResponse, to: leader, term: term, context: context)
-        if lastFencedTerm == term { report.write(toHeartbeatResponse: &response) }
-        send(response)
+        send(Message(.heartbeatResponse, to: leader, term: term, context: context, detail: lastFencedTerm == term ? .memberReport(report) : .none))
     }
 
     mutating func handleSnapshot(_ message: borrowing Message) {

@@ -40,7 +40,7 @@ extension RaftNode {
         precondition(role == .leader)
         guard let position = membership.position(of: message.from) else { return }
         membership[position].noteAnswer()
-        if isStepConfirmed { take(MemberReport(heartbeatResponse: message), position) }
+        if isStepConfirmed { take(message.memberReport, position) }
         membership[position].isProbeSent = false
         // The answers may have been lost. Freeing one slot allows another message, whose answer shows how far the follower is.
         if membership[position].inflight.isFull { membership[position].inflight.removeFirst() }
@@ -80,10 +80,10 @@ extension RaftNode {
         // Limited to what the follower itself has acknowledged (Raft §5.3), because a heartbeat doesn't check that the logs agree.
         let commit = Swift.min(membership[position].confirmedMatch, log.committed)
         let lacksEntries = membership[position].state == .snapshot || membership[position].next <= log.base.index
-        send(
-            Message(
-                .heartbeat, to: membership[position].id, term: term, logTerm: lacksEntries ? term : .zero, index: lastFence, commit: commit,
-                reject: membership[position].silentTicks > Self.silentTicksMax, rejectHint: heldByAll, context: context))
+        let report = LeaderReport(
+            lastFence: lastFence, heldByAll: heldByAll, missesAnswers: membership[position].silentTicks > Self.silentTicksMax,
+            lacksEntries: lacksEntries)
+        send(Message(.heartbeat, to: membership[position].id, term: term, commit: commit, context: context, detail: .leaderReport(report)))
     }
 
     // MARK: Sending entries
@@ -128,7 +128,7 @@ extension RaftNode {
         send(
             Message(
                 .append, to: membership[position].id, term: term, logTerm: previousTerm, index: previous, entries: entries,
-                commit: log.committed, reject: isNotice))
+                commit: log.committed, detail: isNotice ? .commitNotice : .none))
         membership[position].needsAppend = false
         membership[position].commitSent = log.committed
         switch membership[position].state {

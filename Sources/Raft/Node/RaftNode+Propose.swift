@@ -90,7 +90,7 @@ extension RaftNode {
                 end += 1
             }
             var message = Message(.proposal, to: leader, entries: Array(entries[start..<end]))
-            if let index { message.fence(after: index, in: term) }
+            if let index { (message.term, message.detail) = (term, .fenced(after: index)) }
             send(message)
             start = end
         }
@@ -99,7 +99,7 @@ extension RaftNode {
 
     /// Handles a proposal from another member. It is held while no leader accepts it. A fenced one is never passed on.
     mutating func handleProposal(_ message: borrowing Message) {
-        if message.isFencedProposal, !isWithinFence(message) { return }
+        if case .fenced(let index) = message.detail, !isWithinFence(after: index, in: message.term) { return }
         switch role {
         case .follower: if leader == .zero { held.add(message, ticks: heldTicks) } else { relay(message) }
         case .preCandidate, .candidate: held.add(message, ticks: heldTicks)

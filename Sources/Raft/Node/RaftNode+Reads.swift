@@ -20,7 +20,7 @@ extension RaftNode {
         case .follower:
             guard leader != .zero else { return }
             let context = reads.forward(from: id)
-            send(Message(.readIndex, to: leader, index: LogIndex(term.rawValue), entries: [Entry(term: .zero, index: .zero, data: context)]))
+            send(Message(.readIndex, to: leader, entries: [Entry(term: .zero, index: .zero, data: context)], detail: .senderTerm(term)))
         // They wait until there is a leader.
         case .preCandidate, .candidate: break
         }
@@ -112,7 +112,8 @@ extension RaftNode {
     /// The request was sent after its reads began, and shows that its sender was still in this term then. So is this leader now. If the two are a
     /// majority, no later leader was elected before the reads began, which is all that a round of heartbeats would show. No clock is involved.
     private func confirmsLeader(_ request: borrowing Message) -> Bool {
-        isStepConfirmed && request.index.rawValue == term.rawValue && membership.areMajority(id, request.from)
+        guard isStepConfirmed, case .senderTerm(let senderTerm) = request.detail else { return false }
+        return senderTerm == term && membership.areMajority(id, request.from)
     }
 
     mutating func handleReadResponse(_ message: borrowing Message) {

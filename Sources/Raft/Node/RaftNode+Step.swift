@@ -34,7 +34,7 @@ extension RaftNode {
             refuse(message, .outOfRange)
             return false
         }
-        guard message.logTerm <= message.term || message.isFencedProposal else {
+        guard message.logTerm <= message.term else {
             refuse(message, .logTermAfterTerm)
             return false
         }
@@ -45,7 +45,7 @@ extension RaftNode {
     /// overflow.
     private func isInRange(_ message: borrowing Message) -> Bool {
         let max = UInt64.max / 2
-        guard message.term.rawValue < max, message.logTerm.rawValue < max, message.index.rawValue < max else { return false }
+        guard message.term.rawValue < max, message.logTerm.rawValue < max, message.subject.rawValue < max else { return false }
         guard let metadata = message.snapshot?.metadata else { return true }
         return metadata.index.rawValue < max && metadata.term <= message.term
     }
@@ -60,7 +60,7 @@ extension RaftNode {
             if PlantedBug.isActive(.termOfStrangerBelieved) { return true }
         #endif
         let index = log.lastIndex.rawValue + Self.indexLeadMax
-        guard message.term.rawValue <= term.rawValue + Self.termLeadMax, message.index.rawValue <= index, message.commit.rawValue <= index else {
+        guard message.term.rawValue <= term.rawValue + Self.termLeadMax, message.subject.rawValue <= index, message.commit.rawValue <= index else {
             return false
         }
         return message.snapshot.map { $0.metadata.index.rawValue <= index } ?? true

@@ -8,8 +8,7 @@ import Storage
 struct ClusterMonitors {
     /// Since when the other members are connected. Disconnected members have no entry.
     var connectedSince: [MemberID: Instant] = [:]
-    /// Membership changes whose clients still wait, oldest first.
-    var changes: [ProposedChange] = []
+    var changes = ProposedChanges()
     /// The Unix time of instant zero in nanoseconds, as last measured.
     var unixOffset: Int64 = 0
     /// As it was when clients that wait by the v2 API were last checked.
@@ -35,13 +34,12 @@ struct ClusterMonitors {
     /// repeated in every turn.
     func nextDeadline(after now: Instant) -> Instant? {
         if changes.isEmpty, promotions.underWay.isEmpty { return nil }
-        var next: Instant?
+        var next = changes.nextDeadline(after: now)
         for promotion in promotions.underWay.values {
             for deadline in [promotion.waiter.deadline, promotion.nextAttempt ?? promotion.waiter.deadline] where deadline > now {
                 next = min(next ?? deadline, deadline)
             }
         }
-        for change in changes where change.nextAttempt > now { next = min(next ?? change.nextAttempt, change.nextAttempt) }
         return next
     }
 
@@ -59,17 +57,6 @@ struct ClusterMonitors {
     func connected(for time: Interval, now: Instant) -> Set<MemberID> {
         Set(connectedSince.filter { now - $0.value >= time }.keys)
     }
-}
-
-/// A membership change. It is proposed repeatedly until it is applied, since a leader silently drops a change while another one is in
-/// progress. Applying a change twice has no effect, and only the first time is answered.
-struct ProposedChange {
-    /// The request id under which its client waits.
-    var id: UInt64
-    var data: Bytes
-    var nextAttempt: Instant
-
-    static let retry = Interval.seconds(1)
 }
 
 extension Replica {

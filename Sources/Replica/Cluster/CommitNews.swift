@@ -22,9 +22,6 @@ struct CommitNews {
 
     private static var promptTime: Interval { .milliseconds(10) }
 
-    /// `Replica.Input.weight` of all that the present turn has brought.
-    var turnWeight = 0
-
     init(wait: Interval) { self.wait = wait }
 
     /// When it leaves at the latest if nothing else does.
@@ -32,14 +29,13 @@ struct CommitNews {
 
     /// Looks at what a member has sent.
     mutating func note(_ received: [Message], now: Instant) {
-        turnWeight += Replica.Input.weight(of: received)
         let isForwarded = received.contains { $0.kind == .proposal || $0.kind == .readIndex }
         if isForwarded { promptUntil = now + Self.promptTime }
     }
 
     /// Takes the news that waits out of a turn's messages, and puts in what was held for the same members or is due. Messages that wait for the log
     /// stay as they are. `hasAnswers`: what this turn commits was written through this member.
-    mutating func sift(_ messages: inout [OutgoingMessage], hasAnswers: Bool, now: Instant) {
+    mutating func sift(_ messages: inout [OutgoingMessage], hasAnswers: Bool, turnWeight: Int, now: Instant) {
         for index in messages.indices where messages[index].after == nil && messages[index].message.kind == .append {
             if messages[index].message.entries.isEmpty { newsAt = now } else { isFollowed = now - newsAt < wait }
         }

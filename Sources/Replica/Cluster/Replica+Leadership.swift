@@ -26,18 +26,13 @@ struct Leadership {
     var stopsAt: Instant?
     /// When name and client URLs are proposed again, since a proposal may be lost.
     var nextAnnouncement: Instant
-    /// The leader proposes to revoke expired leases no sooner than this.
-    var nextLeaseExpiry: Instant
     /// The leader proposes to end v2 keys no sooner than this.
     var nextV2Sweep: Instant
-    /// The last revocation of a full batch: more leases may have expired.
-    var lastOfBatch: UInt64?
 
     init(now: Instant) {
         startedAt = now
         lostAt = now
         nextAnnouncement = now
-        nextLeaseExpiry = now
         nextV2Sweep = now
     }
 
@@ -48,12 +43,12 @@ struct Leadership {
 extension Replica {
     mutating func leadershipChanged() {
         if let state = output.softState { note(state) }
-        if state.appliedTerm == raft.term, raft.isLeader || raft.lastFencedTerm == raft.term { leaseLeadership.confirmingTerm = raft.term }
+        if state.appliedTerm == raft.term, raft.isLeader || raft.lastFencedTerm == raft.term { leaseLeadership.noteConfirming(raft.term) }
         if !raft.isLeader {
-            if state.lessor.isPrimary { giveUpLeases() }
+            if state.lessor.isPrimary { leaseLeadership.giveUp(&state.lessor, now: now) }
         } else if !state.lessor.isPrimary, state.appliedTerm == raft.term {
             // Not earlier: entries of former leaders may change how long a lease lasts.
-            takeOverLeases()
+            leaseLeadership.takeOver(&state.lessor, after: fences.previousTerm, from: leadership.previous, raft, now: now)
         }
         precondition(raft.isLeader || !state.lessor.isPrimary, "only the leader keeps the deadlines of leases")
     }
@@ -99,7 +94,7 @@ extension Replica {
             do throws(RaftError) {
                 if !hasBegun {
                     try raft.transferLeadership(to: target)
-                    holdBackHandovers()
+                    supervision.noteTransfer(now: now)
                 }
                 leadership.transfers.append((waiter, target, hasBegun: true))
             } catch {

@@ -69,22 +69,7 @@ extension Replica {
         let id = proposals.expect(client)
         let context = change.context.map { Bytes($0) } ?? Bytes()
         let entry = ConfigurationChange(id: id, [change.single], context: context)
-        monitors.changes.append(ProposedChange(id: id, data: entry.encodedV1(), nextAttempt: now))
-    }
-
-    /// Part of every turn. Gives Raft the changes that are due, repeatedly as long as their clients wait.
-    mutating func proposeChanges() {
-        guard !monitors.changes.isEmpty else { return }
-        for position in monitors.changes.indices.reversed() where !proposals.isWaiting(monitors.changes[position].id) {
-            monitors.changes.remove(at: position)
-        }
-        for position in monitors.changes.indices where monitors.changes[position].nextAttempt <= now {
-            // Without a leader, or while another change is under way, the next turn tries again.
-            do throws(RaftError) {
-                _ = try raft.propose(configurationChange: monitors.changes[position].data, kind: .configurationChange)
-            } catch { return }
-            monitors.changes[position].nextAttempt = now + ProposedChange.retry
-        }
+        monitors.changes.add(entry, now: now)
     }
 
     // MARK: Answers

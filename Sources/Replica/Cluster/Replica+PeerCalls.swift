@@ -51,8 +51,8 @@ extension Replica {
 
     private mutating func peerAnswered(_ purpose: PeerCallPurpose, from member: MemberID, _ answer: PeerAnswer, into effects: inout Effects) {
         switch purpose {
-        case .lease(let question): leaseAnswered(question, answer, into: &effects)
-        case .leaseDeadlines(let term): leaseDeadlinesAnswered(of: term, answer)
+        case .lease(let question): leaseCalls.answered(question, answer, &state, stamp: stamp, now: now, effects.responses)
+        case .leaseDeadlines(let term): leaseLeadership.deadlinesAnswered(of: term, answer, &state.lessor, now: now)
         case .v2(let round): v2Answered(round, from: member, answer, into: &effects)
         case .version(let round): versionAnswered(round, from: member, answer)
         case .promotion(let promotion): promotionAnswered(promotion, answer, into: &effects)

@@ -74,11 +74,17 @@ struct CallOutcomes {
             chunks.append(Chunk())
         }
         let chunk = chunks[chunks.count - 1]
+        assert(index > chunk.lastIndex, "outcomes come in the order of the log")
         (chunk.lastIndex, chunk.lastTime) = (index, now)
         return chunk
     }
 
     private mutating func dropFirst() { completeAfter = chunks.removeFirst().lastIndex }
+
+    mutating func removeAll(completeAfter index: LogIndex) { (chunks, completeAfter) = ([], index) }
+
+    /// When the oldest outcomes may be forgotten.
+    var nextDeadline: Instant? { chunks.first.map { $0.lastTime + lifetime } }
 
     mutating func dropOld(now: Instant) {
         while let first = chunks.first, now - first.lastTime >= lifetime { dropFirst() }

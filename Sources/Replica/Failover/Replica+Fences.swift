@@ -2,57 +2,20 @@ import EtcdBase
 import EtcdWire
 import Raft
 
-/// What this member knows about fences, and whether it needs one (`Raft/Node/RaftNode+Fences.swift`).
-struct FenceTracking {
-    /// The last fence that is applied. After a start or a snapshot, the last entry that may have been one.
-    var last: LogIndex
-    /// `last` was applied in this turn, and what follows from that is still to be done.
-    var isNew = false
-    /// Among the fences of this turn is the first entry of a term.
-    var beginsTerm = false
-    /// The term of the entries before those of the term that is applied now.
-    var previousTerm = Term.zero
-    /// A message to the leader may be lost.
-    var isWanted = false
-    var nextRequest = Instant(nanoseconds: .min)
-
-    /// Calls that clients have cancelled, in the present and in the previous request timeout. They are not proposed again.
-    private var cancelled: (recent: Set<ClientStream>, older: Set<ClientStream>) = ([], [])
-    private var nextAging = Instant(nanoseconds: .min)
-    private static let cancelledMax = 1 << 16
-
-    init(last: LogIndex) { self.last = last }
-
-    mutating func noteCancelled(_ call: ClientStream) { if cancelled.recent.count < Self.cancelledMax { cancelled.recent.insert(call) } }
-
-    func isCancelled(_ call: ClientStream) -> Bool { cancelled.recent.contains(call) || cancelled.older.contains(call) }
-
-    mutating func age(now: Instant, requestTimeout: Interval) {
-        guard nextAging <= now else { return }
-        cancelled = ([], cancelled.recent)
-        nextAging = now + requestTimeout
-    }
-}
-
 /// No write is left in doubt: a proposal that a fence has overtaken is proposed again (ARCHITECTURE §5.11).
 extension Replica {
     mutating func applyFence(_ entry: Entry) {
-        if entry.term > state.appliedTerm {
-            (fences.previousTerm, fences.beginsTerm) = (state.appliedTerm, true)
-            noteEnd(of: state.appliedTerm)
-        }
-        (fences.last, fences.isNew) = (entry.index, true)
+        if entry.term > state.appliedTerm { leaseLeadership.noteEnd(of: state.appliedTerm, now: now) }
+        fences.applied(entry, after: state.appliedTerm)
     }
 
-    /// To be called after entries were applied among which was a fence.
+    /// To be called after entries were applied among which was a fence. Tells the parts that wait for one.
     mutating func passFence(into effects: inout Effects) {
-        (fences.isNew, fences.isWanted) = (false, false)
+        let beginsTerm = fences.pass()
         holdLostProposals(into: &effects)
         refuseTrackedCalls(into: &effects)
-        answerInquiries(into: &effects)
-        // Membership changes have no effect when they are applied again.
-        let next = exchange(&fences.beginsTerm, with: false) ? now : now + configuration.tick
-        for position in monitors.changes.indices { monitors.changes[position].nextAttempt = min(next, monitors.changes[position].nextAttempt) }
+        trackedCalls.answerInquiries(callWindow, now: now, effects.responses)
+        monitors.changes.noteFence(beginsTerm: beginsTerm, now: now, tick: configuration.tick)
         proposeToRaft(into: &effects)
     }
 
@@ -66,7 +29,7 @@ extension Replica {
     }
 
     mutating func proposeToRaft(into effects: inout Effects) {
-        if proposals.hasTracked, !tracksCalls { refuseTrackedCalls(into: &effects) }
+        if proposals.hasTracked, !callWindow.isOpen { refuseTrackedCalls(into: &effects) }
         // While a snapshot is on its way into the state, the entries before it will never be applied here.
         let term = isInstalling || snapshots.receiving.hasArrived ? .zero : state.appliedTerm
         proposals.propose(
@@ -75,27 +38,24 @@ extension Replica {
 
     /// A message to or from `member` may be lost.
     mutating func doubtProposals(to member: MemberID) {
-        if member == leadership.last, proposals.hasForwarded { fences.isWanted = true }
+        if member == leadership.last, proposals.hasForwarded { fences.doubtProposals() }
     }
 
-    /// Part of every turn. A member asks at most once in a tick, since each fence makes others propose again.
+    /// Part of every turn.
     mutating func requestFence() {
-        guard fences.isWanted || !inquiries.isEmpty, fences.nextRequest <= now else { return }
-        if !proposals.hasForwarded { fences.isWanted = false }
-        // No fence is certain to follow an index that this member has not reached.
-        let applied = state.applied.rawValue
-        guard fences.isWanted || inquiries.contains(where: { $0.call.after <= applied }) else { return }
-        fences.nextRequest = now + configuration.tick
+        guard fences.isWanted || trackedCalls.hasInquiries, fences.nextRequest <= now else { return }
+        let isAwaited = trackedCalls.awaitsFence(applied: state.applied)
+        guard fences.takeRequest(hasForwarded: proposals.hasForwarded, isAwaited: isAwaited, now: now, tick: configuration.tick) else { return }
         raft.proposeFence(after: state.applied)
     }
 
     /// A snapshot has taken the place of entries.
     mutating func forgetFences(into effects: inout Effects) {
         proposals.forgetInFlight()
-        (fences.last, fences.previousTerm) = (state.applied, .zero)
-        noteEnd(of: .zero)
-        outcomes = CallOutcomes(configuration, completeAfter: state.applied)
+        fences.forget(through: state.applied)
+        leaseLeadership.noteEnd(of: .zero, now: now)
+        trackedCalls.forget(through: state.applied)
         refuseTrackedCalls(into: &effects)
-        answerInquiries(into: &effects)
+        trackedCalls.answerInquiries(callWindow, now: now, effects.responses)
     }
 }

@@ -6,8 +6,22 @@ import MVCC
 import Raft
 import Storage
 
-/// What the leader proposes about leases by itself.
+/// What the leader does about leases by itself.
 extension Replica {
+    /// This member has led, and its successor may still ask for the deadlines.
+    package var owesLeaseDeadlines: Bool {
+        state.lessor.hasFormerDeadlines && state.lessor.count > 0 && !leaseLeadership.hasToldDeadlines && raft.leaderKeepsFences
+    }
+
+    /// The deadlines of leases may still be brought forward. Until then this leader neither tells them nor hands them on.
+    package var isInheritingLeases: Bool { raft.isLeader && (state.lessor.isPrimary ? leaseLeadership.isInheriting : raft.campaignedByTransfer) }
+
+    /// Part of every turn.
+    mutating func inheritLeases(into effects: inout Effects) {
+        guard let (member, term) = leaseLeadership.inherit(&state.lessor, now: now) else { return }
+        ask(member, .peerLeaseDeadlines, Bytes("\(term)"), for: .leaseDeadlines(term), into: &effects)
+    }
+
     mutating func proposeCheckpoints(_ records: [(id: LeaseID, remainingTTL: Int64)]) {
         guard !records.isEmpty else { return }
         let request = Etcdserverpb.LeaseCheckpointRequest.with { request in
@@ -25,15 +39,12 @@ extension Replica {
     /// the last one is applied. So a hundred thousand that end together are gone within seconds, and others wait for one batch at most.
     mutating func expireLeases() {
         guard raft.isLeader else { return }
-        let isRound = leadership.nextLeaseExpiry <= now
-        guard isRound || leadership.lastOfBatch.map({ !proposals.isWaiting($0) }) ?? false else { return }
+        let isRound = leaseLeadership.takeExpiryRound(now: now)
+        guard isRound || leaseLeadership.lastOfBatch.map({ !proposals.isWaiting($0) }) ?? false else { return }
         precondition(state.lessor.isPrimary || state.appliedTerm < raft.term, "a leader that has applied an entry of its term keeps the leases")
-        if isRound {
-            leadership.nextLeaseExpiry = now + Lessor.expiryRound
-            proposeCheckpoints(state.lessor.dueCheckpoints(now: now))
-        }
+        if isRound { proposeCheckpoints(state.lessor.dueCheckpoints(now: now)) }
         let expired = state.lessor.expired(now: now)
-        defer { leadership.lastOfBatch = expired.count < Lessor.expiriesPerRound ? nil : proposals.nextID &- 1 }
+        defer { leaseLeadership.noteBatch(count: expired.count, last: proposals.nextID &- 1) }
         for id in expired {
             counted.leaseExpirations += 1
             var request = Etcdserverpb.LeaseRevokeRequest()

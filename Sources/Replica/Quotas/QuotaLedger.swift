@@ -5,7 +5,7 @@ import Storage
 
 /// The quotas on prefixes: reads their rules from the store, and keeps their usage up to date as entries are applied. Owned by the replica's thread.
 ///
-/// Nothing here is replicated or stored, and nothing has an influence on what an entry does. `Replica+PrefixQuotas` judges writes before they are
+/// Nothing here is replicated or stored, and nothing has an influence on what an entry does. `PrefixQuotas` judges writes before they are
 /// proposed. The rules' own keys count for no quota, so that a limit can always be raised.
 struct QuotaLedger {
     private(set) var table = QuotaTable()
@@ -15,13 +15,8 @@ struct QuotaLedger {
     private var counting: [QuotaAccount] = []
     private let countPatience: Interval
 
-    /// The accounts that the request which is being judged has a demand on.
-    var demanded: [QuotaAccount] = []
-    var reservations = Queue<(proposal: UInt64, account: QuotaAccount, amount: QuotaAmount)>()
-    var held = HeldQuotaWrites()
-
     /// For the log.
-    var warnings: [String] = []
+    private var warnings: [String] = []
     private var warningsOfInterval: (count: Int, until: Instant)?
 
     /// Less than a millisecond: the index knows the lengths of all but very long keys and values.
@@ -34,12 +29,8 @@ struct QuotaLedger {
     /// `countPatience`: how long writes wait for a count.
     init(countPatience: Interval) { self.countPatience = countPatience }
 
-    /// Whether a put of this key has to be judged.
-    @inline(__always)
-    func concerns(_ key: RawSpan) -> Bool { !table.isEmpty || QuotaRule.isRuleKey(key) }
-
     /// Whether the next turn should follow at once.
-    var hasWork: Bool { !counting.isEmpty || held.mayContinue }
+    var isCounting: Bool { !counting.isEmpty }
 
     var reports: [QuotaReport] { table.accounts.map(\.report) }
 
@@ -74,7 +65,6 @@ struct QuotaLedger {
             warn("the prefix \"\(account.report.prefix)\" has no quota any more", now: now)
         }
         table = QuotaTable(accounts)
-        if !held.isEmpty { held.mayContinue = true }
     }
 
     /// A prefix whose rule changes keeps its account. Only a Go member accepts an invalid rule.
@@ -97,7 +87,8 @@ struct QuotaLedger {
     // MARK: Usage
 
     /// Takes in the changes from `first` on. To be called right after they were applied, before a compaction can remove the rows that they replace.
-    mutating func note(_ changes: borrowing ChangeSet, from first: Int, in store: borrowing Store, now: Instant) {
+    /// Returns whether rules have changed.
+    mutating func note(_ changes: borrowing ChangeSet, from first: Int, in store: borrowing Store, now: Instant) -> Bool {
         var (haveRulesChanged, deletions) = (false, 0)
         var toRecount: Set<Int> = []
         let bytes = changes.bytes.span
@@ -121,6 +112,7 @@ struct QuotaLedger {
             for innermost in toRecount { table.forEach(from: innermost) { beginCount($0, in: store, now: now) } }
         }
         if haveRulesChanged { readRules(from: store, now: now) }
+        return haveRulesChanged
     }
 
     private static func growth(by change: ChangeSet.Change, _ bytes: RawSpan, _ store: borrowing Store) -> QuotaAmount {
@@ -149,19 +141,25 @@ struct QuotaLedger {
         if !wasCounting { counting.append(account) }
     }
 
-    /// One slice of the counts.
-    mutating func continueCounts(in store: borrowing Store, now: Instant) {
-        var keysLeft = Self.keysPerTurn
+    /// One slice of the counts. Returns whether one has ended.
+    mutating func continueCounts(in store: borrowing Store, now: Instant) -> Bool {
+        var (keysLeft, hasEnded) = (Self.keysPerTurn, false)
         while keysLeft > 0, let account = counting.popLast() {
             account.continueCount(in: store, keysLeft: &keysLeft)
             // They take turns, so that a small prefix does not wait for a large one.
-            guard account.uncounted == nil else { return counting.insert(account, at: 0) }
+            guard account.uncounted == nil else {
+                counting.insert(account, at: 0)
+                break
+            }
             if known[account.prefix]?.account === account { warnIfExceeded(account, now: now) }
-            if !held.isEmpty { held.mayContinue = true }
+            hasEnded = true
         }
+        return hasEnded
     }
 
     // MARK: Warnings
+
+    mutating func moveWarnings(to log: inout [String]) { if !warnings.isEmpty { log += exchange(&warnings, with: []) } }
 
     private mutating func warnIfExceeded(_ account: QuotaAccount, now: Instant) {
         guard account.report.isExceeded, isWarningDue(account, now: now) else { return }

@@ -38,8 +38,7 @@ extension Replica {
                 case .compact: try admitCompact(request, batch)
                 case .leaseGrant: try admitLeaseGrant(request, batch)
                 case .leaseRevoke: try admitLeaseRevoke(request, batch)
-                case .leaseKeepAlive: try keepAlive(request, batch, into: &effects)
-                case .leaseTimeToLive: try timeToLive(request, batch, into: &effects)
+                case .leaseKeepAlive, .leaseTimeToLive: try admitLeaseCall(request, batch, into: &effects)
                 case .leaseLeases:
                     let waiting = WaitingRequest(request, of: batch)
                     if !waitsForTurn(waiting) { try answer(waiting, responses) }
@@ -66,9 +65,8 @@ extension Replica {
                 case .authEnable, .authDisable, .authStatus, .userAdd, .userGet, .userList, .userDelete, .userChangePassword, .userGrantRole,
                     .userRevokeRole, .roleAdd, .roleGet, .roleList, .roleDelete, .roleGrantPermission, .roleRevokePermission:
                     try admitUserCall(request, batch, into: &effects)
-                case .peerLeaseKeepAlive: peerKeepAlive(request, batch, into: &effects)
-                case .peerLeaseTimeToLive: peerTimeToLive(request, batch, into: &effects)
-                case .peerLeaseDeadlines: tellLeaseDeadlines(request, batch, responses)
+                case .peerLeaseKeepAlive, .peerLeaseTimeToLive: admitPeerLeaseCall(request, batch, into: &effects)
+                case .peerLeaseDeadlines: leaseLeadership.tellDeadlines(request, batch, &state, now: now, responses)
                 case .peerPromote: peerPromote(request, batch, responses)
                 case .peerDowngradeEnabled: try gather(request, batch)
                 case .peerVersion: preconditionFailure("the peer transport answers this question itself")
@@ -102,7 +100,7 @@ extension Replica {
             let range: Etcdserverpb.RangeRequest.View
             do throws(WireError) { range = try .init(decoding: batch.block.span.subscripted(request.range)) } catch { throw .malformed(error) }
             if range.serializable { return }
-        case .children, .search, .top: if try isSerializable(usage: request, batch) { return }
+        case .children, .search, .top: if try UsageTracking.isSerializable(request, batch) { return }
         case .rangeStream, .put, .deleteRange, .txn, .compact, .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseLeases, .leaseKeepAlive, .watch,
             .alarm, .defragment, .hash, .hashKV, .moveLeader, .memberList, .memberAdd, .memberRemove, .memberUpdate, .memberPromote,
             .downgrade, .authEnable, .authDisable, .authStatus, .authenticate, .userAdd, .userGet, .userList, .userDelete,
@@ -184,7 +182,7 @@ extension Replica {
             return
         }
         try checkQuota(cost: Quota.cost(of: state.plan))
-        if concernsQuotas(txn: message) { return try proposeWithinQuotas(txn: request, batch) }
+        if quotas.concerns(state.plan, in: message) { return try proposeWithinQuotas(txn: request, batch) }
         try propose(message, field: RequestField.txn, request, batch)
     }
 

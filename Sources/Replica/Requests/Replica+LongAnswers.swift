@@ -100,7 +100,7 @@ extension Replica {
             responses.fail(answer.call.ticket, answer.method, failure)
         }
         let bytes = responses.producedBytes - produced
-        if let source = answer.source, bytes > 0 { traffic.add(TrafficTable.Counts(readBytes: Int64(bytes)), to: source) }
+        if let source = answer.source, bytes > 0 { usage.count(readBytes: bytes, to: source) }
         return max(1, rows, bytes * Self.rowsPerPiece / configuration.answerPartBytes)
     }
 

@@ -56,7 +56,7 @@ extension Replica {
         try checkMayPropose()
         var client = client(of: request, loop)
         client.connection = caller.connection
-        let call = request.tracking == nil ? nil : try idToPropose(request, in: block)
+        let call = request.tracking == nil ? nil : try callWindow.admit(TrackedCall(prefix: block.span.subscripted(request.prefixRange)))
         guard let user = try user(caller, in: block) else {
             return try proposals.add(message, field: field, by: RawSpan(), authRevision: 0, call: call, for: client)
         }

@@ -10,11 +10,14 @@ struct TurnBudget {
     private var shared: AnswerBudget
     /// Rows that may be looked at to foresee how long the answers of transactions become.
     var rowsToForesee = 5_000
+    /// `Replica.Input.weight` of all that the turn has brought.
+    var weight: Int
 
     /// `isBesideParts`: answers are being sent in parts. A further one would use up the budget and then be copied twice, and a write waits for three
     /// or four such turns.
-    init(bytesMax: Int, isBesideParts: Bool = false) {
+    init(bytesMax: Int, isBesideParts: Bool = false, weight: Int = 0) {
         self.bytesMax = bytesMax
+        self.weight = weight
         shared = .atOnce(bytes: isBesideParts ? Self.besideParts(bytesMax) : bytesMax)
     }
 

@@ -50,9 +50,13 @@ extension Replica {
         if request.kind == .v2 { return applyV2(data.subscripted(request.body), into: &effects) }
         let call = CallOutcomes.id(in: data)
         guard let waiter = proposals.take(request.id), waiter.ticket != 0 else {
-            if let call { return applyForOutcome(request, call, entry, into: &effects) }
-            var discarded = ByteBuffer()
-            let applied = state.apply(request, in: data, now: now, stamp: stamp, budget: .none, into: &discarded)
+            let applied: AppliedRequest
+            if let call {
+                applied = trackedCalls.apply(request, call, entry, to: &state, stamp: stamp, now: now)
+            } else {
+                var discarded = ByteBuffer()
+                applied = state.apply(request, in: data, now: now, stamp: stamp, budget: .none, into: &discarded)
+            }
             noteApplied(request, entry, applied.result, answerBytes: 0, into: &effects)
             return react(to: applied.notices)
         }
@@ -71,12 +75,12 @@ extension Replica {
         }
         react(to: applied.notices)
         if let gaps = state.store.takeGaps() {
-            if let call { outcomes.add(call, .unknown, at: entry.index, now: now) }
+            if let call { trackedCalls.noteLongAnswer(call, at: entry.index, now: now) }
             let outline = AnswerOutline(&responses.bytes, from: start, gaps)
             let client = ClientConnection(loop: waiter.loop, number: waiter.connection)
             return beginLongAnswer(outline, to: ClientStream(loop: waiter.loop, ticket: waiter.ticket), waiter.method, of: client, isApplied: true)
         }
-        if let call { outcomes.add(call, applied.result, response: responses.bytes, from: start, at: entry.index, now: now) }
+        if let call { trackedCalls.note(call, applied.result, response: responses.bytes, from: start, at: entry.index, now: now) }
         switch applied.result {
         case .answered where waiter.method == .authenticate: loginApplied(request.id, waiter, from: start, into: &effects)
         case .answered: responses.finishMessage(waiter.ticket, from: start)

@@ -17,16 +17,7 @@ extension Replica {
             if demandsLogin { throw .authenticationPending }
             return nil
         }
-        if !caller.user.isEmpty { return AuthenticatedUser(name: Bytes(block, caller.user), authRevision: caller.authRevision) }
-        let revision = state.auth.revision
-        if !caller.token.isEmpty {
-            let token = Bytes(block, caller.token)
-            if let name = state.tokens.user(of: token, now: now) { return AuthenticatedUser(name: name, authRevision: revision) }
-            let isEarly = SimpleTokens.index(in: token.span).map { $0 >= state.applied } ?? false
-            throw isEarly ? .earlyToken : .grpc(.invalidAuthToken)
-        }
-        guard !caller.certificateName.isEmpty else { return nil }
-        return AuthenticatedUser(name: Bytes(block, caller.certificateName), authRevision: revision)
+        return try state.user(caller, in: block, now: now)
     }
 
     mutating func user(of request: Request, _ batch: RequestBatch) throws(CallError) -> AuthenticatedUser? {
@@ -104,5 +95,22 @@ extension Replica {
         // etcd puts these questions into the log. The answer behind a barrier is the same.
         default: try gather(request, batch)
         }
+    }
+}
+
+extension ReplicatedState {
+    /// The user whom the client has proved to be. Requires that authentication is enabled.
+    mutating func user(_ caller: Caller, in block: ByteBlock, now: Instant) throws(CallError) -> AuthenticatedUser? {
+        assert(auth.isEnabled)
+        if !caller.user.isEmpty { return AuthenticatedUser(name: Bytes(block, caller.user), authRevision: caller.authRevision) }
+        let revision = auth.revision
+        if !caller.token.isEmpty {
+            let token = Bytes(block, caller.token)
+            if let name = tokens.user(of: token, now: now) { return AuthenticatedUser(name: name, authRevision: revision) }
+            let isEarly = SimpleTokens.index(in: token.span).map { $0 >= applied } ?? false
+            throw isEarly ? .earlyToken : .grpc(.invalidAuthToken)
+        }
+        guard !caller.certificateName.isEmpty else { return nil }
+        return AuthenticatedUser(name: Bytes(block, caller.certificateName), authRevision: revision)
     }
 }

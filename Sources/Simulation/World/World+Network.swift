@@ -89,7 +89,7 @@ extension World {
     private func arrive(_ message: Message, at node: Node) {
         guard node.condition == .up, let from = slots[message.from], !links.isCut(from, node.slot) else { return }
         guard !refuses(node, nodes[from]) else { return }
-        trace.mix(UInt64(message.kind.rawValue) ^ message.term.rawValue << 8 ^ message.index.rawValue << 32)
+        trace.mix(UInt64(message.kind.rawValue) ^ message.term.rawValue << 8 ^ message.subject.rawValue << 32)
         node.knownPeers.insert(message.from)
         noteBallot(message, node)
         node.post(message)

@@ -3,12 +3,17 @@ import EtcdWire
 import MVCC
 
 /// What a request would add to each prefix, and what the proposals in flight may add. Quotas that only warn take no part in this.
-extension QuotaLedger {
+struct QuotaDemands {
+    /// The accounts that the request which is being judged has a demand on.
+    private(set) var demanded: [QuotaAccount] = []
+    /// In the order of the proposals.
+    private var reservations = Queue<(proposal: UInt64, account: QuotaAccount, amount: QuotaAmount)>()
+
     /// Keys of a transaction's deletions that are looked at. What further ones free is not taken into account.
     private static let deletedKeysMax = 100_000
 
     /// Adds a put to the demands of the present request. `runs`: it is not in a branch that is left out.
-    mutating func demand(_ put: Etcdserverpb.PutRequest.View, in message: RawSpan, runs: Bool, _ store: borrowing Store) {
+    mutating func demand(_ put: Etcdserverpb.PutRequest.View, in message: RawSpan, runs: Bool, _ table: QuotaTable, _ store: borrowing Store) {
         let key = message.subscripted(put.key)
         // A put that keeps the value changes no size.
         guard !put.ignoreValue, !QuotaRule.isRuleKey(key), let innermost = table.innermost(key) else { return }
@@ -24,10 +29,10 @@ extension QuotaLedger {
     }
 
     /// Makes the demands of a transaction, by the branches that it would take now.
-    mutating func demand(_ plan: inout TxnPlan, in message: RawSpan, _ store: borrowing Store) {
+    mutating func demand(_ plan: inout TxnPlan, in message: RawSpan, _ table: QuotaTable, _ store: borrowing Store) {
         let runs = store.foresee(&plan, in: message)
         for index in plan.operations.indices {
-            if case .put(let put) = plan.operations[index] { demand(put, in: message, runs: runs[index], store) }
+            if case .put(let put) = plan.operations[index] { demand(put, in: message, runs: runs[index], table, store) }
         }
         var keysLeft = Self.deletedKeysMax
         for account in demanded {
@@ -76,19 +81,24 @@ extension QuotaLedger {
         }
     }
 
-    mutating func forgetDemands() {
+    mutating func forget() {
         for account in demanded { account.demand = QuotaAccount.Demand() }
         demanded.removeAll(keepingCapacity: true)
     }
 
-    /// Ends the reservations of the oldest proposals, as far as they are applied or given up.
-    mutating func release(answeredIn proposals: borrowing ProposalQueue) {
+    var hasReservations: Bool { !reservations.isEmpty }
+
+    /// Ends the reservations of the oldest proposals, as far as they are applied or given up. Returns whether held writes have waited for that.
+    mutating func release(answeredIn proposals: borrowing ProposalQueue) -> Bool {
+        var isAwaited = false
         while let (proposal, account, amount) = reservations.first, !proposals.isWaiting(proposal) {
             _ = reservations.popFirst()
             account.reserved -= amount
+            precondition(account.reserved.keys >= 0 && account.reserved.bytes >= 0, "no more is released than was reserved")
             guard account.hasWaiters, account.reserved.keys == 0 else { continue }
             account.compareWithForeseen()
-            held.mayContinue = true
+            isAwaited = true
         }
+        return isAwaited
     }
 }

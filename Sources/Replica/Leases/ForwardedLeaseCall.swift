@@ -1,0 +1,166 @@
+import Auth
+import EtcdBase
+import EtcdWire
+import Lease
+import MVCC
+
+/// A call about a lease, and the forms of its answer. It may have to wait, because the leader must answer it, or because this leader must first apply
+/// what is committed.
+struct ForwardedLeaseCall {
+    /// Of method leaseKeepAlive or leaseTimeToLive; for another member's client peerLeaseKeepAlive or peerLeaseTimeToLive. It keeps
+    /// the caller, on whose permissions it depends which keys are named.
+    let origin: WaitingRequest
+    let lease: LeaseID
+    let withKeys: Bool
+    /// The store's revision when the call arrived. The answer to a renewal names it.
+    private let revision: Int64
+    /// What was committed then. It is applied before the call is answered here.
+    let committed: LogIndex
+    let arrival: Instant
+    let deadline: Instant
+    let isFromPeer: Bool
+    let isRenewal: Bool
+
+    /// How long another member's call waits for this leader to apply what is committed
+    /// (limits.tsv, "lease renew / time-to-live local wait").
+    private static let peerPatience = Interval.seconds(1)
+
+    init(_ origin: WaitingRequest, revision: Int64, committed: LogIndex, now: Instant, timeout: Interval) throws(CallError) {
+        let method = origin.request.method
+        let message = origin.block.span.subscripted(origin.request.range)
+        let isFromPeer = method == .peerLeaseKeepAlive || method == .peerLeaseTimeToLive
+        let isRenewal = method == .leaseKeepAlive || method == .peerLeaseKeepAlive
+        precondition(isFromPeer || isRenewal || method == .leaseTimeToLive)
+        if isRenewal {
+            (lease, withKeys) = (LeaseID(try decoded(Etcdserverpb.LeaseKeepAliveRequest.self, message).id), false)
+        } else {
+            let request = isFromPeer ? try LeaseInternal.request(message) : try decoded(Etcdserverpb.LeaseTimeToLiveRequest.self, message)
+            (lease, withKeys) = (LeaseID(request.id), request.keys)
+        }
+        (self.origin, self.revision, self.committed, self.isFromPeer, self.isRenewal) = (origin, revision, committed, isFromPeer, isRenewal)
+        (arrival, deadline) = (now, now + (isFromPeer ? Self.peerPatience : timeout))
+    }
+
+    var ticket: UInt64 { origin.request.ticket }
+    var loop: UInt8 { origin.loop }
+
+    /// What the leader is asked.
+    var question: (method: RequestMethod, body: Bytes) {
+        guard isRenewal else { return (.peerLeaseTimeToLive, LeaseInternal.request(lease, withKeys: withKeys)) }
+        return (.peerLeaseKeepAlive, Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = lease.rawValue }.encoded())
+    }
+
+    // MARK: Permissions
+
+    /// Who renews a lease keeps its keys alive, and needs permission to write them. Another member has checked that for its clients.
+    func checkRenewal(_ state: inout ReplicatedState, now: Instant) throws(CallError) {
+        guard state.auth.isEnabled, !isFromPeer else { return }
+        let user = try state.user(origin.caller, in: origin.block, now: now)
+        try state.checkLeaseKeys(lease, .write, state.leaseAccess(user))
+    }
+
+    /// The keys that an answer names. The leader knows them better than this member does.
+    private func checkRead(_ keys: [[UInt8]], _ state: inout ReplicatedState, now: Instant) throws(CallError) {
+        guard state.auth.isEnabled, !keys.isEmpty else { return }
+        let user = try state.user(origin.caller, in: origin.block, now: now)
+        let access = state.leaseAccess(user)
+        for key in keys { try state.checkRead(access, key.rawSpan, RawSpan()) }
+    }
+
+    // MARK: Answers
+
+    /// `ttl`: nil if there is no such lease.
+    func answerRenewal(ttl: Int64?, stamp: ResponseStamp, _ state: borrowing ReplicatedState, _ responses: ResponseBuilder) {
+        var response = Etcdserverpb.LeaseKeepAliveResponse()
+        response.id = lease.rawValue
+        if isFromPeer {
+            guard let ttl else { return responses.failPeer(ticket, status: 404, "lease not found\n") }
+            response.ttl = ttl
+            return responses.answer(ticket, response)
+        }
+        let start = responses.bytes.count
+        response.header = state.header(stamp)
+        response.header?.revision = revision
+        response.ttl = ttl ?? 0
+        response.encode(into: &responses.bytes)
+        responses.finishStreamMessage(ticket, from: start, shared: nil)
+    }
+
+    func answerTimeToLive(
+        _ found: Etcdserverpb.LeaseTimeToLiveResponse?, stamp: ResponseStamp, _ state: inout ReplicatedState, now: Instant,
+        _ responses: ResponseBuilder
+    ) {
+        if isFromPeer {
+            guard let found else { return responses.failPeer(ticket, status: 404, "lease not found\n") }
+            let start = responses.bytes.count
+            LeaseInternal.encode(found, into: &responses.bytes)
+            return responses.finishMessage(ticket, from: start)
+        }
+        do throws(CallError) { try checkRead(found?.keys ?? [], &state, now: now) } catch { return responses.fail(ticket, error) }
+        var response = found ?? .with { $0.ttl = -1 }
+        response.id = lease.rawValue
+        response.header = state.header(stamp)
+        responses.answer(ticket, response)
+    }
+
+    /// Answers with what the leader has said. False if that is a failure, cannot be decoded, or is for another lease.
+    func relay(_ answer: PeerAnswer, stamp: ResponseStamp, _ state: inout ReplicatedState, now: Instant, _ responses: ResponseBuilder) -> Bool {
+        switch answer {
+        case .body(let body) where isRenewal:
+            guard let response = try? Etcdserverpb.LeaseKeepAliveResponse(decoding: body.span), response.id == lease.rawValue else { return false }
+            answerRenewal(ttl: response.ttl, stamp: stamp, state, responses)
+        case .body(let body):
+            guard let response = try? LeaseInternal.response(body.span), response.id == lease.rawValue else { return false }
+            answerTimeToLive(response, stamp: stamp, &state, now: now, responses)
+        case .status(404, _) where isRenewal: answerRenewal(ttl: nil, stamp: stamp, state, responses)
+        case .status(404, _): answerTimeToLive(nil, stamp: stamp, &state, now: now, responses)
+        case .status, .unreachable: return false
+        }
+        return true
+    }
+
+    func giveUp(hasLeader: Bool, _ responses: ResponseBuilder) {
+        guard isFromPeer else { return responses.fail(ticket, hasLeader ? .timeout : .noLeader) }
+        responses.failPeer(ticket, status: 408, "waiting for node to catch up its applied index has timed out\n")
+    }
+}
+
+/// leasepb.LeaseInternalRequest and LeaseInternalResponse. Both consist of one message as field 1.
+private enum LeaseInternal {
+    static func request(_ lease: LeaseID, withKeys: Bool) -> Bytes {
+        let inner = Etcdserverpb.LeaseTimeToLiveRequest.with {
+            $0.id = lease.rawValue
+            $0.keys = withKeys
+        }
+        var buffer = ByteBuffer(capacity: inner.encodedSize + 4)
+        buffer.append(0x0A)
+        buffer.append(varint: UInt64(inner.encodedSize))
+        inner.encode(into: &buffer)
+        return Bytes(buffer.freeze())
+    }
+
+    static func request(_ span: RawSpan) throws(CallError) -> Etcdserverpb.LeaseTimeToLiveRequest {
+        do throws(WireError) { return try .init(decoding: inner(span)) } catch { throw .malformed(error) }
+    }
+
+    static func response(_ span: RawSpan) throws(WireError) -> Etcdserverpb.LeaseTimeToLiveResponse { try .init(decoding: inner(span)) }
+
+    static func encode(_ response: Etcdserverpb.LeaseTimeToLiveResponse, into buffer: inout ByteBuffer) {
+        var response = response
+        // Up to 3.6 the header is always present, and empty.
+        response.header = Etcdserverpb.ResponseHeader()
+        buffer.append(0x0A)
+        buffer.append(varint: UInt64(response.encodedSize))
+        response.encode(into: &buffer)
+    }
+
+    /// The bytes of field 1.
+    @_lifetime(copy span)
+    private static func inner(_ span: RawSpan) throws(WireError) -> RawSpan {
+        var cursor = try FieldCursor(span)
+        guard !cursor.isAtEnd, try cursor.tag(span).rawValue == 0x0A else { throw .truncated(at: cursor.position) }
+        let count = try cursor.varint(span)
+        guard count <= UInt64(span.byteCount - cursor.position) else { throw .truncated(at: cursor.position) }
+        return span.extracting(cursor.position..<cursor.position + Int(count))
+    }
+}

@@ -1,0 +1,84 @@
+import EtcdBase
+import EtcdWire
+import MVCC
+import Testing
+
+@testable import Replica
+
+/// The quotas alone, with room for two keys below `/a/`.
+@Suite final class PrefixQuotasTests {
+    private let bench: PartBench
+    private var quotas = PrefixQuotas(requestTimeout: .seconds(7))
+    private var proposals = ProposalQueue(firstID: 1, bytesMax: 1 << 20)
+
+    private enum Outcome: Equatable { case proposed(UInt64), held, refused, invalid }
+
+    init() throws {
+        bench = try PartBench()
+        try bench.write("__etcd/quota//a/", #"{"keys":2}"#)
+        try bench.write("/a/1")
+        quotas.rebuild(from: bench.state.store, now: bench.now)
+    }
+
+    private func offer(_ key: String, _ value: String = "v") throws -> Outcome {
+        let (batch, message) = (bench.batch(.put, PartBench.put(key, value)), PartBench.put(key, value).encoded())
+        let put = try Etcdserverpb.PutRequest.View(decoding: message.span)
+        let verdict = quotas.judge(put, in: message.span, bench.state.store, now: bench.now)
+        defer { quotas.endJudgement() }
+        if verdict.ruleFault != nil { return .invalid }
+        if verdict.refusing != nil { return .refused }
+        if let account = verdict.awaited {
+            try quotas.hold(batch.requests[0], batch, for: account, now: bench.now)
+            return .held
+        }
+        let id = proposals.expect(WaitingClient(ticket: 1, loop: 0, method: .put, deadline: .distantFuture))
+        quotas.reserve(for: id)
+        return .proposed(id)
+    }
+
+    /// How many held writes are to be admitted again.
+    private func turn() -> Int {
+        var (warnings, count) = ([String](), 0)
+        guard quotas.takeTurn(bench.state.store, proposals, now: bench.now, warnings: &warnings) else { return 0 }
+        while quotas.nextRetry(now: bench.now, [bench.responses]) != nil { count += 1 }
+        return count
+    }
+
+    private var deadline: Instant { quotas.nextDeadline(now: bench.now) }
+
+    @Test func `a count asks for turns until it has ended`() {
+        #expect(deadline == bench.now)
+        #expect(turn() == 0)
+        #expect(deadline == .distantFuture)
+        let used = quotas.reports.map(\.used.bytes)
+        #expect(used == [5])
+    }
+
+    @Test func `a full prefix refuses a new key, but neither an overwrite nor a key elsewhere`() throws {
+        try bench.write("/a/2")
+        quotas.rebuild(from: bench.state.store, now: bench.now)
+        #expect(try [offer("/a/3"), offer("/a/1"), offer("/b")] == [.refused, .proposed(1), .proposed(2)])
+    }
+
+    @Test func `a rule that cannot be read is not stored`() throws {
+        #expect(try offer("__etcd/quota//b/", "ten") == .invalid)
+    }
+
+    @Test func `a write for whose room a proposal is in flight waits until that is answered`() throws {
+        #expect(try [offer("/a/2"), offer("/a/3")] == [.proposed(1), .held])
+        #expect(turn() == 0)
+        _ = proposals.take(1)
+        #expect(turn() == 1)
+        #expect(try offer("/a/3") == .proposed(2))
+    }
+
+    @Test func `a held write times out at the deadline`() throws {
+        #expect(try [offer("/a/2"), offer("/a/3")] == [.proposed(1), .held])
+        #expect(turn() == 0)
+        #expect(deadline == bench.now + .seconds(7))
+        bench.now = deadline
+        #expect(turn() == 0)
+        #expect(bench.takeAnswers().map(\.text) == [CallError.timeout.text])
+        #expect(deadline == .distantFuture)
+    }
+}

@@ -16,7 +16,8 @@ extension EtcdFlags {
         .init("client-cert-allowed-hostname", .strings, "", "TLS for clients", "Clients' certificates must be valid for one of these hosts."),
         .init("client-crl-file", .string, "", "TLS for clients", "Revocation list: clients with such a certificate are refused (PEM or DER)."),
         .init(
-            "client-cert-file", .string, "", "TLS for clients", "Certificate with which `etcd healthcheck` asks this member; empty means cert-file."),
+            "client-cert-file", .string, "", "TLS for clients",
+            "Client certificate for `etcd healthcheck`, the console and --proxy; empty means cert-file."),
         .init("client-key-file", .string, "", "TLS for clients", "Private key of client-cert-file."),
         .init("auto-tls", .bool, "false", "TLS for clients", "Make a certificate at the first start; clients cannot verify it."),
         .init(

@@ -4,7 +4,9 @@ import Testing
 @testable import Proxy
 
 @Suite struct MemberSidesTests {
-    let (a, b, c) = (Endpoint("a:1"), Endpoint("b:1"), Endpoint("c:1"))
+    let a = Endpoint("a:1")
+    let b = Endpoint("b:1")
+    let c = Endpoint("c:1")
 
     private func agreeing() -> MemberSides {
         var sides = MemberSides()

@@ -17,7 +17,8 @@ import Storage
     var store = try Store(backend: Backend.inMemory())
     let stamp = ResponseStamp(clusterID: ClusterID(11), memberID: MemberID(22), raftTerm: Term(3))
     var hub = WatchHub(revision: 1, stamp: stamp, limits: WatchLimits(), seed: 1)
-    var (changes, outputs) = (ChangeSet(), WatchOutputs())
+    var changes = ChangeSet()
+    var outputs = WatchOutputs()
     for (stream, range) in ranges.enumerated() {
         var request = Etcdserverpb.WatchCreateRequest()
         (request.key, request.rangeEnd) = (Array(range.start.utf8), Array(range.end.utf8))

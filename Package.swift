@@ -166,7 +166,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("CommandLineTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags"]),
     ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
     ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
-    ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "BackupService", "TestSupport"]),
+    ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "Offline", "BackupService", "TestSupport"]),
     ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "Doctor", "EtcdctlCommands"]),
     (
         "MemberTests",

@@ -196,6 +196,13 @@ groups:
           summary: "nobody makes backups: the service etcd-backup of job {{ $labels.job }} has ended, or cannot be reached"
           action: Start it again. Its last log lines say why it has ended.
 
+      - alert: etcdBackupHistoryBroken
+        expr: etcd_backup_history_break_timestamp_seconds > 0 and time() - etcd_backup_history_break_timestamp_seconds < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "the cluster that {{ $labels.instance }} backs up has lost data or was restored"
+          action: If nobody has meant that, restore it. The log of etcd-backup gives the reason, and `etcd-backup fetch` names the last state before it.
+
       - alert: etcdBackupChangesBehind
         expr: etcd_backup_changes_lag_seconds > 30
         for: 5m

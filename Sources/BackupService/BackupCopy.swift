@@ -30,6 +30,8 @@ final class BackupCopy {
         }
     }
 
+    func empty() throws(BackupFailure) { try BackupFailure.reporting { () throws(FileError) in _ = try BackupCopy(path) } }
+
     /// Durable on return.
     func fill(from source: String) throws(FileError) {
         let from = try FileDescriptor(source)

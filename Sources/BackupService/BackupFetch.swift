@@ -1,110 +1,143 @@
-import Archives
 import CommandLine
 import EtcdBase
 import EtcdPlatform
 import Offline
 
 /// Makes the snapshot that `etcd-backup fetch` was asked for: unpacks a backup, checks it, and adds recorded changes. Leaves the choice of both to
-/// `RestorePoint`, and chooses again if a file of changes turns out to be damaged, or was merged meanwhile.
+/// `RestorePoint`, and chooses again if a file turns out to be damaged, or was merged or removed meanwhile.
 final class BackupFetch {
+    struct Made {
+        /// What the copy was made of.
+        var source: String
+        var revision: Int64
+        /// What the user should know about it.
+        var notes: [String] = []
+        /// What it may lack of that which was asked for.
+        var warnings: [String] = []
+        var hasExactUsers = true
+    }
+
     private let storage: any BackupStorage
+    private let reader: BackupReader
     private let choice: BackupChoice
-    private let flags: CommandFlags
-    private let unpacking: Unpacking
-    /// What the user should know about the result, in whole lines.
-    private(set) var notes = ""
-    /// The names of files of changes that cannot be used.
-    private var damaged: [String] = []
+    private let recording: String
+    private let compaction: Int64
+    /// What is wrong with the files that cannot be used, by their names.
+    private var damaged: [String: String] = [:]
 
-    /// Changes that were seen later than this after they may have been made are reported.
-    private static let lateMilliseconds: Int64 = 5000
-    private static let attemptsMax = 10
+    private static let attemptsMax = 20
+    /// A busy cluster has a revision on its way at the end of every second. One that comes no later than this is no sign of a pause.
+    private static let (watchDelayMilliseconds, readPauseMillisecondsMax): (Int64, Int64) = (20, 500)
 
-    init(_ flags: CommandFlags, _ storage: any BackupStorage) throws(BackupFailure) {
-        (self.flags, self.storage) = (flags, storage)
-        choice = BackupChoice(moment: flags.text("at"), cluster: flags.text("cluster"), place: storage.place)
-        if try RestorePoint.revision(in: choice.moment) == nil { _ = try choice.parsedMoment() }
-        let identity = flags.text("identity")
-        do throws(ArchiveError) { unpacking = Unpacking(identities: identity.isEmpty ? [] : try AgeIdentity.load(path: identity)) } catch {
-            throw BackupFailure(.storage, "--identity: \(error)")
+    init(_ flags: CommandFlags, at moment: String, _ storage: any BackupStorage) throws(BackupFailure) {
+        (self.storage, recording, compaction) = (storage, flags.text("recording"), flags.int("compact-to"))
+        choice = BackupChoice(moment: moment, cluster: flags.text("cluster"), place: storage.place)
+        if try RestorePoint.revision(in: moment) == nil { _ = try choice.parsedMoment() }
+        guard compaction >= -1 else { throw BackupFailure(.storage, "--compact-to is \(compaction): must be a revision, 0 or -1") }
+        reader = try BackupReader(storage, identity: flags.text("identity"))
+    }
+
+    /// Never empty. See `RestorePoint.all`.
+    func choose() throws(BackupFailure) -> [RestorePoint] {
+        var catalogue = try storage.catalogue()
+        catalogue.damaged = Set(damaged.keys)
+        for index in catalogue.files.indices where !damaged.isEmpty && damaged[catalogue.files[index].name] != nil {
+            catalogue.files[index].isWhole = false
+        }
+        do throws(BackupFailure) { return try RestorePoint.all(choice, recording: recording, in: catalogue) } catch {
+            throw BackupFailure(error.reason, (damaged.values.sorted() + [error.description]).joined(separator: "; "))
         }
     }
 
-    func choose() throws(BackupFailure) -> RestorePoint {
-        let (backups, listed) = try storage.listAll()
-        var files = listed
-        for index in files.indices where !damaged.isEmpty && damaged.contains(files[index].name) { files[index].isWhole = false }
-        do throws(BackupFailure) { return try RestorePoint(choice, recording: flags.text("recording"), backups, files) } catch {
-            throw BackupFailure(error.reason, damaged.map { "\($0) is damaged; " }.joined() + error.description)
+    /// `scratch` is a directory for files that go with this process.
+    func fill(_ copy: BackupCopy, from first: [RestorePoint], scratch: String) throws(BackupFailure) -> Made {
+        for attempt in 0..<Self.attemptsMax {
+            guard var made = try fill(copy, fromBestOf: attempt == 0 ? first : try choose(), scratch) else { continue }
+            made.warnings += damaged.values.sorted().map { "\($0); the copy was made without it" }
+            return made
         }
+        throw BackupFailure(.storage, "too many files in \(storage.place) are damaged or gone; see etcd-backup list --verify")
     }
 
-    /// Returns what the copy was made of, and its revision. `scratch` is a directory for files that go with this process.
-    func fill(_ copy: BackupCopy, from first: RestorePoint, scratch: String) throws(BackupFailure) -> (source: String, revision: Int64) {
-        var point = first
-        for _ in 0..<Self.attemptsMax {
-            guard let period = point.period else {
-                try fetch(point.snapshot, into: copy, scratch)
-                if let moment = try? choice.parsedMoment() {
-                    notes = "--at \(GoText.quote(choice.moment)) is \(moment); the newest backup by then is of \(point.snapshot.time)\n"
-                }
-                return (point.snapshot.name, point.snapshot.revision)
+    /// Several points are no ambiguity if they have the same keys, as those of two recorders have. Nil if the choice has to be made again.
+    private func fill(_ copy: BackupCopy, fromBestOf points: [RestorePoint], _ scratch: String) throws(BackupFailure) -> Made? {
+        guard var best = try fill(copy, from: points[0], scratch) else { return nil }
+        var others = Array(points.dropFirst())
+        if let rival = points[0].rival, !best.hasExactUsers, reader.canOpen(rival.name), damaged[rival.name] == nil {
+            others = [points[0]]
+            others[0].snapshot = rival
+        }
+        guard !others.isEmpty else { return best }
+        let (wanted, other) = (try keys(of: copy), try BackupCopy.unnamed(in: scratch))
+        for point in others {
+            guard let made = try fill(other, from: point, scratch) else { return nil }
+            guard try keys(of: other) == wanted else {
+                if points.count == 1 { break }
+                throw RestorePoint.ambiguity(of: points, at: best.revision)
             }
-            let spool = try BackupCopy.unnamed(in: scratch)
-            defer { withExtendedLifetime(spool) {} }
-            if let changes = try collect(point, period, spool) {
-                try write(point, period, changes, into: copy, scratch)
-                return ("\(point.snapshot.name) with \(changes.revision - point.snapshot.revision) later revisions", changes.revision)
-            }
-            point = try choose()
+            guard made.warnings.count < best.warnings.count || points.count == 1 else { continue }
+            try copy.empty()
+            try BackupFailure.reporting { () throws(FileError) in try copy.fill(from: other.path) }
+            best = made
         }
-        throw BackupFailure(.storage, "too many files of changes in \(storage.place) are damaged or gone; see etcd-backup list --periods --verify")
+        return best
     }
 
-    private func fetch(_ backup: Backup, into copy: BackupCopy, _ scratch: String) throws(BackupFailure) {
-        try checkIdentity(for: backup.name)
-        if backup.suffix.isEmpty {
-            try storage.fetch(backup, into: copy)
-        } else {
-            let packed = try BackupCopy.unnamed(in: scratch)
-            defer { withExtendedLifetime(packed) {} }
-            try storage.fetch(backup, into: packed)
-            var bar = ProgressBar("unpacking")
-            defer { bar.interrupt() }
-            do throws(ArchiveError) {
-                try unpacking.unpack(file: packed.path, into: copy.file) { bar.update($0, of: $1) { GoText.size(UInt64($0)) } }
-            } catch {
-                throw BackupFailure(.verification, "\(backup.name) cannot be unpacked: " + error.description.replacing(packed.path, with: "it"))
-            }
-            try BackupFailure.reporting { () throws(FileError) in try copy.file.sync() }
-        }
-        do throws(ToolError) { try SnapshotInput.checkDigest(of: copy.file) { _ in true } } catch {
-            throw BackupFailure(.verification, "\(backup.name) in \(storage.place) has been damaged since it was made: \(error); fetch another one")
-        }
+    private func keys(of copy: BackupCopy) throws(BackupFailure) -> [Int64: KeyDigest.Sum] {
+        do throws(ToolError) { return try SnapshotOutline(copy.path).keys } catch { throw BackupFailure(.verification, error.description) }
     }
 
-    private func checkIdentity(for name: String) throws(BackupFailure) {
-        guard name.hasSuffix(".age"), flags.text("identity").isEmpty else { return }
-        throw BackupFailure(.storage, "\(name) is encrypted; name the file with its private key with --identity or ETCD_BACKUP_IDENTITY")
+    private func fill(_ copy: BackupCopy, from point: RestorePoint, _ scratch: String) throws(BackupFailure) -> Made? {
+        var made = Made(source: point.snapshot.name, revision: point.snapshot.revision, warnings: point.warnings)
+        if let moment = point.moment { made.notes = ["--at \(GoText.quote(choice.moment)) is \(moment)"] }
+        guard point.period != nil || compaction > 0 else { return try load(point.snapshot, into: copy, scratch) ? made : nil }
+        let (spool, snapshot) = (try BackupCopy.unnamed(in: scratch), try BackupCopy.unnamed(in: scratch))
+        defer { withExtendedLifetime((spool, snapshot)) {} }
+        guard let changes = try collect(point, spool) else { return nil }
+        guard compaction <= changes.revision else {
+            throw BackupFailure(.storage, "--compact-to is \(compaction): must be \(changes.revision) at most")
+        }
+        guard try load(point.snapshot, into: snapshot, scratch) else { return nil }
+        var bar = ProgressBar("writing rows")
+        defer { bar.interrupt() }
+        let result: ReplayedSnapshot
+        do throws(ToolError) {
+            let limit = compaction < 0 ? changes.compaction : compaction
+            result = try ReplayedSnapshot(snapshot.path, changes, for: point.goal, compactedTo: limit, to: copy.path) { bar.update($0, of: $1) }
+        } catch { throw BackupFailure(.storage, "the changes cannot be added to \(point.snapshot.name): \(error)") }
+        (made.source, made.revision) = ("\(made.source) with \(changes.revision - made.revision) later revisions", changes.revision)
+        describe(&made, point, changes, result)
+        return made
+    }
+
+    /// False if the backup is damaged or gone.
+    private func load(_ backup: Backup, into copy: BackupCopy, _ scratch: String) throws(BackupFailure) -> Bool {
+        try reader.checkIdentity(for: backup.name)
+        do throws(BackupFailure) { try reader.load(backup, into: copy, scratch: scratch) } catch {
+            if error.reason == .verification { damaged[backup.name] = error.description } else if try storage.list().contains(backup) { throw error }
+            return false
+        }
+        return true
     }
 
     /// Nil if the choice has to be made again.
-    private func collect(_ point: RestorePoint, _ period: RestorablePeriod, _ spool: BackupCopy) throws(BackupFailure) -> ChangeReplay? {
+    private func collect(_ point: RestorePoint, _ spool: BackupCopy) throws(BackupFailure) -> ChangeReplay? {
         let base = point.snapshot.revision
         let changes: ChangeReplay
         do throws(ToolError) { changes = try ChangeReplay(after: base, through: point.revision, seenBy: point.milliseconds, spool: spool.path) } catch
         {
             throw BackupFailure(.storage, error.description)
         }
-        changes.compactions = period.files.map(\.compactRevision)
-        let files = period.files.filter { $0.last > base || $0.after == base }
+        let all = point.period?.files ?? []
+        changes.compactions = all.map(\.compactRevision)
+        let files = all.filter { $0.last > base || $0.after == base }
         var bar = ProgressBar("reading changes")
         defer { bar.interrupt() }
         for (number, file) in files.enumerated() {
             bar.update(number, of: files.count)
-            // The TTL of a lease may have come a moment too late for the file with its key.
+            // The TTL of a lease, or the check of users and leases, may have come a moment too late for the file with the last revision.
             if changes.following != nil || changes.revision == point.revision {
-                _ = try? add(file, to: changes)
+                for next in files[number...].prefix(2) { if let bytes = try? reader.read(next) { try? changes.add(bytes.rawSpan, next.header) } }
                 break
             }
             guard try add(file, to: changes) else { return nil }
@@ -114,57 +147,50 @@ final class BackupFetch {
 
     /// False if the file is damaged or gone.
     private func add(_ file: ChangeFile, to changes: ChangeReplay) throws(BackupFailure) -> Bool {
-        try checkIdentity(for: file.name)
-        let stored: Bytes
-        do throws(BackupFailure) { stored = try storage.read(file) } catch {
-            if try storage.listChanges().contains(file) { throw error }
+        try reader.checkIdentity(for: file.name)
+        let bytes: [UInt8]
+        do throws(BackupFailure) { bytes = try reader.read(file) ?? [] } catch {
+            if error.reason == .verification {
+                damaged[file.name] = error.description
+            } else if try storage.listChanges().contains(file) {
+                throw error
+            }
             return false
         }
-        guard file.matches(stored) else {
-            damaged.append(file.name)
-            return false
+        do throws(ToolError) { try changes.add(bytes.rawSpan, file.header) } catch {
+            throw BackupFailure(.verification, "\(file.name) in \(storage.place) cannot be used: \(error)")
         }
-        do {
-            let bytes = try unpacking.unpack(stored.array, bytesMax: ChangeRecords.fileBytesMax)
-            try changes.add(bytes.rawSpan, file.header)
-        } catch { throw BackupFailure(.verification, "\(file.name) in \(storage.place) cannot be used: \(error)") }
         return true
     }
 
-    private func write(
-        _ point: RestorePoint, _ period: RestorablePeriod, _ changes: ChangeReplay, into copy: BackupCopy, _ scratch: String
-    ) throws(BackupFailure) {
-        let asked = flags.int("compact-to")
-        guard asked <= changes.revision else { throw BackupFailure(.storage, "--compact-to is \(asked): must be \(changes.revision) at most") }
-        let snapshot = try BackupCopy.unnamed(in: scratch)
-        defer { withExtendedLifetime(snapshot) {} }
-        try fetch(point.snapshot, into: snapshot, scratch)
-        var bar = ProgressBar("writing rows")
-        defer { bar.interrupt() }
-        let result: ReplayedSnapshot
-        do throws(ToolError) {
-            result = try ReplayedSnapshot(snapshot.path, changes, compactedTo: asked < 0 ? changes.compaction : asked, to: copy.path) {
-                bar.update($0, of: $1)
+    private func describe(_ made: inout Made, _ point: RestorePoint, _ changes: ChangeReplay, _ result: ReplayedSnapshot) {
+        func time(_ milliseconds: Int64) -> String { WallTime.shortest(max(0, min(milliseconds, 9_000_000_000_000)) * 1_000_000) }
+        if let period = point.period, point.goal == .newest { made.notes.append("changes are recorded up to \(period.endTime)") }
+        if let next = changes.following, next.notBefore <= point.milliseconds, point.revision == .max {
+            if next.seen - Self.watchDelayMilliseconds <= point.milliseconds, next.seen - Self.readPauseMillisecondsMax <= next.notBefore {
+                made.notes.append("revision \(next.revision) was seen just after that second, and is left out")
+            } else {
+                made.warnings.append(
+                    "the recorder saw nothing from \(time(next.notBefore)) to \(time(next.seen)), so this is the state before that pause; "
+                        + "--at revision:\(next.revision) and later ones give the changes of that time")
             }
-        } catch { throw BackupFailure(.storage, "the changes cannot be added to \(point.snapshot.name): \(error)") }
-        note(point, period, changes, result)
-    }
-
-    private func note(_ point: RestorePoint, _ period: RestorablePeriod, _ changes: ChangeReplay, _ result: ReplayedSnapshot) {
-        func time(_ milliseconds: Int64) -> String { WallTime.shortest(max(0, min(milliseconds / 1000, 9_000_000_000)) * 1_000_000_000) }
-        if let moment = try? choice.parsedMoment() { notes += "--at \(GoText.quote(choice.moment)) is \(moment)\n" }
-        if point.isBeyondRecording { notes += "changes are recorded up to \(period.endTime)\n" }
-        if let next = changes.following, next.notBefore < point.milliseconds, saturatingDifference(next.seen, next.notBefore) > Self.lateMilliseconds,
-            point.revision == .max
-        {
-            notes += "the recorder saw nothing from \(time(next.notBefore)) to \(time(next.seen)), so this is the state before that; "
-            notes += "--at revision:\(next.revision) and later ones give the changes of that time\n"
         }
-        if result.compactRevision > 0 { notes += "compacted to revision \(result.compactRevision)\n" }
-        notes += "users, roles, v2 keys and leases without keys are as of \(point.snapshot.time)\n"
+        if result.compactRevision > 0 { made.notes.append("compacted to revision \(result.compactRevision)") }
+        made.notes.append("v2 keys, members and alarms are as of \(point.snapshot.time)")
+        made.hasExactUsers = result.finding.hasExactUsers
+        if let seen = result.finding.lastSeenMilliseconds {
+            made.warnings.append("users, roles and leases without keys were last checked at \(time(seen)), before the last revisions of this copy")
+        } else {
+            if !made.hasExactUsers {
+                made.warnings.append("users and roles are as of \(point.snapshot.time), and may have changed by the point that was asked for")
+            }
+            if !result.finding.hasExactLeases {
+                made.warnings.append("leases without keys were not seen at that point, and are those of an earlier one")
+            }
+        }
         guard !result.unknownLeases.isEmpty else { return }
         let ids = result.unknownLeases.prefix(10).map { String(UInt64(bitPattern: $0), radix: 16) }.joined(separator: ", ")
-        notes +=
-            "leases whose TTL could not be recorded get \(ReplayedSnapshot.unknownLeaseSeconds) s: \(ids) (\(result.unknownLeases.count) in all)\n"
+        made.notes.append(
+            "leases whose TTL could not be recorded get \(ReplayedSnapshot.unknownLeaseSeconds) s: \(ids) (\(result.unknownLeases.count) in all)")
     }
 }

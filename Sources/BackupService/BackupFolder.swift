@@ -69,12 +69,21 @@ final class BackupFolder: BackupStorage {
 
     private var changes: String { "\(path)/\(ChangeFile.folder)" }
 
-    func listAll() throws(BackupFailure) -> (backups: [Backup], changes: [ChangeFile]) { (try list(), try listChanges()) }
+    func catalogue() throws(BackupFailure) -> Catalogue {
+        // A mark is stored before its backup, and so is listed after it.
+        Catalogue(backups: try list(), files: try listChanges(), marks: try names(in: marks).compactMap { HistoryBreak(name: $0) })
+    }
 
     func listChanges() throws(BackupFailure) -> [ChangeFile] {
-        var names: [String] = []
-        do throws(FileError) { names = try Files.list(changes) } catch { if !error.isNotFound, error.code != ENOTDIR { throw BackupFailure(error) } }
-        return names.compactMap { name in Files.stamp("\(changes)/\(name)").flatMap { ChangeFile(name: name, bytes: Int($0.bytes)) } }
+        try names(in: changes).compactMap { name in Files.stamp("\(changes)/\(name)").flatMap { ChangeFile(name: name, bytes: Int($0.bytes)) } }
+    }
+
+    /// Of a folder that is made when it is needed.
+    private func names(in folder: String) throws(BackupFailure) -> [String] {
+        do throws(FileError) { return try Files.list(folder) } catch {
+            guard error.isNotFound || error.code == ENOTDIR else { throw BackupFailure(error) }
+            return []
+        }
     }
 
     func store(_ bytes: [UInt8], as file: ChangeFile) throws(BackupFailure) {
@@ -100,7 +109,27 @@ final class BackupFolder: BackupStorage {
         try BackupFailure.reporting { () throws(FileError) in try Files.read("\(changes)/\(file.name)", bytesMax: ChangeRecords.fileBytesMax) }
     }
 
-    func remove(_ file: ChangeFile) throws(BackupFailure) {
-        do throws(FileError) { try Files.remove("\(changes)/\(file.name)") } catch { if !error.isNotFound { throw BackupFailure(error) } }
+    func remove(_ file: ChangeFile) throws(BackupFailure) { try removeIfThere("\(changes)/\(file.name)") }
+
+    private func removeIfThere(_ file: String) throws(BackupFailure) {
+        do throws(FileError) { try Files.remove(file) } catch { if !error.isNotFound { throw BackupFailure(error) } }
     }
+
+    // MARK: Breaks
+
+    private var marks: String { "\(path)/\(HistoryBreak.folder)" }
+
+    func store(_ mark: HistoryBreak, reason: String) throws(BackupFailure) {
+        try BackupFailure.reporting { () throws(FileError) in
+            try Files.makeDirectories(marks, permissions: 0o750)
+            try Files.syncDirectory(path)
+            // Only its name counts, and another service may store the same one just now.
+            let file = try FileDescriptor("\(marks)/\(mark.name)", [.write, .create, .truncate])
+            try file.write(Array("\(reason)\n".utf8).rawSpan, at: 0)
+            try file.sync()
+            try Files.syncDirectory(marks)
+        }
+    }
+
+    func remove(_ mark: HistoryBreak) throws(BackupFailure) { try removeIfThere("\(marks)/\(mark.name)") }
 }

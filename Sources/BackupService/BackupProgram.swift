@@ -22,7 +22,8 @@ package enum BackupProgram {
 
                     `etcdutl snapshot restore` makes a cluster from it. Give that a new --initial-cluster-token: then it has a new id.
                     Backups of other clusters, and so those from before such a
-                    restore, stay until you delete them.
+                    restore, stay until you delete them. If the cluster keeps its id and has lost data, its last state from before
+                    that stays for --keep-ended-days.
 
                     With --continuous all changes between the snapshots are recorded too, and `fetch` gives the state of any second or revision.
 
@@ -33,7 +34,7 @@ package enum BackupProgram {
                     etcd-backup --endpoints 10.0.0.1:2379 --to s3://bucket/prefix --continuous --compress --encrypt-to recipients.txt
                     etcd-backup list --to /backup
                     etcd-backup fetch --to /backup --at 2026-12-21T10:00 restore.db
-                    """, flags: BackupSettings.flags, subcommands: [StoredBackups.list, StoredBackups.fetch, version]
+                    """, flags: BackupSettings.flags, subcommands: [BackupListing.command, StoredBackups.fetch, version]
             ) { input in serve(input) }.countingItsArguments, style: .plain)
     }
 

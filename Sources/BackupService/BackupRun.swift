@@ -9,9 +9,10 @@ import Offline
 /// another member has the same data. A member whose snapshot fails is left out, and the next one is asked.
 struct BackupRun {
     let settings: BackupSettings
+    let comparison: BackupComparison
     let logger: Logger
-    /// Is called with a verified backup before the storage gets it.
-    var willStore: (Backup) -> Void = { _ in }
+    /// Is called with a verified backup and its `SteadyState.users` before the storage gets it.
+    var willStore: (Backup, Int64) -> Void = { _, _ in }
 
     func make(in storage: any BackupStorage) throws(BackupFailure) -> Backup {
         let work = try WorkDirectory(in: settings.workDirectory)
@@ -42,6 +43,9 @@ struct BackupRun {
         let began = Clock.now
         let seconds = Clock.wallNanoseconds / 1_000_000_000
         let before = try source.download(from: member, to: work.snapshot)
+        let cluster = ClusterID(before.clusterID)
+        // Before the trial takes the room.
+        comparison.readLast(of: cluster, scratch: settings.workDirectory)
         var trial = try tryOut(work.snapshot, in: work.trial)
         guard trial.revision >= before.revision else {
             throw BackupFailure(
@@ -49,12 +53,11 @@ struct BackupRun {
                 "the snapshot of \(member) ends at revision \(trial.revision), and the cluster was at \(before.revision) before: it is not kept. "
                     + "A member that lags behind has given it, perhaps through a proxy; name the members themselves with --endpoints")
         }
-        let cluster = ClusterID(before.clusterID)
         let witness = try compare(&trial, of: member, with: others, source, cluster)
         let file = try pack(in: work)
         var backup = Backup(seconds: seconds, cluster: cluster, revision: trial.revision, bytes: try size(file))
         backup.suffix = settings.packing.suffix
-        willStore(backup)
+        willStore(backup, try comparison.admit(backup, snapshot: work.snapshot).users)
         try storage.store(file, as: backup)
         logger.info(
             "made a verified backup",

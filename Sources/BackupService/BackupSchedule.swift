@@ -20,12 +20,12 @@ struct BackupSchedule {
             do throws(BackupFailure) {
                 let storage = try settings.storage.open(logger: logger)
                 try storage.prepare()
-                let all = try storage.list()
+                let all = try storage.catalogue()
                 // The newest one is the cluster's own, most probably. That counts until the cluster can be asked.
                 state.note(all)
                 let kept = all.of(try SnapshotSource(configuration: settings.client, logger: logger).cluster())
                 state.note(kept)
-                wait(until: Self.due(after: kept, made, every: settings.interval, now: now), waker, upkeep)
+                wait(until: Self.due(after: kept.backups, made, every: settings.interval, now: now), waker, upkeep)
                 made = try makeOne()
                 pause = Self.retryPauses.first
             } catch {
@@ -54,48 +54,49 @@ struct BackupSchedule {
         // Credentials may have been replaced since the last time.
         let storage = try settings.storage.open(logger: logger)
         try storage.prepare()
-        let made = try makeForRecording(in: storage)
+        let (made, isCompared) = try makeForRecording(in: storage)
         state.noteSuccess(made, took: Clock.now - began)
-        do throws(BackupFailure) { try removeSuperfluous(storage, besides: made) } catch {
+        do throws(BackupFailure) { if isCompared { try removeSuperfluous(storage, besides: made) } } catch {
             logger.warn("the backup was made, but the old ones cannot be listed", ["error": .string(error.description)])
         }
         return made
     }
 
     /// A snapshot belongs to a recording that was under way before it began and after it ended.
-    private func makeForRecording(in storage: any BackupStorage) throws(BackupFailure) -> Backup {
-        guard let changes else { return try BackupRun(settings: settings, logger: logger).make(in: storage) }
-        changes.wait(atMost: .seconds(10)) { $0.recording != nil }
-        let (recording, wasWanted) = changes.with { fields in
+    private func makeForRecording(in storage: any BackupStorage) throws(BackupFailure) -> (Backup, isCompared: Bool) {
+        changes?.wait(atMost: .seconds(10)) { $0.recording != nil }
+        let comparison = BackupComparison(in: storage, state, logger: logger)
+        var run = BackupRun(settings: settings, comparison: comparison, logger: logger)
+        guard let changes else { return (try run.make(in: storage), comparison.hasCatalogue) }
+        let (recording, sighting, wasWanted) = changes.with { fields in
             defer { fields.wantsSnapshot = false }
             fields.snapshotsBegun += 1
-            return (fields.recording, fields.wantsSnapshot)
+            return (fields.recording, fields.sighting, fields.wantsSnapshot)
         }
-        let run = BackupRun(settings: settings, logger: logger) { changes.offer($0, takenDuring: recording) }
-        do throws(BackupFailure) { return try run.make(in: storage) } catch {
+        comparison.recording = recording
+        run.willStore = { changes.offer($0, users: $1, takenDuring: recording == nil ? nil : sighting) }
+        do throws(BackupFailure) { return (try run.make(in: storage), comparison.hasCatalogue) } catch {
             if wasWanted { changes.requestSnapshot() }
             throw error
         }
     }
 
     private func removeSuperfluous(_ storage: any BackupStorage, besides made: Backup) throws(BackupFailure) {
-        let (backups, listed) = try storage.listAll()
-        var kept = backups.of(made.cluster)
-        let files = listed.filter { $0.cluster == made.cluster }
-        let rule = ChangeRetention(keeping: settings.changesRetention.milliseconds / 1000, of: kept, files, now: made.seconds)
-        for backup in settings.retention.superfluous(kept, besides: made) where !rule.neededSnapshots.contains(backup) {
+        var kept = try storage.catalogue().of(made.cluster)
+        let plan = RetentionPlan(settings.retention, kept, besides: made)
+        for backup in plan.superfluous.backups {
             do throws(BackupFailure) { try storage.remove(backup) } catch {
                 logger.warn("an old backup cannot be removed", ["name": .string(backup.name), "error": .string(error.description)])
                 continue
             }
-            kept.removeAll { $0 == backup }
+            kept.backups.removeAll { $0 == backup }
             logger.info("removed a backup that the rule no longer keeps", ["name": .string(backup.name)])
         }
         state.note(kept)
-        guard !settings.retention.keepsEverything else { return }
-        do throws(BackupFailure) { for file in rule.superfluous { try storage.remove(file) } } catch {
-            logger.warn("old changes cannot be removed", ["error": .string(error.description)])
-        }
+        do throws(BackupFailure) {
+            for file in plan.superfluous.files { try storage.remove(file) }
+            for mark in plan.superfluous.marks { try storage.remove(mark) }
+        } catch { logger.warn("old changes cannot be removed", ["error": .string(error.description)]) }
     }
 
     private var now: Int64 { Clock.wallNanoseconds / 1_000_000_000 }

@@ -12,8 +12,6 @@ struct BackupSettings: Sendable {
     var retention: Retention
     var packing: Packing
     var isContinuous: Bool
-    /// For how long every revision stays restorable.
-    var changesRetention: Interval
     let workDirectory: String
     var listenURLs: [TransportURL]
     var isOnce: Bool
@@ -32,6 +30,9 @@ struct BackupSettings: Sendable {
             CommandFlag("keep-hourly", nil, .uint, "24", "keep the newest backup of each of the last so many hours that have one"),
             CommandFlag("keep-daily", nil, .uint, "7", "the same for days"),
             CommandFlag("keep-weekly", nil, .uint, "4", "the same for weeks; if all three are 0, everything is kept"),
+            CommandFlag(
+                "keep-ended-days", nil, .uint, "90",
+                "keep the last state from before the cluster lost data or was restored for so many days; 0 keeps it until you delete it"),
             CommandFlag(
                 "continuous", nil, .bool, "false", "also record all changes between the snapshots, so that fetch can give any second or revision"),
             CommandFlag("keep-changes", nil, .duration, "24h", "keep the changes of that long, and the snapshot that they follow"),
@@ -70,16 +71,20 @@ struct BackupSettings: Sendable {
             hours: min(count("keep-hourly"), 1 << 32), days: min(count("keep-daily"), 1 << 32), weeks: min(count("keep-weekly"), 1 << 32))
         workDirectory = storage.workDirectory
         listenURLs = []
-        for text in flags.list("listen-urls") {
+        for text in flags.list("listen-urls").map(\.trimmed) {
             do throws(TransportURLError) { listenURLs.append(try TransportURL(text)) } catch { throw Self.mistake("listen-urls", text, "\(error)") }
         }
         if let url = listenURLs.first(where: \.isTLS) { throw Self.mistake("listen-urls", url.text, "metrics are served without TLS; use http") }
-        (isOnce, isContinuous, changesRetention) = (flags.bool("once"), flags.bool("continuous"), flags.duration("keep-changes"))
+        (isOnce, isContinuous) = (flags.bool("once"), flags.bool("continuous"))
+        let changesRetention = flags.duration("keep-changes")
+        (retention.changesSeconds, retention.endedDays) = (changesRetention.milliseconds / 1000, Int64(min(count("keep-ended-days"), 1 << 32)))
         guard !flags.bool("once") || !flags.bool("continuous") else { throw UsageError("--once and --continuous exclude each other", status: 2) }
         guard changesRetention > .zero else { throw Self.mistake("keep-changes", flags.text("keep-changes"), "must be more than 0") }
         packing = Packing(compresses: flags.bool("compress"), recipients: try Self.recipients(flags.list("encrypt-to")))
         let level = flags.text("log-level")
-        guard let known = LogLevel.allCases.first(where: { $0.name == level }) else { throw Self.mistake("log-level", level, "no such level") }
+        guard let known = LogLevel.allCases.first(where: { $0.name == level.lowercased() }) else {
+            throw Self.mistake("log-level", level, "no such level")
+        }
         logLevel = known
     }
 
@@ -99,7 +104,7 @@ struct BackupSettings: Sendable {
     }
 
     private static func client(_ flags: CommandFlags) throws(UsageError) -> ClientConfiguration {
-        let endpoints = flags.list("endpoints").filter { !$0.isEmpty }
+        let endpoints = flags.list("endpoints").map(\.trimmed).filter { !$0.isEmpty }
         guard !endpoints.isEmpty else { throw mistake("endpoints", "", "name at least one member") }
         var configuration = ClientConfiguration(endpoints: endpoints.map { Endpoint($0) })
         (configuration.user, configuration.password) = (flags.text("user"), flags.text("password"))
@@ -109,6 +114,10 @@ struct BackupSettings: Sendable {
             do throws(FileError) { configuration.password = try Files.read(passwordFile, bytesMax: 1 << 16).string.firstLine } catch {
                 throw mistake("password-file", passwordFile, error.description)
             }
+        }
+        // As etcdctl takes them.
+        if configuration.password.isEmpty, let colon = configuration.user.firstIndex(of: ":") {
+            (configuration.user, configuration.password) = (String(configuration.user[..<colon]), String(configuration.user[colon...].dropFirst()))
         }
         guard configuration.user.isEmpty == configuration.password.isEmpty else {
             throw UsageError("--user and a password belong together, and one is missing", status: 2)
@@ -131,6 +140,6 @@ struct BackupSettings: Sendable {
 }
 
 extension String {
-    /// Files with one secret often end with a line break.
-    var firstLine: String { String(prefix { !$0.isNewline }) }
+    /// Files with one secret often end with a line break, and some editors begin them with a byte order mark.
+    var firstLine: String { String(trimmingPrefix("\u{FEFF}").prefix { !$0.isNewline }) }
 }

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdPlatform
+import Offline
 import Synchronization
 
 /// What metrics and `/health` show: the thread that makes backups writes it, the one that serves reads it.
@@ -7,6 +8,7 @@ final class BackupState: Sendable {
     private struct Fields {
         var newest: Backup?
         var failure: String?
+        var outline: (backup: Backup, outline: SnapshotOutline)?
     }
 
     let registry = MetricsRegistry()
@@ -16,12 +18,16 @@ final class BackupState: Sendable {
     private let count: Gauge
     private let duration: Gauge
     private let made: Counter
+    private let historyStart: Gauge
 
     init(interval: Interval) {
         self.interval = interval
         count = registry.gauge("etcd_backup_kept", help: "Verified backups of this cluster in the storage.")
         duration = registry.gauge("etcd_backup_duration_seconds", help: "How long the last verified backup took, its verification included.")
         made = registry.counter("etcd_backup_verified_total", help: "Backups that this process has made and verified.")
+        historyStart = registry.gauge(
+            "etcd_backup_history_break_timestamp_seconds",
+            help: "When a backup last found that the cluster had lost data or was restored, in seconds since 1970; 0 if none has.")
         for reason in BackupFailure.Reason.allCases { _ = failures(reason) }
         registry.gauge("etcd_backup_interval_seconds", help: "Time from one backup to the next, as it is set.").set(interval.seconds)
         registry.sampled("etcd_backup_age_seconds", help: "Time since the newest verified backup was begun; +Inf if there is none.") { [self] in
@@ -39,9 +45,16 @@ final class BackupState: Sendable {
         registry.counter("etcd_backup_failures_total", help: "Attempts that gave no backup.", labels: [("reason", reason.rawValue)])
     }
 
-    func note(_ kept: [Backup]) {
-        count.set(Double(kept.count))
-        let newest = kept.newest(at: now)
+    /// Of the last backup that this process has made, which then need not be read again.
+    var outline: (backup: Backup, outline: SnapshotOutline)? {
+        get { fields.withLock { $0.outline } }
+        set { fields.withLock { $0.outline = newValue } }
+    }
+
+    func note(_ kept: Catalogue) {
+        count.set(Double(kept.backups.count))
+        historyStart.set(Double(kept.breaks(by: now).last(where: \.isCertain)?.seconds ?? 0))
+        let newest = kept.backups.newest(at: now)
         fields.withLock { $0.newest = newest }
     }
 

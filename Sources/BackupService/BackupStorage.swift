@@ -14,8 +14,8 @@ protocol BackupStorage: AnyObject {
     /// All of it is in the file and durable on return.
     func fetch(_ backup: Backup, into copy: BackupCopy) throws(BackupFailure)
 
-    /// What `list` and `listChanges` give, with one listing of a bucket.
-    func listAll() throws(BackupFailure) -> (backups: [Backup], changes: [ChangeFile])
+    /// All that is stored, with one listing of a bucket.
+    func catalogue() throws(BackupFailure) -> Catalogue
     /// All files of changes, in any order.
     func listChanges() throws(BackupFailure) -> [ChangeFile]
     /// The file appears complete and durable, or not at all. Other threads may use the same place meanwhile.
@@ -23,4 +23,8 @@ protocol BackupStorage: AnyObject {
     func read(_ file: ChangeFile) throws(BackupFailure) -> Bytes
     /// It is no error if the file is gone.
     func remove(_ file: ChangeFile) throws(BackupFailure)
+
+    /// `reason` is the file's content, for people.
+    func store(_ mark: HistoryBreak, reason: String) throws(BackupFailure)
+    func remove(_ mark: HistoryBreak) throws(BackupFailure)
 }

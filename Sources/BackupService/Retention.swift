@@ -1,13 +1,17 @@
-/// Which backups are kept: the newest one of each of the last hours, days and weeks that have any. Hours, days and weeks are those of UTC, and weeks
-/// begin on Monday. Pure functions.
+/// What is to be kept, and the part of it that the calendar decides: the newest backup of each of the last hours, days and weeks that have any. Hours,
+/// days and weeks are those of UTC, and weeks begin on Monday. `RetentionPlan` decides what is removed. Pure functions.
 struct Retention: Equatable, Sendable {
     var hours: Int
     var days: Int
     var weeks: Int
+    /// For how long every recorded moment stays restorable.
+    var changesSeconds: Int64 = 0
+    /// For how long the end of a history stays after the next one has begun; 0 for ever.
+    var endedDays: Int64 = 0
 
     var keepsEverything: Bool { hours + days + weeks == 0 }
 
-    /// Those that may be removed. `made` has just been verified and stays. So do those that a clock which was wrong has dated after it: they count
+    /// Those that the calendar does not keep. `made` has just been verified and stays. So do those that a clock which was wrong has dated after it: they count
     /// when their time has come. With three zeros there is no rule, and all stay.
     ///
     /// Backups of other clusters stay too. They may be the last good ones of a cluster that was restored or founded anew, or another service may keep

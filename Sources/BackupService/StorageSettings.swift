@@ -48,6 +48,11 @@ struct StorageSettings: Sendable {
         let text = flags.text("to")
         guard !text.isEmpty else { throw UsageError("--to is missing: name a folder for the backups, or s3://bucket/prefix", status: 2) }
         let isFolder = !text.contains("://")
+        // A folder that has such a name is in use already.
+        if isFolder, let first = text.split(separator: "/").first, Files.stamp(String(first)) == nil, !text.hasPrefix("/") {
+            if first == "~" { throw BackupSettings.mistake("to", text, "the shell has not replaced the ~; write $HOME in its place") }
+            if first.lowercased().hasPrefix("s3:") { throw BackupSettings.mistake("to", text, "a bucket is written s3://bucket/prefix") }
+        }
         place = isFolder ? .folder(text) : .bucket(try Bucket(text, flags, environment))
         let usual = isFolder ? text : environment.first { $0.name == "TMPDIR" && !$0.value.isEmpty }?.value ?? "/tmp"
         workDirectory = flags.text("work-dir").isEmpty ? usual : flags.text("work-dir")

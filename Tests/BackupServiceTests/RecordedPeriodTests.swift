@@ -13,12 +13,14 @@ import Testing
     }
 
     private func point(_ moment: String, _ files: [ChangeFile]) throws(BackupFailure) -> RestorePoint {
-        try RestorePoint(BackupChoice(moment: moment, place: "here", now: 1000), recording: "", backups, files)
+        try RestorePoint.all(BackupChoice(moment: moment, place: "here", now: 1000), recording: "", in: Catalogue(backups: backups, files: files))[0]
     }
 
     @Test func `a file of changes has one name, which holds all its fields`() {
         var file = files[1]
         (file.bytes, file.checksum, file.suffix, file.recording) = (9, .max, ".zst.age", .max)
+        #expect(ChangeFile(name: file.name, bytes: 9) == file)
+        (file.snapshotUsers, file.digest) = (6, .max)
         #expect(ChangeFile(name: file.name, bytes: 9) == file)
         #expect(ChangeFile(name: file.name, bytes: 8)?.isWhole == false)
         for name in ["", ".changes", file.name + ".new", backups[0].name] { #expect(ChangeFile(name: name, bytes: 9) == nil, "\(name)") }
@@ -38,10 +40,43 @@ import Testing
     }
 
     @Test func `retention keeps the snapshot before the oldest moment, and all changes since`() throws {
-        let rule = ChangeRetention(keeping: 90, of: backups, files, now: 350)
-        #expect(rule.neededSnapshots == [backups[1]] && rule.superfluous == Array(files[..<2]))
+        func superfluous(at now: Int64) -> Catalogue {
+            let made = Backup(seconds: now, cluster: ClusterID(1), revision: 350, bytes: 1)
+            let later = [Backup(seconds: 351, cluster: ClusterID(1), revision: 350, bytes: 1), made].filter { $0.seconds <= now }
+            let policy = Retention(hours: 1, days: 0, weeks: 0, changesSeconds: 90)
+            return RetentionPlan(policy, Catalogue(backups: backups + later, files: files), besides: made).superfluous
+        }
+        #expect(superfluous(at: 350) == Catalogue(backups: [backups[0]], files: Array(files[..<2])))
         // The first snapshot is an ordinary backup now.
         #expect(try point("@170", Array(files[2...])).period == nil)
-        #expect(ChangeRetention(keeping: 90, of: backups, files, now: 500).superfluous == files)
+        #expect(superfluous(at: 500).files == files)
+    }
+
+    @Test func `a damaged snapshot is passed over only if changes lead as far`() throws {
+        func choose(_ moment: String, _ files: [ChangeFile]) throws(BackupFailure) -> Backup {
+            let catalogue = Catalogue(backups: backups, files: files, damaged: [backups[2].name])
+            return try RestorePoint.all(BackupChoice(moment: moment, place: "here", now: 1000), recording: "", in: catalogue)[0].snapshot
+        }
+        #expect(try choose("", files) == backups[1] && choose("revision:320", files) == backups[1])
+        for (moment, files) in [("", []), ("", Array(files[..<3])), (backups[2].name, files)] {
+            #expect(throws: BackupFailure.self) { try choose(moment, files) }
+        }
+    }
+
+    @Test func `a date that is not recorded gets a warning, and a recorded one gets none`() throws {
+        #expect(try point("@260", files).warnings.isEmpty && point("", files).warnings.isEmpty)
+        #expect(try point("@2000", files).warnings.joined().contains("in the future"))
+        #expect(try point("@350", files).warnings.joined().contains("recorded up to"))
+        #expect(try point("@260", []).warnings.joined().contains("no changes are recorded"))
+    }
+
+    @Test func `a missing file or snapshot is a hole`() {
+        func holes(_ backups: [Backup], _ files: [ChangeFile]) -> Int {
+            StorageCheck.holes(in: Catalogue(backups: backups, files: files), now: 1000).count
+        }
+        #expect(holes(backups, files) == 0 && holes([backups[0]], files) == 0)
+        #expect(holes(backups, files.filter { $0.after != 150 }) == 1)
+        #expect(holes([backups[0]], files.filter { $0.after != 250 }) == 1)
+        #expect(holes([], files) == 1)
     }
 }

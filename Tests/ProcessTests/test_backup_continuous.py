@@ -69,8 +69,8 @@ def refusal(folder, copy, at, *flags) -> str:
     return run("fetch", "--to", folder, "--at", at, *flags, copy, code=1).stderr
 
 
-def periods(folder, *flags) -> list[tuple[int, int]]:
-    return [(one["firstRevision"], one["lastRevision"]) for one in listed("--to", folder, "--periods", *flags)]
+def periods(folder, *flags, code=0) -> list[tuple[int, int]]:
+    return [(one["firstRevision"], one["lastRevision"]) for one in listed("--to", folder, "--periods", *flags, code=code)]
 
 
 def files_with(folder, revision: int) -> list:
@@ -145,10 +145,11 @@ def test_the_state_of_a_random_revision_has_the_hash_of_the_source(kind, cluster
 
 
 def test_a_second_gives_its_state_and_leases_stay_attached(member, client, recorder, folder, copy):
-    kept, ended = client.call("LeaseGrant", TTL=777).ID, client.call("LeaseGrant", TTL=555, ID=-5).ID
+    kept = client.call("LeaseGrant", TTL=777).ID
     put(client, b"kept", lease=kept)
     until(lambda: recorder.revision == 2 and run("fetch", "--to", folder, copy).stdout.count("could not be recorded") == 0, "the lease's TTL")
     recorder.freeze()
+    ended = client.call("LeaseGrant", TTL=555, ID=-5).ID
     revision = put(client, b"ended", lease=ended)
     client.call("LeaseRevoke", ID=ended)
     recorder.resume()
@@ -254,13 +255,13 @@ def test_a_lost_file_is_a_gap(fault, client, recorder, folder, copy):
         file.unlink()
     else:
         file.write_bytes(file.read_bytes()[:-1] + bytes([file.read_bytes()[-1] ^ 1]))
-    assert periods(folder, "--verify") == [(1, before)]
+    assert periods(folder, "--verify", code=1) == [(1, before)]
     for at in (f"revision:{lost}", f"revision:{after}", "now"):
         assert f"--at revision:{before}" in refusal(folder, copy, at)
     assert fetched(folder, copy, before) == hash_of(client, before)
     recorder.start().wait_backups()
     last = put_stored(client, recorder, b"b")
-    assert periods(folder, "--verify") == [(1, before), (after, last)]
+    assert periods(folder, "--verify", code=1) == [(1, before), (after, last)]
     assert fetched(folder, copy, last) == hash_of(client)
 
 

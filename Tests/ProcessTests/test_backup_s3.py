@@ -358,4 +358,6 @@ def test_every_operation_of_a_backup_is_retried(user):
     user.run("fetch", user.home / "copy.db")
     assert (user.home / "copy.db").read_bytes() == data
     counts = collections.Counter(request.operation for request in mock.requests)
-    assert [counts[name] for name in ("PutObject", "CreateUpload", "CompleteUpload", "DeleteObject", "GetObject")] == [2] * 5
+    assert [counts[name] for name in ("PutObject", "CreateUpload", "CompleteUpload", "DeleteObject")] == [2] * 4
+    # The second backup has read the first one, to compare the two.
+    assert counts["GetObject"] == 3

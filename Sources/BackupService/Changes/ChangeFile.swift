@@ -16,11 +16,15 @@ struct ChangeFile: Equatable, Sendable {
     /// as that one is, and must not seem to be a remainder of the earlier one's changes.
     var snapshotSeconds: Int64 = 0
     var snapshotRevision: Int64 = 0
+    /// That backup's `SteadyState.users`; 0 if it is unknown.
+    var snapshotUsers: Int64 = 0
     /// The newest compaction that is known; 0 if none.
     var compactRevision: Int64 = 0
     /// See `HistoryCheck`.
     var idleEntries = Int64.min
     var fingerprint: UInt32 = 0
+    /// `KeyDigest.Sum.number` at its last revision; 0 if it is unknown.
+    var digest: UInt32 = 0
     /// The length and the CRC-32C of the file as it is stored.
     var bytes = 0
     var checksum: UInt32 = 0
@@ -37,9 +41,11 @@ struct ChangeFile: Equatable, Sendable {
 
     /// Begins like a backup's. The numbers at its end are for programs.
     var name: String {
-        let numbers = [
+        var numbers = [
             from, until, snapshotSeconds, snapshotRevision, compactRevision, idleEntries, Int64(fingerprint), Int64(bytes), Int64(checksum),
         ]
+        // Earlier releases wrote neither.
+        if snapshotUsers != 0 || digest != 0 { numbers += [snapshotUsers, Int64(digest)] }
         let origin = Backup(seconds: until / 1000, cluster: cluster, revision: last, bytes: 0).name.dropLast(3)
         let words = [recording, UInt64(after)] + numbers.map { UInt64(bitPattern: $0) }
         return "\(origin)_\(words.map { String($0, radix: 16) }.joined(separator: "_"))\(Self.ending)\(suffix)"
@@ -66,6 +72,13 @@ struct ChangeFile: Equatable, Sendable {
 extension [ChangeFile] {
     /// Of files that begin together, the longest comes first.
     var inOrder: [ChangeFile] { sorted { ($0.after, $0.from, $1.last, $1.until) < ($1.after, $1.from, $0.last, $0.until) } }
+
+    /// The last file of each recording.
+    var ends: [ChangeFile] {
+        Dictionary(grouping: self, by: \.recording).values.compactMap { files in
+            files.max { ($0.last, $0.until, $0.snapshotSeconds) < ($1.last, $1.until, $1.snapshotSeconds) }
+        }.sorted { ($0.until, $0.last, $0.recording) < ($1.until, $1.last, $1.recording) }
+    }
 }
 
 extension ChangeFile {
@@ -75,7 +88,7 @@ extension ChangeFile {
         guard stem.hasSuffix(Self.ending) else { return nil }
         let parts = stem.dropLast(Self.ending.count).split(separator: "_")
         let numbers = parts.dropFirst().compactMap { UInt64($0, radix: 16) }.map { Int64(bitPattern: $0) }
-        guard numbers.count == 11, let origin = Backup(name: "\(parts[0]).db", bytes: 0), numbers[1] >= 1, numbers[1] <= origin.revision,
+        guard [11, 13].contains(numbers.count), let origin = Backup(name: "\(parts[0]).db", bytes: 0), numbers[1] >= 1, numbers[1] <= origin.revision,
             origin.revision < .max, numbers[2] >= 0, numbers[2] <= numbers[3], numbers[3] / 1000 == origin.seconds
         else { return nil }
         self.init(
@@ -83,6 +96,7 @@ extension ChangeFile {
             until: numbers[3], snapshotSeconds: numbers[4], snapshotRevision: numbers[5], compactRevision: numbers[6], idleEntries: numbers[7],
             fingerprint: UInt32(truncatingIfNeeded: numbers[8]), bytes: Int(numbers[9]), checksum: UInt32(truncatingIfNeeded: numbers[10]),
             suffix: suffix, isWhole: numbers[9] == bytes)
+        if numbers.count == 13 { (snapshotUsers, digest) = (numbers[11], UInt32(truncatingIfNeeded: numbers[12])) }
         guard self.name == name else { return nil }
     }
 }

@@ -21,12 +21,12 @@ final class ChangeQueue: Sendable {
         var stored: ChangeFile?
         /// Nil until the cluster has answered.
         var recording: UInt64?
-        /// A snapshot that was taken during that recording, until the recorder has named it in a file or refused it.
-        var offer: (backup: Backup, recording: UInt64)?
+        /// Grows whenever the recorder has lost sight of the cluster, which may have had another history meanwhile.
+        var sighting = 0
+        /// A snapshot that was taken during this sighting, until the recorder has named it in a file or refused it.
+        var offer: (backup: Backup, users: Int64)?
         var wantsSnapshot = false
         var snapshotsBegun = 0
-        /// Changes whenever users or roles do.
-        var authState: UInt64?
         var clusterFailure: String?
         var storageFailure: String?
         var isStopping = false
@@ -71,10 +71,12 @@ final class ChangeQueue: Sendable {
     }
 
     /// Waits until a file names the snapshot, so that a recorder which is killed right after the snapshot is stored can go on from it.
-    func offer(_ backup: Backup, takenDuring recording: UInt64?) {
-        guard let recording else { return }
-        with { $0.offer = (backup, recording) }
-        wait(atMost: .seconds(10)) { $0.recording != recording || $0.stored?.names(backup) == true }
+    /// `sighting` is nil if nothing was recorded when it began.
+    func offer(_ backup: Backup, users: Int64, takenDuring sighting: Int?) {
+        guard let sighting else { return }
+        with { if $0.sighting == sighting { $0.offer = (backup, users) } }
+        wait(atMost: .seconds(10)) { $0.sighting != sighting || $0.stored?.names(backup) == true }
+        with { if $0.sighting != sighting { $0.wantsSnapshot = true } }
     }
 
     /// Gives the other threads a moment to store the last changes, and less than supervisors commonly wait.

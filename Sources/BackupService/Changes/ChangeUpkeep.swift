@@ -13,8 +13,9 @@ final class ChangeUpkeep {
 
     func run(in storage: any BackupStorage) throws(BackupFailure) {
         guard let stored = queue.with({ $0.offer == nil && $0.stored?.recording == $0.recording ? $0.stored : nil }) else { return }
-        let (backups, listed) = try storage.listAll()
-        var files = listed.filter { $0.recording == stored.recording }.inOrder
+        let catalogue = try storage.catalogue()
+        let backups = catalogue.backups
+        var files = catalogue.files.filter { $0.recording == stored.recording }.inOrder
         let newest = RestorablePeriod.snapshots(of: files, among: backups).last?.revision ?? .max
         var (known, covered): ([String: Bool], [ChangeFile]) = ([:], [])
         var previous: ChangeFile?

@@ -90,7 +90,9 @@ final class ChangeWriter {
 extension ChangeQueue.Piece {
     /// Appends the piece that follows this one. False if the two have to be files of their own.
     fileprivate mutating func join(_ next: Self) -> Bool {
-        guard file.isLike(next.file), records.count + next.records.count <= ChangeWriter.fileBytesGoal else { return false }
+        guard file.isLike(next.file), file.last == next.file.after, records.count + next.records.count <= ChangeWriter.fileBytesGoal else {
+            return false
+        }
         let (after, from) = (file.after, file.from)
         (file, confirmed) = (next.file, next.confirmed)
         (file.after, file.from) = (after, from)

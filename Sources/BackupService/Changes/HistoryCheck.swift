@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdWire
+import Offline
 
 /// Decides whether a cluster still has the history that was recorded. A restore may keep the cluster's id, and then revisions are used twice.
 /// Pure functions.
@@ -16,6 +17,37 @@ enum HistoryCheck {
         guard status.header?.revision ?? 0 >= header.revision else { return nil }
         let idleEntriesMax = saturatingDifference(Int64(clamping: max(status.raftIndex, status.raftAppliedIndex)), header.revision)
         return idleEntriesMax < recorded.idleEntries ? "the cluster's log has begun anew: it was restored" : nil
+    }
+
+    /// Why a `new` snapshot is no later state of what the last one has; nil if nothing says so. `earlier` is nil if that one cannot be read.
+    static func objection(to last: Backup, _ earlier: SnapshotOutline?, _ new: SnapshotOutline) -> String? {
+        guard new.revision >= last.revision else { return "the revision went back from \(last.revision) to \(new.revision)" }
+        if let earlier {
+            if let found = new.keys[last.revision], found != earlier.keys[last.revision] { return otherKeys(at: last.revision) }
+            if new.users / 2 < earlier.users / 2 { return "users and roles are back in an earlier state" }
+            if hasNewLog(new, since: last.revision, idleEntries: saturatingDifference(earlier.appliedIndex, last.revision)) { return newLog }
+        }
+        let left = new.keys[new.revision]?.lastingKeys ?? 0
+        guard let before = (earlier ?? new).keys[last.revision]?.lastingKeys else {
+            return left == 0 ? "no keys without a lease are left, and the last backup cannot be read to see whether it has any" : nil
+        }
+        return left * 2 < before ? "of \(before) keys without a lease, \(left) are left" : nil
+    }
+
+    /// The same for the last file of a recording.
+    static func objection(to end: ChangeFile, _ new: SnapshotOutline) -> String? {
+        guard new.revision >= end.last else { return "the revision went back from \(end.last) to \(new.revision)" }
+        if end.digest != 0, new.keys[end.last]?.has(number: end.digest) == false { return otherKeys(at: end.last) }
+        return hasNewLog(new, since: end.last, idleEntries: end.idleEntries) ? newLog : nil
+    }
+
+    private static let newLog = "the cluster's log has begun anew, as after a restore"
+
+    private static func otherKeys(at revision: Int64) -> String { "the keys at revision \(revision) are others now" }
+
+    /// The index in a snapshot may be that of its last write, and in one of etcd 3.5.0 to 3.5.2 it may be one ahead.
+    private static func hasNewLog(_ new: SnapshotOutline, since revision: Int64, idleEntries: Int64) -> Bool {
+        new.appliedIndex > 0 && new.revision > revision && saturatingDifference(new.appliedIndex, new.revision - 1) < idleEntries
     }
 
     /// Of one revision, and never 0. It is even and of the puts alone, since a compaction to that revision may have removed its deletions; without

@@ -3,11 +3,13 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import Offline
 
 /// One watch on all keys, at one member. It is never resumed by the client: whoever answers next may have another history. The recorder's thread.
 ///
 /// The watch begins with the last recorded revision, which is compared and not taken again. Beside it, a linearizable read four times a second shows
 /// that nothing is missing, that the member is not cut off, and whether the cluster was compacted. Events are recorded during every wait.
+/// `SteadyStatePoll` asks for what a watch does not see.
 final class RecorderSession: WatchReceiver {
     enum End: Error {
         case stopped
@@ -18,7 +20,9 @@ final class RecorderSession: WatchReceiver {
         case failed(BackupFailure)
     }
 
-    private(set) var hasConfirmed = false
+    /// The member, and when it has last confirmed that nothing is missing.
+    private(set) var witness: (member: UInt64, time: Instant)?
+    private var member: UInt64 = 0
     private let source: ClientConfiguration
     private let endpoint: Endpoint
     private let queue: ChangeQueue
@@ -30,10 +34,10 @@ final class RecorderSession: WatchReceiver {
     private var isComparing = false
     private var lastEvent = Clock.now
     /// The newest read whose revision the watch has not reached, and a snapshot that was complete before it.
-    private var awaited: (time: Int64, revision: Int64, snapshot: Backup?)?
+    private var awaited: (time: Int64, revision: Int64, snapshot: (backup: Backup, users: Int64)?)?
     /// The index that the member had applied before the next read.
     private var appliedIndex: Int64?
-    private var authDue = Clock.now
+    private let poll = SteadyStatePoll()
     /// Leases that were seen since the last read. An id may be used again, so they are asked for again after that.
     private var recentLeases: Set<Int64> = []
     private var unaskedLeases: [Int64] = []
@@ -41,11 +45,12 @@ final class RecorderSession: WatchReceiver {
     /// When the request to stop was noticed, and how long the changes up to then are waited for.
     private var stop: (time: Int64, limit: Instant)?
 
-    private static let readPause = Interval.milliseconds(250)
+    /// Reads are sent at its multiples on the clock, so that one tells the state at the end of each second.
+    private static let readPauseMilliseconds: Int64 = 250
     private static let answerPatience = Interval.milliseconds(500)
-    private static let authPause = Interval.seconds(10)
     private static let stopPatience = Interval.seconds(2)
     private static let silenceMax = Interval.seconds(20)
+    private static let (pageKeysMax, pageBytesGoal): (Int64, Int64) = (20_000, 8 << 20)
     private static let (leaseCallsMax, openLeasesMax) = (128, 200_000)
 
     init(_ source: ClientConfiguration, at endpoint: Endpoint, _ queue: ChangeQueue) {
@@ -53,21 +58,22 @@ final class RecorderSession: WatchReceiver {
     }
 
     /// `choose` gets the first answer of the cluster.
-    func run(_ choose: (Etcdserverpb.ResponseHeader) -> Recording) -> End {
+    func run(_ choose: (Etcdserverpb.ResponseHeader) -> (Recording, isInDoubt: Bool)) -> End {
         var configuration = source
         configuration.endpoints = [endpoint]
         do throws(ClientError) { client = try EtcdClient(configuration) } catch { return failure(error) }
         defer { client.take()?.close() }
         do throws(End) {
-            let recording = choose(try result(of: ask(.range, Self.read(at: 0))))
+            let (recording, isInDoubt) = choose(try result(of: ask(.range, Self.read(at: 0))))
             self.recording = recording
             try check(recording, at: 0)
+            if isInDoubt { try compareKeys(recording) }
             watch(recording)
             while true {
-                let due = Clock.now + Self.readPause
+                let passed = Clock.wallNanoseconds / 1_000_000 % Self.readPauseMilliseconds
+                let due = Clock.now + .milliseconds(Self.readPauseMilliseconds - passed)
                 try check(recording, at: max(1, recording.file.compactRevision))
-                try checkUsers()
-                while Clock.now < due { try turn() }
+                while Clock.now < due { try turn(until: due) }
             }
         } catch {
             end = error
@@ -79,8 +85,8 @@ final class RecorderSession: WatchReceiver {
 
     // MARK: Calls
 
-    private func turn() throws(End) {
-        if end == nil { client?.loop.turn(until: Clock.now + .milliseconds(50)) }
+    private func turn(until limit: Instant = .distantFuture) throws(End) {
+        if end == nil { client?.loop.turn(until: min(limit, Clock.now + .milliseconds(50))) }
         if let end { throw end }
         if queue.with({ $0.isStopping }), mayStop() { throw .stopped }
         askForLeases()
@@ -96,11 +102,11 @@ final class RecorderSession: WatchReceiver {
     }
 
     /// Gives up a member that is silent while another one answers. During an election all are silent, and the watch is worth keeping: a new one may
-    /// come too late for the next compaction.
-    private func ask(_ method: GRPCMethod, _ request: Bytes) throws(End) -> Result<Bytes, ClientError> {
+    /// come too late for the next compaction. A question that `isSlow` proves no silence.
+    private func ask(_ method: GRPCMethod, _ request: Bytes, isSlow: Bool = false) throws(End) -> Result<Bytes, ClientError> {
         var outcome: Result<Bytes, ClientError>?
-        let (deadline, doubt) = (Clock.now + .seconds(5), Clock.now + Self.answerPatience)
-        var (hasAskedOthers, limit) = (false, Instant.distantFuture)
+        let (deadline, doubt) = (Clock.now + .seconds(isSlow ? 20 : 5), Clock.now + Self.answerPatience)
+        var (hasAskedOthers, limit) = (isSlow, Instant.distantFuture)
         _ = client?.channel.unary(method, request, deadline: deadline) { outcome = $0.mapError { ClientError(status: $0) } }
         while true {
             if let outcome { return outcome }
@@ -133,7 +139,7 @@ final class RecorderSession: WatchReceiver {
     private func check(_ recording: Recording, at revision: Int64) throws(End) {
         let (recorded, time) = (recording.file, recording.now)
         guard time - Clock.wallNanoseconds / 1_000_000 <= ChangeRecorder.clockSlackMilliseconds else { throw .gap("the clock was set back") }
-        let snapshot = queue.with { $0.offer?.recording == recorded.recording ? $0.offer?.backup : nil }
+        let snapshot = queue.with { $0.offer }
         recentLeases = []
         let answer = try ask(.range, Self.read(at: revision))
         if case .failure(let error) = answer, error.isCompacted, revision > 0 {
@@ -145,6 +151,12 @@ final class RecorderSession: WatchReceiver {
         if let reason = HistoryCheck.objection(to: recorded, header, status) { throw .gap(reason) }
         if let appliedIndex { recording.note(idleEntries: saturatingDifference(appliedIndex, header.revision)) }
         appliedIndex = Int64(clamping: status.raftAppliedIndex)
+        member = header.memberID
+        let isUrgent = stop != nil || snapshot != nil
+        let read = SteadyState.Point(milliseconds: time, revision: header.revision)
+        if isEstablished, !isComparing, let state = try poll.run(after: read, status, isUrgent: isUrgent, self) {
+            recording.note(state, leases: poll.leases)
+        }
         if awaited == nil {
             awaited = (time, header.revision, snapshot)
             lastEvent = Clock.now
@@ -157,15 +169,42 @@ final class RecorderSession: WatchReceiver {
 
     private func confirm(_ recording: Recording) {
         guard isEstablished, !isComparing, let awaited, awaited.revision <= recording.file.last else { return }
-        (self.awaited, hasConfirmed) = (nil, true)
+        (self.awaited, witness) = (nil, (member, Clock.now))
         recording.confirm(awaited.time)
-        queue.with { fields in
+        let isOffered = queue.with { fields in
             fields.clusterFailure = nil
-            if fields.offer?.backup == awaited.snapshot { fields.offer = nil }
+            return fields.offer?.backup == awaited.snapshot?.backup && fields.offer.take() != nil
         }
-        if let snapshot = awaited.snapshot, snapshot.cluster == recording.file.cluster, snapshot.revision <= recording.file.last {
-            recording.adopt(snapshot)
+        if isOffered, let (snapshot, users) = awaited.snapshot, snapshot.cluster == recording.file.cluster, snapshot.revision <= recording.file.last {
+            recording.adopt(snapshot, users: users)
         }
+    }
+
+    /// Reads all keys as they were at the last recorded revision. Nothing less tells two histories apart whose last changes look the same.
+    private func compareKeys(_ recording: Recording) throws(End) {
+        var digest = KeyDigest()
+        var request = Etcdserverpb.RangeRequest.with { ($0.key, $0.rangeEnd, $0.revision, $0.limit) = ([0], [0], recording.file.last, 16) }
+        while true {
+            let answer = try ask(.range, request.encoded(), isSlow: true)
+            if case .failure(let error) = answer {
+                if error.isCompacted {
+                    throw .gap("the cluster was compacted beyond revision \(request.revision) before later changes were recorded")
+                }
+                if error.code == GRPCCode.resourceExhausted, request.limit > 1 {
+                    request.limit /= 2
+                    continue
+                }
+            }
+            let page: Etcdserverpb.RangeResponse = try result(answer)
+            for row in page.kvs { digest.apply(row, isDeletion: false) }
+            guard page.more, let last = page.kvs.last else { break }
+            let bytes = page.kvs.reduce(1) { $0 + $1.key.count + $1.value.count }
+            (request.key, request.limit) = (
+                last.key + [0], max(1, min(request.limit * 4, Self.pageKeysMax, request.limit * Self.pageBytesGoal / Int64(bytes)))
+            )
+        }
+        if let reason = recording.compare(digest) { throw .gap(reason) }
+        lastEvent = Clock.now
     }
 
     /// Only a refused watch tells the revision of a compaction without hashing the whole store.
@@ -183,18 +222,11 @@ final class RecorderSession: WatchReceiver {
         }
     }
 
-    /// A watch does not see users and roles, so a change of them calls for a snapshot. Members before 3.5 do not know the call.
-    private func checkUsers() throws(End) {
-        guard Clock.now >= authDue else { return }
-        authDue = Clock.now + Self.authPause
-        let answer = try ask(.authStatus, Bytes())
-        guard let status: Etcdserverpb.AuthStatusResponse = try? result(answer) else { return }
-        let state = status.authRevision &* 2 &+ (status.enabled ? 1 : 0)
-        let earlier = queue.with { fields in
-            defer { fields.authState = state }
-            return fields.authState
-        }
-        if let earlier, earlier != state { queue.requestSnapshot() }
+    /// Nil if the member refuses, as one before 3.5 does with AuthStatus.
+    func answer<Response: WireMessage>(to method: GRPCMethod, _ request: Bytes = Bytes(), isSlow: Bool = false) throws(End) -> Response? {
+        let answer = try ask(method, request, isSlow: isSlow)
+        if case .failure(let error) = answer, !error.isUnavailable, !error.isTimeout { return nil }
+        return try result(answer) as Response
     }
 
     private func askForLeases() {

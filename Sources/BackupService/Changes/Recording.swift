@@ -13,6 +13,11 @@ final class Recording {
     var openLeases: [Int64: Int64] = [:]
     /// All that was acknowledged by then has been seen, in milliseconds since 1970.
     private(set) var confirmed: Int64
+    /// Of the keys at the last revision; nil until the cluster's have been read.
+    private var digest: KeyDigest?
+    /// The newest one, with its leases if they are known.
+    private var steady: (state: SteadyState, leases: [Int64: Int64]?)?
+    private var usersChange: UsersChange?
     private var records = ByteBuffer()
     /// Of the oldest record.
     private var firstSeen: Instant?
@@ -25,6 +30,18 @@ final class Recording {
 
     /// How much longer a file waits for the TTLs of its leases.
     private static let leasePatience = Interval.milliseconds(300)
+
+    /// Every file has a list of so many leases. A longer one is written when it changes, and after a snapshot.
+    private static let repeatedLeasesMax = 16
+
+    /// Users or roles that the snapshot lacks.
+    private struct UsersChange {
+        var users: Int64
+        /// Several changes often come together, and then share a snapshot.
+        var due: Instant
+        var latest: Instant
+        var isRequested = false
+    }
 
     /// Goes on after `last`.
     init(after last: ChangeFile, _ settings: BackupSettings, _ queue: ChangeQueue) {
@@ -52,7 +69,11 @@ final class Recording {
             } else {
                 guard revision - 1 == file.last else { return "the cluster has gone from revision \(file.last) to \(revision)" }
                 append(.revision, [revision, confirmed, seen])
-                for change in changes { if let row = change.kv { ChangeRecords.append(row, isDeletion: change.type == .delete, to: &records) } }
+                for change in changes {
+                    guard let row = change.kv else { continue }
+                    ChangeRecords.append(row, isDeletion: change.type == .delete, to: &records)
+                    digest?.apply(row, isDeletion: change.type == .delete)
+                }
                 (file.last, file.until) = (revision, seen)
             }
             if rest.isEmpty || records.count >= ChangeWriter.fileBytesGoal {
@@ -64,6 +85,53 @@ final class Recording {
         }
         return nil
     }
+
+    /// Takes the digest of the cluster's keys at the last recorded revision. Returns why they are not the recorded ones.
+    func compare(_ found: KeyDigest) -> String? {
+        guard digest.map({ $0.sum == found.sum }) ?? (file.digest == 0 || found.sum.has(number: file.digest)) else {
+            return "the keys at revision \(file.last) are others now: it was restored"
+        }
+        // A name does not tell encrypted values, nor whether the same number of changes has led to other users.
+        let hasUsers = file.snapshotUsers > SteadyState.users(revision: 1, isEnabled: false)
+        if digest == nil, file.snapshotSeconds != 0, file.digest % 2 == 0 || hasUsers { queue.requestSnapshot() }
+        digest = found
+        appendDigest()
+        return nil
+    }
+
+    /// `leases` is nil if they are unknown.
+    func note(_ state: SteadyState, leases: [Int64: Int64]?) {
+        let earlier = steady?.state
+        if let earlier, earlier.from != state.from { ChangeRecords.append(.steady, earlier.numbers, to: &records) }
+        steady = (state, leases)
+        if earlier?.leases != state.leases { appendLeases() }
+        // That nothing has changed is no reason for a file of its own, unless it vouches for new revisions.
+        let isNews = earlier.map {
+            ($0.users, $0.leases, $0.until.revision, $0.isSettled) != (state.users, state.leases, state.until.revision, state.isSettled)
+        }
+        if isNews != false, firstSeen == nil { firstSeen = Clock.now }
+        requestSnapshot(ifItLacks: state.users)
+    }
+
+    private func requestSnapshot(ifItLacks users: Int64) {
+        guard users != 0, file.snapshotSeconds != 0 else { return }
+        guard users != file.snapshotUsers else { return usersChange = nil }
+        var change = usersChange ?? UsersChange(users: 0, due: Clock.now, latest: Clock.now, isRequested: true)
+        if change.users != users {
+            change = UsersChange(users: users, due: Clock.now + .seconds(1), latest: change.isRequested ? Clock.now + .seconds(10) : change.latest)
+        }
+        if !change.isRequested, Clock.now >= min(change.due, change.latest) {
+            change.isRequested = true
+            queue.requestSnapshot()
+        }
+        usersChange = change
+    }
+
+    private func appendLeases() {
+        if let leases = steady?.leases { ChangeRecords.append(.leases, ChangeRecords.numbers(ofLeases: leases), to: &records) }
+    }
+
+    private func appendDigest() { if let digest { ChangeRecords.append(.digest, [Int64(digest.sum.withValues), file.last], to: &records) } }
 
     /// `seconds` is 0 for a lease that has ended.
     func note(lease id: Int64, seconds: Int64) {
@@ -90,14 +158,15 @@ final class Recording {
         let begun = queue.with { $0.snapshotsBegun }
         guard begun != snapshotsBegun else { return }
         finish()
-        (snapshotsBegun, file.snapshotSeconds, file.snapshotRevision) = (begun, 0, 0)
+        (snapshotsBegun, file.snapshotSeconds, file.snapshotRevision, file.snapshotUsers) = (begun, 0, 0, 0)
     }
 
     /// Requires a snapshot of this history.
-    func adopt(_ snapshot: Backup) {
+    func adopt(_ snapshot: Backup, users: Int64) {
         noticeSnapshot()
         finish()
-        (file.snapshotSeconds, file.snapshotRevision) = (snapshot.seconds, snapshot.revision)
+        (file.snapshotSeconds, file.snapshotRevision, file.snapshotUsers) = (snapshot.seconds, snapshot.revision, users)
+        appendLeases()
         handOver()
     }
 
@@ -116,11 +185,15 @@ final class Recording {
     }
 
     /// Hands over whatever is new.
-    func finish() { if !records.isEmpty || file.until > file.from { handOver() } }
+    func finish() { if firstSeen != nil || !records.isEmpty || file.until > file.from { handOver() } }
 
     private func handOver() {
         // Without a revision or a span of its own, a file would count as covered by the one before it, and a late TTL would be lost.
-        if !records.isEmpty, file.last == file.after { file.until = max(file.until, file.from + 1) }
+        if firstSeen != nil || !records.isEmpty, file.last == file.after { file.until = max(file.until, file.from + 1) }
+        if let steady { ChangeRecords.append(.steady, steady.state.numbers, to: &records) }
+        if steady?.leases?.count ?? 0 <= Self.repeatedLeasesMax { appendLeases() }
+        appendDigest()
+        if file.last > file.after || digest != nil { file.digest = digest?.sum.number(showingValues: !hidesValues) ?? 0 }
         let piece = ChangeQueue.Piece(file: file, records: records.span.array, confirmed: confirmed)
         queue.with {
             $0.pieces.append(piece)

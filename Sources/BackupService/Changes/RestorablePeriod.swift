@@ -16,6 +16,13 @@ struct RestorablePeriod {
     var id: String { String(recording, radix: 16) }
     var endTime: String { WallTime.shortest(until / 1000 * 1_000_000_000) }
 
+    /// Whether it has the state of that backup, or a later one of the same history.
+    func leads(to backup: Backup, _ breaks: [HistoryBreak]) -> Bool {
+        if snapshots.contains(backup) || files.contains(where: { $0.names(backup) }) { return true }
+        guard until / 1000 >= backup.seconds, lastRevision >= backup.revision else { return false }
+        return until / 1000 > backup.seconds || !breaks.contains { $0.cluster == backup.cluster && $0.seconds == backup.seconds }
+    }
+
     /// The oldest first.
     static func all(_ backups: [Backup], _ files: [ChangeFile]) -> [RestorablePeriod] {
         var periods: [RestorablePeriod] = []

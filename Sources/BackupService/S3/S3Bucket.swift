@@ -22,13 +22,17 @@ final class S3Bucket: BackupStorage {
     /// A bucket has settings that its owner chooses, so it has to be there.
     func prepare() {}
 
-    func list() throws(BackupFailure) -> [Backup] { try listAll().backups }
+    func list() throws(BackupFailure) -> [Backup] { try catalogue().backups }
 
-    func listAll() throws(BackupFailure) -> (backups: [Backup], changes: [ChangeFile]) {
-        let (all, folder) = (try objects(in: settings.prefix), ChangeFile.folder + "/")
-        let backups = all.compactMap { Backup(name: $0.name, bytes: $0.bytes) }.sorted { $0.name < $1.name }
-        let inFolder = all.filter { $0.name.hasPrefix(folder) }
-        return (backups, inFolder.compactMap { ChangeFile(name: String($0.name.dropFirst(folder.count)), bytes: $0.bytes) })
+    func catalogue() throws(BackupFailure) -> Catalogue {
+        let all = try objects(in: settings.prefix)
+        func inside(_ folder: String) -> [(name: String, bytes: Int)] {
+            all.filter { $0.name.hasPrefix(folder + "/") }.map { (String($0.name.dropFirst(folder.count + 1)), $0.bytes) }
+        }
+        return Catalogue(
+            backups: all.compactMap { Backup(name: $0.name, bytes: $0.bytes) }.sorted { $0.name < $1.name },
+            files: inside(ChangeFile.folder).compactMap { ChangeFile(name: $0.name, bytes: $0.bytes) },
+            marks: inside(HistoryBreak.folder).compactMap { HistoryBreak(name: $0.name) })
     }
 
     private func objects(in prefix: String) throws(BackupFailure) -> [(name: String, bytes: Int)] {
@@ -62,12 +66,14 @@ final class S3Bucket: BackupStorage {
 
     func listChanges() throws(BackupFailure) -> [ChangeFile] { try objects(in: changes).compactMap { ChangeFile(name: $0.name, bytes: $0.bytes) } }
 
-    func store(_ bytes: [UInt8], as file: ChangeFile) throws(BackupFailure) {
+    func store(_ bytes: [UInt8], as file: ChangeFile) throws(BackupFailure) { try put(bytes, at: changes + file.name) }
+
+    private func put(_ bytes: [UInt8], at key: String) throws(BackupFailure) {
         try BackupFailure.reporting { () throws(FileError) in try Files.makeDirectories(workDirectory) }
         let copy = try BackupCopy.unnamed(in: workDirectory)
         defer { withExtendedLifetime(copy) {} }
         try BackupFailure.reporting { () throws(FileError) in try copy.file.write(bytes.rawSpan, at: 0) }
-        var request = S3Client.Request("PUT", changes + file.name)
+        var request = S3Client.Request("PUT", key)
         request.upload = S3Exchange.Upload(path: copy.path, offset: 0, count: bytes.count)
         _ = try client.send(request)
     }
@@ -82,6 +88,14 @@ final class S3Bucket: BackupStorage {
     }
 
     func remove(_ file: ChangeFile) throws(BackupFailure) { _ = try client.send(S3Client.Request("DELETE", changes + file.name)) }
+
+    // MARK: Breaks
+
+    private func key(_ mark: HistoryBreak) -> String { "\(settings.prefix)\(HistoryBreak.folder)/\(mark.name)" }
+
+    func store(_ mark: HistoryBreak, reason: String) throws(BackupFailure) { try put(Array("\(reason)\n".utf8), at: key(mark)) }
+
+    func remove(_ mark: HistoryBreak) throws(BackupFailure) { _ = try client.send(S3Client.Request("DELETE", key(mark))) }
 
     // MARK: Uploads in parts
 

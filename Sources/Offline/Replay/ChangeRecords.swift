@@ -23,9 +23,14 @@ package struct ChangeRecords {
         /// The granted TTL of a lease that a key was attached to in that revision.
         case lease(Int64, seconds: Int64, revision: Int64)
         case compaction(Int64)
+        case steady(SteadyState)
+        /// The granted TTLs of all leases, by their ids. A `SteadyState` says when the cluster had them.
+        case leases([Int64: Int64])
+        /// `KeyDigest.Sum.withValues` at that revision.
+        case digest(Int64, revision: Int64)
     }
 
-    package enum Kind: UInt8 { case revision = 1, put, delete, lease, compaction }
+    package enum Kind: UInt8 { case revision = 1, put, delete, lease, compaction, steady, leases, digest }
 
     package static let fileBytesMax = 1 << 31
     private static let magic = Array("etcdchg1".utf8)
@@ -53,11 +58,13 @@ package struct ChangeRecords {
                     row.modRevision == (isTombstone ? 0 : revision)
                 else { throw ToolError("a change of revision \(revision) is malformed") }
                 hasRow = true
-            case .lease, .compaction: break
+            case .lease, .compaction, .steady, .leases, .digest: break
             }
         }
         guard hasRow, revision == expected.last else { throw ToolError("it ends before revision \(expected.last) is complete") }
     }
+
+    package static func check(_ file: RawSpan, _ expected: Header) throws(ToolError) { _ = try ChangeRecords(file: file, expected) }
 
     package static func header(of file: RawSpan) throws(ToolError) -> Header {
         let end = file.byteCount - sumBytes
@@ -87,13 +94,31 @@ package struct ChangeRecords {
             return .revision(Self.number(bytes, start), notBefore: Self.number(bytes, start + 8), seen: Self.number(bytes, start + 16))
         case (.lease?, 24): return .lease(Self.number(bytes, start), seconds: Self.number(bytes, start + 8), revision: Self.number(bytes, start + 16))
         case (.compaction?, 8): return .compaction(Self.number(bytes, start))
+        case (.steady?, 48):
+            let numbers = Self.numbers(bytes, start, count)
+            let (from, until) = (
+                SteadyState.Point(milliseconds: numbers[0], revision: numbers[1]), SteadyState.Point(milliseconds: numbers[2], revision: numbers[3])
+            )
+            return .steady(SteadyState(from: from, until: until, users: numbers[4], leases: numbers[5]))
+        case (.leases?, _) where count % 16 == 0:
+            let numbers = Self.numbers(bytes, start, count)
+            return .leases(Dictionary(stride(from: 0, to: numbers.count, by: 2).map { (numbers[$0], numbers[$0 + 1]) }) { $1 })
+        case (.digest?, 16): return .digest(Self.number(bytes, start), revision: Self.number(bytes, start + 8))
         default: throw ToolError("the record at byte \(start - Self.prefixBytes) is of an unknown kind")
         }
     }
 
     private static func number(_ bytes: RawSpan, _ offset: Int) -> Int64 { Int64(bitPattern: bytes.loadBigEndian64(at: offset)) }
 
+    private static func numbers(_ bytes: RawSpan, _ start: Int, _ count: Int) -> [Int64] {
+        var numbers: [Int64] = []
+        for offset in stride(from: start, to: start + count, by: 8) { numbers.append(number(bytes, offset)) }
+        return numbers
+    }
+
     // MARK: Writing
+
+    package static func numbers(ofLeases leases: [Int64: Int64]) -> [Int64] { leases.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] } }
 
     /// `numbers`: those of the kind's `Record`, in its order.
     package static func append(_ kind: Kind, _ numbers: [Int64], to records: inout ByteBuffer) {

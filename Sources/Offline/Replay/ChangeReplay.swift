@@ -15,6 +15,9 @@ package final class ChangeReplay {
     /// The last compaction to a revision up to `revision`, whenever it was done; 0 if none is known.
     package var compaction: Int64 { compactions.filter { $0 <= revision }.max() ?? 0 }
     package var compactions: [Int64] = []
+    private(set) var states = RecordedStates()
+    /// By revision. A recorder writes one at the end of a file, and the cluster's when it goes on after a pause.
+    private var digests: [Int64: Int64] = [:]
 
     private let limit: (revision: Int64, milliseconds: Int64)
     private let spool: FileDescriptor
@@ -43,6 +46,12 @@ package final class ChangeReplay {
             // A client may give the id of an ended lease to a new one.
             case .lease(let id, let seconds, let asked): if asked <= revision || leaseSeconds[id] == nil { leaseSeconds[id] = seconds }
             case .compaction(let number): compactions.append(number)
+            case .steady(let state): states.states.append(state)
+            case .leases(let leases): states.add(leases: leases)
+            case .digest(let digest, let number):
+                guard number >= base, number < limit.revision, following == nil, digests.updateValue(digest, forKey: number) ?? digest != digest
+                else { break }
+                throw ToolError("after revision \(number) it goes on with another history, as after a restore; take a later backup")
             }
             position = records.position
         }
@@ -70,7 +79,7 @@ package final class ChangeReplay {
                 case .row(let range, let isTombstone):
                     try body(row, isTombstone, bytes.subscripted(range))
                     row.sub += 1
-                case .lease, .compaction: break
+                case .lease, .compaction, .steady, .leases, .digest: break
                 }
             }
         }

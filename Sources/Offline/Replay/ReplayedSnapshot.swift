@@ -14,6 +14,7 @@ package final class ReplayedSnapshot {
     /// Those that have keys and ended before their TTL could be asked for. They get `unknownLeaseSeconds`.
     package private(set) var unknownLeases: [Int64] = []
     package static let unknownLeaseSeconds: Int64 = 60
+    package private(set) var finding = RecordedStates.Finding()
 
     private let reader: BoltReader
     private let changes: ChangeReplay
@@ -26,16 +27,14 @@ package final class ReplayedSnapshot {
 
     /// Compacts to that revision, unless the snapshot is compacted further. `progress` receives the rows read, and how many it will be or 0.
     package init(
-        _ snapshot: String, _ changes: ChangeReplay, compactedTo compaction: Int64, to path: String, progress: @escaping (Int, Int) -> Void
+        _ snapshot: String, _ changes: ChangeReplay, for goal: RecordedStates.Goal, compactedTo compaction: Int64, to path: String,
+        progress: @escaping (Int, Int) -> Void
     ) throws(ToolError) {
         (self.changes, self.progress) = (changes, progress)
         do throws(BoltError) { reader = try BoltReader(snapshot) } catch { throw ToolError("\(error)") }
         do {
-            for name in [Self.leases, Self.meta] {
-                var entries: [[UInt8]: [UInt8]] = [:]
-                try forEachEntry(of: name) { entries[$0.array] = $1.array }
-                edited[name] = entries
-            }
+            edited = [Self.leases: try reader.entries(of: .lease), Self.meta: try reader.entries(of: .meta)]
+            try replaceLeases(for: goal)
             addLeases(try survey(compactingTo: compaction))
             let output = try DigestedOutput(path)
             try BoltBuilder.write(to: output, fill)
@@ -43,15 +42,9 @@ package final class ReplayedSnapshot {
         } catch { throw ToolError("\(error)") }
     }
 
-    private func forEachEntry(of name: [UInt8], _ body: (RawSpan, RawSpan) throws -> Void) throws {
-        guard let bucket = try reader.buckets().first(where: { $0.name == name }) else { return }
-        var cursor = reader.cursor(over: bucket)
-        while try cursor.next() { try body(cursor.key, cursor.value) }
-    }
-
     private func forEachRow(_ body: (Revision, _ isTombstone: Bool, RawSpan) throws -> Void) throws {
         var latest = max(1, compaction(.finishedCompactRevision), compaction(.scheduledCompactRevision))
-        try forEachEntry(of: Self.keys) { key, value in
+        try reader.forEachEntry(of: Self.keys) { key, value in
             guard let (row, isTombstone) = RevisionKey.decode(key) else { throw ToolError("the snapshot has a row without a revision") }
             latest = max(latest, row.main)
             count()
@@ -97,16 +90,34 @@ package final class ReplayedSnapshot {
         return Set(lasts.values.lazy.map(\.lease)).subtracting([0])
     }
 
+    private func replaceLeases(for goal: RecordedStates.Goal) throws {
+        let stored = try (edited[Self.leases] ?? [:]).values.map { try Leasepb.Lease(decoding: $0.rawSpan) }
+        var states = changes.states
+        states.add(leases: Dictionary(stored.map { ($0.id, $0.ttl) }) { $1 })
+        finding = states.finding(for: goal, at: changes.revision, base: changes.base, users: try reader.users())
+        guard let leases = finding.leases else { return }
+        for lease in stored where leases[lease.id] == nil { edited[Self.leases]?[Self.key(ofLease: lease.id)] = nil }
+        for (id, seconds) in leases { set(lease: id, seconds: seconds) }
+    }
+
     private func addLeases(_ attached: Set<Int64>) {
-        for id in attached.sorted() {
-            let key = (0..<8).map { UInt8(truncatingIfNeeded: id >> (56 - 8 * $0)) }
-            let stored = edited[Self.leases]?[key].flatMap { try? Leasepb.Lease(decoding: $0.rawSpan) }
-            let known = changes.leaseSeconds[id] ?? stored?.ttl
+        for id in attached.sorted() where !finding.hasExactLeases || seconds(ofLease: id) == nil {
+            let known = changes.leaseSeconds[id] ?? seconds(ofLease: id)
             if known == nil { unknownLeases.append(id) }
-            guard stored == nil || stored?.ttl != known else { continue }
-            let lease = Leasepb.Lease.with { ($0.id, $0.ttl) = (id, known ?? Self.unknownLeaseSeconds) }
-            edited[Self.leases]?[key] = lease.encoded().array
+            set(lease: id, seconds: known ?? Self.unknownLeaseSeconds)
         }
+    }
+
+    private static func key(ofLease id: Int64) -> [UInt8] { (0..<8).map { UInt8(truncatingIfNeeded: id >> (56 - 8 * $0)) } }
+
+    private func seconds(ofLease id: Int64) -> Int64? {
+        edited[Self.leases]?[Self.key(ofLease: id)].flatMap { try? Leasepb.Lease(decoding: $0.rawSpan) }?.ttl
+    }
+
+    /// A row that has this TTL stays, with the remaining time that it may have.
+    private func set(lease id: Int64, seconds: Int64) {
+        guard self.seconds(ofLease: id) != seconds else { return }
+        edited[Self.leases]?[Self.key(ofLease: id)] = Leasepb.Lease.with { ($0.id, $0.ttl) = (id, seconds) }.encoded().array
     }
 
     private func fill(_ builder: inout BoltBuilder) throws {
@@ -120,7 +131,7 @@ package final class ReplayedSnapshot {
                 }
                 for (key, value) in entries.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) { try builder.add(key.rawSpan, value.rawSpan) }
             } else {
-                try forEachEntry(of: name) { try builder.add($0, $1) }
+                try reader.forEachEntry(of: name) { try builder.add($0, $1) }
             }
             try builder.endBucket(named: name)
         }

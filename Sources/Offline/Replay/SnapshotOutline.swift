@@ -1,0 +1,62 @@
+import EtcdBase
+import EtcdWire
+import Storage
+
+/// The few numbers by which a snapshot is compared with another one, or with recorded changes.
+package struct SnapshotOutline: Sendable {
+    package var revision: Int64
+    /// The last entry of the log that is applied in it; 0 if it does not say.
+    package var appliedIndex: Int64
+    /// See `SteadyState.users`.
+    package var users: Int64
+    /// At its own revision, and at those that were asked for and that it still has.
+    package var keys: [Int64: KeyDigest.Sum]
+
+    package init(revision: Int64, appliedIndex: Int64, users: Int64, keys: [Int64: KeyDigest.Sum]) {
+        (self.revision, self.appliedIndex, self.users, self.keys) = (revision, appliedIndex, users, keys)
+    }
+
+    /// Reads all rows once.
+    package init(_ snapshot: String, alsoAt earlier: [Int64] = []) throws(ToolError) {
+        do {
+            let reader = try BoltReader(snapshot)
+            let meta = try reader.entries(of: .meta)
+            let compacted =
+                [MetaKey.finishedCompactRevision, .scheduledCompactRevision]
+                .compactMap { key in meta[key.bytes].flatMap { RevisionKey.decode($0.rawSpan)?.revision.main } }.max() ?? 0
+            var wanted = earlier.filter { $0 >= compacted }.sorted()[...]
+            var (digest, keys, revision) = (KeyDigest(), [Int64: KeyDigest.Sum](), max(1, compacted))
+            try reader.forEachEntry(of: Array(Bucket.key.name.utf8)) { key, value in
+                guard let (row, isTombstone) = RevisionKey.decode(key) else { throw ToolError("the snapshot has a row without a revision") }
+                while let next = wanted.first, next < row.main { keys[wanted.removeFirst()] = digest.sum }
+                revision = max(revision, row.main)
+                try digest.apply(row: value, isDeletion: isTombstone)
+            }
+            for next in wanted + [revision] where next <= revision { keys[next] = digest.sum }
+            let index = Int64(clamping: BoltReader.number(meta[MetaKey.consistentIndex.bytes]))
+            self.init(revision: revision, appliedIndex: index, users: try reader.users(), keys: keys)
+        } catch { throw ToolError("\(error)") }
+    }
+}
+
+extension BoltReader {
+    func forEachEntry(of name: [UInt8], _ body: (RawSpan, RawSpan) throws -> Void) throws {
+        guard let bucket = try buckets().first(where: { $0.name == name }) else { return }
+        var cursor = cursor(over: bucket)
+        while try cursor.next() { try body(cursor.key, cursor.value) }
+    }
+
+    func entries(of bucket: Bucket) throws -> [[UInt8]: [UInt8]] {
+        var entries: [[UInt8]: [UInt8]] = [:]
+        try forEachEntry(of: Array(bucket.name.utf8)) { entries[$0.array] = $1.array }
+        return entries
+    }
+
+    /// See `SteadyState.users`.
+    func users() throws -> Int64 {
+        let rows = try entries(of: .auth)
+        return SteadyState.users(revision: Self.number(rows[Array("authRevision".utf8)]), isEnabled: rows[Array("authEnabled".utf8)] == [1])
+    }
+
+    fileprivate static func number(_ row: [UInt8]?) -> UInt64 { (row ?? []).suffix(8).reduce(0) { $0 << 8 | UInt64($1) } }
+}

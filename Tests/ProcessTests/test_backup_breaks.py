@@ -1,0 +1,177 @@
+"""etcd-backup on a bad day: a cluster that has lost data, damaged files, and arguments as people type them."""
+
+import json
+import shutil
+import time
+
+import pytest
+
+from etcdtest import bolt, paths
+from etcdtest.backup import Backup, Recorder
+from etcdtest.rpc import Client
+from etcdtest.utl import hash_of, restore, save
+from etcdtest.waiting import until
+from test_backup import listed, run
+from test_backup_continuous import copy, fetched, folder, identity, next_second, periods, put, put_stored, recorder, refusal  # noqa: F401
+
+# ruff: noqa: F811
+TIGHT = ("--keep-hourly", 1, "--keep-daily", 0, "--keep-weekly", 0, "--keep-changes", "1s")
+FIXTURES = paths.ROOT / "Tests/Fixtures"
+
+
+def once(member, folder, *flags) -> str:
+    return run("--once", "--endpoints", member.address, "--to", folder, *flags).stderr
+
+
+def come_back(member, source=None, *flags) -> Client:
+    """With the same ids: empty, from a copy of its directory, or from a snapshot."""
+    member.stop()
+    shutil.rmtree(member.data)
+    if source and source.is_dir():
+        shutil.copytree(source, member.data)
+    elif source:
+        restore(paths.OUR_UTL, source, member, *flags)
+    return Client(member.start().address)
+
+
+def flip(path) -> None:
+    content = bytearray(path.read_bytes())
+    content[len(content) // 2] ^= 1
+    path.write_bytes(content)
+
+
+@pytest.mark.parametrize("loss", ["empty", "overtaken", "deleted", "bumped"])
+def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy, tmp_path):
+    put(client, b"first")
+    snapshot = save(member, tmp_path / "snapshot.db")
+    for number in range(4):
+        put(client, b"key%d" % number)
+    assert "new history" not in once(member, folder, *TIGHT) + once(member, folder, *TIGHT)
+    [good], wanted = listed("--to", folder), hash_of(client)
+    if loss == "deleted":
+        client.call("DeleteRange", key=b"key", range_end=b"kez")
+    else:
+        other = come_back(member, *((snapshot, "--bump-revision", 1000, "--mark-compacted") if loss == "bumped" else ()))
+        for number in range(0 if loss == "empty" else 9):
+            put(other, b"other%d" % number)
+    assert "a new history begins" in once(member, folder, *TIGHT)
+    assert "new history" not in once(member, folder, *TIGHT)
+    assert [one.get("beginsHistory") for one in listed("--to", folder)] == [None, True, None]
+    assert f"--at {good['name']}" in run("fetch", "--to", folder, copy).stderr
+    assert fetched(folder, copy, good["name"]) == wanted
+    with Backup(member.address, folder) as service:
+        service.start()
+        [began] = until(lambda: service.metric("etcd_backup_history_break_timestamp_seconds"), service.log_tail).values()
+        assert 0 <= time.time() - began < 3600
+
+
+@pytest.mark.parametrize("is_encrypted", [False, True])
+def test_histories_that_differ_in_one_old_value_are_not_joined(is_encrypted, member, folder, copy, identity, tmp_path):
+    member.stop()
+    shutil.copytree(member.data, tmp_path / "volume")
+    client = Client(member.start().address)
+    flags = ("--encrypt-to", str(identity.with_suffix(".pub"))) if is_encrypted else ()
+    with Recorder(member.address, folder, *flags) as recorder:
+        recorder.start().wait_backups()
+        put(client, b"differs", b"a")
+        put_stored(client, recorder, b"same")
+        recorder.stop()
+        other = come_back(member, tmp_path / "volume")
+        for _ in range(5):
+            other.call("LeaseGrant", TTL=600)
+        put(other, b"differs", b"b")
+        put(other, b"same")
+        during = put(other, b"during")
+        put(other, b"later")
+        last = put_stored(other, recorder.start().wait_backups(), b"last")
+    assert fetched(folder, copy, last, "--identity", identity) == hash_of(other)
+    assert ("another history" if is_encrypted else "gap") in refusal(folder, copy, f"revision:{during}", "--identity", identity)
+
+
+def test_users_and_leases_that_change_while_the_recorder_is_away_are_fetched(client, recorder, folder, copy):
+    ended = client.call("LeaseGrant", TTL=600).ID
+    put_stored(client, recorder, b"a")
+    recorder.stop()
+    client.call("UserAdd", name="ann", password="secret")
+    client.call("LeaseRevoke", ID=ended)
+    next_second()
+    pause = next_second()
+    recorder.start().wait_backups()
+    granted = client.call("LeaseGrant", TTL=700).ID
+
+    def is_exact():
+        warnings = run("fetch", "--to", folder, copy).stderr
+        return not warnings and list(bolt.buckets(copy)["lease"]) == [granted.to_bytes(8, "big")]
+    until(is_exact, "a copy with the new lease alone")
+    assert list(bolt.buckets(copy)["authUsers"]) == [b"ann"]
+    assert "Warning: users and roles are as of" in run("fetch", "--to", folder, "--at", f"@{pause}", copy).stderr
+
+
+def test_a_damaged_snapshot_is_found_and_passed_over(member, client, recorder, folder, copy):
+    put_stored(client, recorder, b"a")
+    client.call("RoleAdd", name="reader")
+    last = put_stored(client, recorder.wait_backups(2), b"b")
+    recorder.stop()
+    assert [one["state"] for one in listed("--to", folder, "--verify")] == ["whole", "whole"]
+    flip(folder / listed("--to", folder)[-1]["name"])
+    assert [(one["state"], len(one["problems"])) for one in listed("--to", folder, "--verify", code=1)] == [("whole", 0), ("damaged", 1)]
+    warnings = run("fetch", "--to", folder, copy).stderr
+    assert "has been damaged" in warnings and "users and roles" in warnings
+    assert fetched(folder, copy, last) == hash_of(client)
+    first, second = (folder / one["name"] for one in listed("--to", folder))
+    shutil.copy(first, second)
+    assert "it has revision 1" in run("list", "--to", folder, "--verify", code=1).stderr
+
+
+def test_two_recordings_of_one_history_are_no_ambiguity(member, client, recorder, folder, copy, tmp_path):
+    with Recorder(member.address, tmp_path / "other") as second:
+        last = put_stored(client, second.start().wait_backups(), b"a")
+    recorder.wait_stored(last)
+    recorder.stop()
+    shutil.copytree(tmp_path / "other", folder, dirs_exist_ok=True)
+    assert periods(folder) == [(1, last)] * 2
+    assert fetched(folder, copy, last) == hash_of(client)
+
+
+def test_arguments_mean_what_was_meant_or_are_refused(member, client, folder, copy, tmp_path):
+    put(client, b"a")
+    once(member, folder, "--compress")
+    wanted = hash_of(client)
+    put(client, b"b")
+    once(member, folder, "--keep-hourly", 0, "--keep-daily", 0, "--keep-weekly", 0)
+    old, new = listed("--to", folder)
+    for at in (folder / old["name"], old["name"].removesuffix(".zst"), f" {old['name']}\r"):
+        assert fetched(folder, copy, at) == wanted
+    for cluster in (old["cluster"].upper(), "0x" + old["cluster"], int(old["cluster"], 16)):
+        assert fetched(folder, copy, "latest", "--cluster", cluster) == hash_of(client)
+    assert fetched(folder, copy, "now", "--compact-to", new["revision"])[1] == new["revision"]
+    assert "revision 2," in run("fetch", "--to", folder, copy, ETCD_BACKUP_AT="revision:2").stdout
+    assert "revision 2," in run("fetch", "--to", folder, tmp_path / old["name"].removesuffix(".zst")).stdout
+    assert "is the place of a backup" in run("fetch", "--to", folder, folder / old["name"], code=1).stderr
+    assert f"--cluster may be {old['cluster']}" in refusal(folder, copy, "now", "--cluster", "abc")
+    assert "no backups of recording abc" in refusal(folder, copy, "now", "--recording", "abc")
+    assert "in the future" in run("fetch", "--to", folder, "--at", "2199-01-01", copy).stderr
+    assert "--at is empty" in run("fetch", "--to", folder, "--at", "", copy).stderr
+    (folder / new["name"]).unlink()
+    assert f"there is no backup {new['name']}" in refusal(folder, copy, new["name"])
+    for place, words in (("~/backups", "$HOME"), ("s3:/bucket", "s3://bucket/prefix")):
+        assert words in run("list", "--to", place, code=2).stderr
+
+
+def test_what_an_earlier_release_has_recorded_stays_beside_a_new_history(member, client, folder, copy):
+    shutil.copytree(FIXTURES / "changes-1", folder)
+    [old] = listed("--to", folder)
+    own = f"{client.call('Status').header.cluster_id:x}"
+    for path in list(folder.rglob("etcd-*")):
+        path.rename(path.with_name(path.name.replace(old["cluster"], own)))
+    assert "a new history begins" in once(member, folder, *TIGHT)
+    once(member, folder, *TIGHT)
+    assert list(fetched(folder, copy, 7)) == json.loads((folder / "hash.json").read_text())
+
+
+def test_the_format_with_users_and_leases_stays_readable(copy):
+    fixture = FIXTURES / "changes-2"
+    assert [one.get("beginsHistory") for one in listed("--to", fixture, "--verify", "--work-dir", copy.parent)] == [None, True]
+    assert not run("fetch", "--to", fixture, "--at", "revision:4", copy).stderr
+    assert list(fetched(fixture, copy, 4)) == json.loads((fixture / "hash.json").read_text())
+    assert len(bolt.buckets(copy)["lease"]) == 2

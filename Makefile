@@ -119,6 +119,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	KILLS=$${KILLS:-200} $(PYTEST) Tests/ProcessTests/test_confd_faults.py Tests/ProcessTests/test_metad_cluster.py
 	KILLS=$${KILLS:-200} $(PYTEST) Tests/LibraryTests -k kills
 	HISTORIES=$${HISTORIES:-300} $(PYTEST) Tests/ProcessTests/test_backup_continuous.py -k random_revision
+	HISTORIES=$${HISTORIES:-300} $(PYTEST) --noconftest -n 3 --dist load Tests/BadDayTests/test_backup_histories.py
 	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/test_tls_chains.py
 	SECURE=1 $(PYTEST) Tests/ConformanceTests/test_ctl_differential.py
 	$(BAD_DAY) --minutes $${MINUTES:-120} --jobs 2

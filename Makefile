@@ -6,7 +6,7 @@
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
-CLUSTER := command -v python3 >/dev/null || .ci/setup.sh packages; python3 .ci/cluster
+CLUSTER := command -v python3 >/dev/null || Sources/Scripts/setup.sh packages; python3 Sources/Scripts/cluster
 PYTEST := $(PYTHON) -m pytest -c Tests/pytest.ini --rootdir Tests
 BAD_DAY := PYTHONPATH=Tests/Support:Tests/BadDayTests $(PYTHON) -m badday
 
@@ -48,160 +48,160 @@ down: ## stop the cluster and keep its data (VOLUMES=1 removes it, and leaves ba
 	@$(CLUSTER) down
 
 image: ## build the container images etcd-swift:latest and etcd-swift:compat from local executables; no registry is needed
-	@.ci/setup.sh packages docker
-	@.ci/release.sh etcd-suite
+	@Sources/Scripts/setup.sh packages docker
+	@Sources/Scripts/release.sh etcd-suite
 	@$(CLUSTER) image
 
 test: ## install what is missing, check, build and run all tests (SEED=n repeats the random cases)
-	@.ci/setup.sh packages programs docker
+	@Sources/Scripts/setup.sh packages programs docker
 	@python3 .ci/run-tests.py
 
 test-quick: ## the tests that find most mistakes, with the debug build: a few minutes after a change to one module
-	@.ci/setup.sh packages tests
+	@Sources/Scripts/setup.sh packages tests
 	@python3 .ci/run-tests.py quick
 
 test-races: ## run members under ThreadSanitizer (its own build)
-	@.ci/setup.sh packages tests
+	@Sources/Scripts/setup.sh packages tests
 	@.ci/races.sh
 
 test-swift: ## run only the unit tests
-	@.ci/setup.sh packages tests
-	@.ci/build.sh tests --build-tests -debug-info-format none
+	@Sources/Scripts/setup.sh packages tests
+	@Sources/Scripts/build.sh tests --build-tests -debug-info-format none
 	swift test --skip-build --disable-xctest
 
 test-conformance: release ## compare ours with the official etcd and etcdctl
-	@.ci/setup.sh tests
+	@Sources/Scripts/setup.sh tests
 	$(PYTEST) Tests/ConformanceTests
 
 test-proxy: release ## compare ours with the official etcd again, with etcd-proxy before it, in each of its modes (about half an hour)
-	@.ci/setup.sh tests
+	@Sources/Scripts/setup.sh tests
 	for mode in grpc http gateway; do THROUGH=$$mode $(PYTEST) Tests/ConformanceTests || exit 1; done
 
 test-dist: dist ## install the release in minimal Debian machines and follow the manual; also takeover from Debian's etcd, upgrade, purge, lintian and the images
-	@.ci/setup.sh tests docker lintian
-	PACKAGES=.build/packages $(PYTEST) --noconftest -o "pythonpath=Support ProcessTests" Tests/ProcessTests/test_release.py Tests/DistTests
+	@Sources/Scripts/setup.sh tests docker lintian
+	PACKAGES=.build/packages $(PYTEST) --noconftest -o "pythonpath=Support ProcessTests" Tests/ProcessTests/Deployment/test_release.py Tests/DistTests
 
 test-helm: ## render the Helm chart, and check it against the schemas of Kubernetes
-	@.ci/setup.sh tests
+	@Sources/Scripts/setup.sh tests
 	@.ci/helm.sh
 	$(PYTEST) --noconftest Tests/HelmTests
 
 test-kubernetes: release ## run a real kube-apiserver on a member, decode its snapshot, and bring deleted objects back
-	@.ci/setup.sh tests
+	@Sources/Scripts/setup.sh tests
 	@.ci/kubernetes.sh
 	$(PYTEST) Tests/KubernetesTests
 
-sim-bugs: ## show that the simulator catches each planted bug (its own build, Sources/EtcdBase/PlantedBug.swift)
-	@.ci/setup.sh packages tests
+sim-bugs: ## show that the simulator catches each planted bug (its own build, Sources/Core/EtcdBase/PlantedBug.swift)
+	@Sources/Scripts/setup.sh packages tests
 	@.ci/sim.sh build
-	$(PYTEST) --noconftest Tests/SimulatorTests
+	$(PYTEST) --noconftest Tests/Core/SimulationTests/test_planted_bugs.py
 
 test-process: release ## test real processes: kill -9, bad input, full disks, clusters with official members, containers
-	@.ci/setup.sh tests docker
+	@Sources/Scripts/setup.sh tests docker
 	$(PYTEST) -n 4 -m "not timed" Tests/ProcessTests
 	$(PYTEST) -m timed Tests/ProcessTests
 
 test-library: release ## test the Swift library from a package outside the checkout, against ours and the official etcd
-	@.ci/setup.sh tests
+	@Sources/Scripts/setup.sh tests
 	OTHER_PACKAGES=1 $(PYTEST) Tests/LibraryTests
 
 bad-day: release ## run the whole suite through pairs of faults and operators' actions, with new seeds for ten minutes (MINUTES=n; SEED=n: only that seed, with its diary; PAIR=kill+restore; KEEP_GOING=1; JOBS=n)
-	@.ci/setup.sh tests
+	@Sources/Scripts/setup.sh tests
 	@[ -n "$$SEED$$PAIR" ] || MINUTES=$${MINUTES:-10}; \
 	$(BAD_DAY) $${SEED:+--seed "$$SEED"} $${PAIR:+--pair "$$PAIR"} $${MINUTES:+--minutes "$$MINUTES"} $${JOBS:+--jobs "$$JOBS"} $${KEEP_GOING:+--keep-going}
 
 test-long: release ## test for about four hours: two hours of bad days, random operations in a mixed cluster, rounds of kill -9, 500 failovers, 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
-	@.ci/setup.sh tests
-	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/test_mixed_cluster.py Tests/ProcessTests/test_crash.py
-	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/test_crash.py
+	@Sources/Scripts/setup.sh tests
+	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/Cluster/test_mixed_cluster.py Tests/ProcessTests/Member/test_crash.py
+	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/Member/test_crash.py
 	.ci/earlier.sh
-	KILLS=$${KILLS:-500} $(PYTEST) Tests/ProcessTests/test_failover*.py
-	KILLS=$${KILLS:-200} $(PYTEST) Tests/ProcessTests/test_confd_faults.py Tests/ProcessTests/test_metad_cluster.py
+	KILLS=$${KILLS:-500} $(PYTEST) Tests/ProcessTests/Cluster/test_failover*.py
+	KILLS=$${KILLS:-200} $(PYTEST) Tests/ProcessTests/Services/test_confd_faults.py Tests/ProcessTests/Services/test_metad_cluster.py
 	KILLS=$${KILLS:-200} $(PYTEST) Tests/LibraryTests -k kills
-	HISTORIES=$${HISTORIES:-300} $(PYTEST) Tests/ProcessTests/test_backup_continuous.py -k random_revision
+	HISTORIES=$${HISTORIES:-300} $(PYTEST) Tests/ProcessTests/Services/test_backup_continuous.py -k random_revision
 	HISTORIES=$${HISTORIES:-300} $(PYTEST) --noconftest -n 3 --dist load Tests/BadDayTests/test_backup_histories.py
-	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/test_tls_chains.py
+	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/Member/test_tls_chains.py
 	SECURE=1 $(PYTEST) Tests/ConformanceTests/test_ctl_differential.py
 	$(BAD_DAY) --minutes $${MINUTES:-120} --jobs 2
 	SIM_SEEDS=1999 .ci/sim.sh test
-	LARGE_VALUES=1000 $(PYTEST) Tests/ProcessTests/test_long_ranges.py
-	@.ci/setup.sh docker
-	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/test_docker_stories.py Tests/ProcessTests/test_docker.py -k stories
+	LARGE_VALUES=1000 $(PYTEST) Tests/ProcessTests/Member/test_long_ranges.py
+	@Sources/Scripts/setup.sh docker
+	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/Deployment/test_docker_stories.py Tests/ProcessTests/Deployment/test_docker.py -k stories
 
 sim: ## simulate whole clusters with injected faults, seed after seed until interrupted (SEED=n: only that seed, with its history)
-	@.ci/setup.sh packages
+	@Sources/Scripts/setup.sh packages
 	@.ci/sim.sh
 
 fuzz: ## search for bytes from outside that break a rule, ten minutes for each door (MINUTES=n; TARGET=wal: only that one)
-	@.ci/setup.sh packages
+	@Sources/Scripts/setup.sh packages
 	@.ci/fuzz.sh
 
 release: ## build all executables, static and stripped, into .build/dist
-	@.ci/setup.sh packages
-	@.ci/release.sh
+	@Sources/Scripts/setup.sh packages
+	@Sources/Scripts/release.sh
 
 # Debug information holds the checkout's path, and would reach the stripped executable through its build id.
 dist: ## build a release into .build/packages: archive, .deb, both images, SPDX list, notices, checksums (MAINTAINER="Name <address>" for the .deb)
-	@.ci/setup.sh packages
-	@BUILD_FLAGS="-debug-info-format none" .ci/release.sh etcd-suite
+	@Sources/Scripts/setup.sh packages
+	@BUILD_FLAGS="-debug-info-format none" Sources/Scripts/release.sh etcd-suite
 	@rm -rf .build/packages
-	@python3 .ci/dist/build.py .build/packages
+	@python3 Sources/Scripts/dist/build.py .build/packages
 
 # Under sudo the toolchain is seldom in PATH: then it installs what `make release` has built.
 install: ## build and install the programs, the unit, manual pages and completions (PREFIX=/usr/local; DESTDIR=folder: below that folder)
-	@if command -v swift >/dev/null; then .ci/setup.sh packages && .ci/release.sh etcd-suite; fi
-	@python3 .ci/dist/install.py
+	@if command -v swift >/dev/null; then Sources/Scripts/setup.sh packages && Sources/Scripts/release.sh etcd-suite; fi
+	@python3 Sources/Scripts/dist/install.py
 
 # Each script ends with 3 if ONLY selects none of its rows.
 bench: release ## measure ours, the official etcd and the machine itself, and print two tables: full load, and ordinary rates with slow disks and links (QUICK=1; ONLY="put, 1 client": the rows with this text; KEYS=40000000; TRIALS=50: of each failover)
-	@.ci/setup.sh tests zookeeper
+	@Sources/Scripts/setup.sh tests zookeeper
 	@$(PYTHON) Tests/Benchmark/bench.py $${QUICK:+--quick} --only "$$ONLY" $${KEYS:+--keys "$$KEYS"} $${TRIALS:+--trials "$$TRIALS"}; first=$$?; \
 	case $$first in 0 | 3) ;; *) exit $$first ;; esac; \
 	$(PYTHON) Tests/Benchmark/ordinary/run.py $${QUICK:+--quick} --only "$$ONLY"; second=$$?; \
 	[ $$second = 0 ] || [ $$first$$second = 03 ]
 
 hot-functions: ## list the functions that a single client needs, which the linker puts side by side (needs Valgrind)
-	@.ci/setup.sh packages tests
-	@.ci/release.sh etcd
+	@Sources/Scripts/setup.sh packages tests
+	@Sources/Scripts/release.sh etcd
 	$(PYTHON) Tests/Benchmark/hot_functions.py .build/static/release/etcd
 
 soak: release ## load one member for 30 minutes, and check that memory stays flat and no request waits (MINUTES=n)
-	@.ci/setup.sh tests
+	@Sources/Scripts/setup.sh tests
 	@$(PYTHON) Tests/Benchmark/soak.py --minutes $${MINUTES:-30}
 
 check: ## check the format of Swift, lint and types of Python, and the syntax of shell
-	@.ci/setup.sh packages venv
+	@Sources/Scripts/setup.sh packages venv
 	@.ci/format.sh check
 
 fix: ## format what `make check` complains about
-	@.ci/setup.sh venv
+	@Sources/Scripts/setup.sh venv
 	@.ci/format.sh fix
 
-generate: ## make Sources/EtcdWire/Generated from Sources/EtcdWire/Protos
-	@.ci/setup.sh packages
-	@.ci/build.sh wire-generator --product wire-generator
-	Sources/wire-generator/generate.sh
+generate: ## make Sources/Core/EtcdWire/Generated from Sources/Core/EtcdWire/Protos
+	@Sources/Scripts/setup.sh packages
+	@Sources/Scripts/build.sh wire-generator --product wire-generator
+	Sources/Executables/wire-generator/generate.sh
 
 references: ## write the manual's pages of flags and metrics from the built programs
-	@.ci/setup.sh packages venv
-	@.ci/release.sh etcd-suite
+	@Sources/Scripts/setup.sh packages venv
+	@Sources/Scripts/release.sh etcd-suite
 	$(PYTHON) Tests/Support/references.py
 
 screenshots: release ## take the screenshots of the console in docs/images again (three minutes)
 	$(PYTHON) Tests/Support/screenshots.py
 
 library-docs: ## make the DocC pages of the Swift library in .build/library-docs
-	@.ci/setup.sh packages
-	@.ci/build.sh library -debug-info-format none --target Etcd
+	@Sources/Scripts/setup.sh packages
+	@Sources/Scripts/build.sh library -debug-info-format none --target Etcd
 	.ci/library-docs.sh .build/debug .build/library-docs
 
-check-generated: ## fail if Sources/EtcdWire/Generated is not what the .proto files make
-	@.ci/setup.sh packages
-	@.ci/build.sh wire-generator --product wire-generator
-	Sources/wire-generator/generate.sh --check
+check-generated: ## fail if Sources/Core/EtcdWire/Generated is not what the .proto files make
+	@Sources/Scripts/setup.sh packages
+	@Sources/Scripts/build.sh wire-generator --product wire-generator
+	Sources/Executables/wire-generator/generate.sh --check
 
 setup: ## install all that the other targets need
-	@.ci/setup.sh packages tests
+	@Sources/Scripts/setup.sh packages tests
 
 clean: ## stop the cluster and remove everything that was built; its data stays (make down VOLUMES=1 removes it)
 	-@$(CLUSTER) down

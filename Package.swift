@@ -118,6 +118,17 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     ),
 ]
 
+// The folders of `Sources`, and the modules in each. Beside them are `CLibraries`, `Executables` and `Scripts`.
+let sourceFolders: [String: [String]] = [
+    "Core": ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "Simulation"],
+    "Platform": ["EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "Gateway"],
+    "Client": ["EtcdCoordination", "EtcdClientCore", "Etcd"],
+    "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Peer", "MemberPages", "Member"],
+    "Services": ["Proxy", "BackupService", "DiscoveryService", "Console", "ConfdTemplates", "Confd", "Metad"],
+    "Tools": ["Doctor", "Offline", "EtcdutlCommands", "EtcdctlCommands"],
+    "Formats": ["TOML", "GoRegexp", "GoTemplate", "OpenPGP", "Archives", "Kubernetes"],
+]
+
 let executables: [(name: String, dependencies: [String])] = [
     ("etcd", ["EtcdPlatform", "Member", "Proxy"]),
     ("etcdctl", ["EtcdctlCommands"]),
@@ -202,52 +213,74 @@ let tests: [(name: String, dependencies: [String])] = [
     ),
 ]
 
+// `Tests` has the same folders. Tests of the whole product are in none of them.
+let testFolders: [String: [String]] = [
+    "Core": [
+        "BaseTests", "WireTests", "RaftTests", "StorageTests", "MVCCTests", "ClusterTests", "LeaseTests", "AuthTests", "StoreV2Tests", "ReplicaTests",
+        "SimulationTests",
+    ],
+    "Platform": ["PlatformTests", "HTTPTests", "CommandLineTests", "ServiceTests", "GatewayTests"],
+    "Client": ["CoordinationTests", "ClientTests"],
+    "Member": ["DataFilesTests", "APIV2Tests", "DiscoveryTests", "PeerTests", "MemberTests"],
+    "Services": ["ProxyTests", "BackupServiceTests"],
+    "Tools": ["EtcdctlTests"],
+    "Formats": ["FormatTests"],
+]
+
+func path(of name: String, in root: String, _ folders: [String: [String]]) -> String {
+    folders.first { $0.value.contains(name) }.map { "\(root)/\($0.key)/\(name)" } ?? "\(root)/\(name)"
+}
+
 // Files beside the tests that are not Swift.
 let excluded = [
     "WireTests": ["fixtures.tsv", "make_fixtures.py"], "MVCCTests": ["replay_transcript.py"], "FuzzTests": ["Corpus", "LibFuzzer.swift"],
+    "SimulationTests": ["test_planted_bugs.py"],
 ]
 
 // `.ci/fuzz.sh` makes a program of FuzzTests, for which libFuzzer has the `main`.
 let isFuzzing = Context.environment["LIBFUZZER"] != nil
 
 // The console's web files, which a C file embeds. SwiftPM's resources would need Foundation, and files beside the program.
-let consoleFiles = Target.target(name: "CConsoleFiles", exclude: ["Web"])
+let consoleFiles = Target.target(name: "CConsoleFiles", path: "Sources/CLibraries/CConsoleFiles", exclude: ["Web"])
 
 let package = Package(
     name: "etcd",
     // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
     products: [.library(name: "Etcd", targets: ["Etcd"])],
     targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CPCRE2", "CZstd", "CEtcdSystem"]
-        .map { .systemLibrary(name: $0) }
+        .map { .systemLibrary(name: $0, path: "Sources/CLibraries/\($0)") }
         + [consoleFiles]
         + modules.map { module in
             .target(
                 name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },
-                // Beside `Sources/etcd`, a folder `Etcd` could not be checked out on a file system that ignores case.
-                path: module.name == "Etcd" ? "Sources/EtcdLibrary" : nil,
+                path: path(of: module.name, in: "Sources", sourceFolders),
                 exclude: module.name == "EtcdWire" ? ["Protos"] : [], swiftSettings: settings)
         }
         + executables.map { executable in
             .executableTarget(
                 name: executable.name, dependencies: executable.dependencies.map { .init(stringLiteral: $0) },
+                path: "Sources/Executables/\(executable.name)",
                 exclude: executable.name == "wire-generator" ? ["generate.sh"] : [], swiftSettings: settings)
         }
         // What tests share, and programs for measuring and probing the transport alone; not shipped.
         + [
             .target(
-                name: "TestSupport", dependencies: ["EtcdBase", "EtcdPlatform", "CEtcdSystem"], path: "Tests/TestSupport", swiftSettings: settings),
-            .executableTarget(
-                name: "transport-echo", dependencies: ["EtcdBase", "EtcdPlatform", "EtcdHTTP", "CEtcdSystem"], path: "Tests/TransportEcho",
+                name: "TestSupport", dependencies: ["EtcdBase", "EtcdPlatform", "CEtcdSystem"], path: "Tests/Support/TestSupport",
                 swiftSettings: settings),
             .executableTarget(
-                name: "store-bench", dependencies: ["EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "CEtcdSystem"], path: "Tests/StoreBench",
+                name: "transport-echo", dependencies: ["EtcdBase", "EtcdPlatform", "EtcdHTTP", "CEtcdSystem"], path: "Tests/Benchmark/TransportEcho",
+                swiftSettings: settings),
+            .executableTarget(
+                name: "store-bench", dependencies: ["EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "CEtcdSystem"],
+                path: "Tests/Benchmark/StoreBench",
                 swiftSettings: settings),
         ]
         + tests.map { test in
             let dependencies = test.dependencies.map { Target.Dependency(stringLiteral: $0) }
             guard isFuzzing, test.name == "FuzzTests" else {
                 return .testTarget(
-                    name: test.name, dependencies: dependencies, path: "Tests/\(test.name)", exclude: excluded[test.name] ?? [],
+                    name: test.name, dependencies: dependencies, path: path(of: test.name, in: "Tests", testFolders),
+                    exclude: excluded[test.name] ?? [],
                     swiftSettings: settings)
             }
             return .executableTarget(

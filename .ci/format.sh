@@ -6,20 +6,20 @@ swift_files() {
     find Package.swift Sources Tests -name '*.swift' -not -path '*/Generated/*' -print0
 }
 python_files() {
-    find Tests .ci -name '*.py' -print0
+    find Tests .ci Sources/Scripts -name '*.py' -print0
 }
 # Files that are older than these checks are listed in unchecked-python.txt, and are left as they are.
 checked_python_files() {
-    find Tests .ci -name '*.py' | grep -vxFf .ci/unchecked-python.txt | sort
+    find Tests .ci Sources/Scripts -name '*.py' | grep -vxFf .ci/unchecked-python.txt | sort
 }
 case ${1:-} in
 check)
     swift_files | xargs -0 swift format lint --configuration .swift-format --strict
     python_files | xargs -0 python3 -c 'import ast, sys; [ast.parse(open(f).read(), f) for f in sys.argv[1:]]'
     checked_python_files | xargs -r .build/venv/bin/ruff check --quiet --config .ci/ruff.toml
-    checked_python_files | grep -v '^Tests/' | MYPYPATH=Tests/Support:.ci/cluster xargs -r .build/venv/bin/mypy --no-error-summary \
+    checked_python_files | grep -v '^Tests/' | MYPYPATH=Tests/Support:Sources/Scripts/cluster xargs -r .build/venv/bin/mypy --no-error-summary \
         --disallow-untyped-defs --follow-imports=silent --cache-dir .build/mypy
-    for script in .ci/*.sh .ci/run docker/*.sh Sources/wire-generator/generate.sh; do sh -n "$script"; done
+    for script in .ci/*.sh .ci/run Sources/Scripts/*.sh docker/*.sh Sources/Executables/wire-generator/generate.sh; do sh -n "$script"; done
     echo "check: no complaints"
     ;;
 fix)

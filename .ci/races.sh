@@ -9,13 +9,13 @@ mkdir -p "$scratch"
 clang -O1 -fPIC -c .ci/races-mutex.c -o "$scratch/mutex.o"
 wrapped=$(nm "$scratch/mutex.o" | sed -n 's/.* T __wrap_/-Xlinker --wrap=/p')
 # shellcheck disable=SC2086
-.ci/build.sh races -c release --scratch-path "$scratch" --sanitize=thread -Xlinker "$PWD/$scratch/mutex.o" $wrapped --product etcd
+Sources/Scripts/build.sh races -c release --scratch-path "$scratch" --sanitize=thread -Xlinker "$PWD/$scratch/mutex.o" $wrapped --product etcd
 reports=$PWD/$scratch/reports
 rm -rf "$reports"
 mkdir -p "$reports"
 if [ $# -eq 0 ]; then
-    set -- Tests/ProcessTests/test_cluster.py Tests/ProcessTests/test_crash.py Tests/ProcessTests/test_stalled_disk.py \
-        Tests/ProcessTests/test_stop.py Tests/ProcessTests/test_lock_contention.py Tests/ProcessTests/test_reload.py \
+    set -- Tests/ProcessTests/Cluster/test_cluster.py Tests/ProcessTests/Member/test_crash.py Tests/ProcessTests/Cluster/test_stalled_disk.py \
+        Tests/ProcessTests/Member/test_stop.py Tests/ProcessTests/Member/test_lock_contention.py Tests/ProcessTests/Member/test_reload.py \
         Tests/ConformanceTests/test_watch.py Tests/ConformanceTests/test_maintenance.py
 fi
 status=0

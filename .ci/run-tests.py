@@ -85,18 +85,18 @@ LEAN = ["-debug-info-format", "none"]
 # All that is shipped but the simulator, of which the tests have a build with planted bugs.
 PROGRAMS = ["etcd-suite", "etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-discovery", "etcd-backup", "etcd-proxy", "etcd-confd", "etcd-metad"]
 
-UNIT_BUILD = ["sh", ".ci/build.sh", "tests", "--build-tests", *LEAN]
+UNIT_BUILD = ["sh", "Sources/Scripts/build.sh", "tests", "--build-tests", *LEAN]
 UNIT_TESTS = ["swift", "test", "--skip-build", "--disable-xctest"]
-CRASH_TESTS = ["Tests/ProcessTests/test_crash.py", "Tests/ProcessTests/test_kill.py"]
+CRASH_TESTS = ["Tests/ProcessTests/Member/test_crash.py", "Tests/ProcessTests/Member/test_kill.py"]
 
 # One stage after the other. The lanes of a stage run side by side, the steps of a lane one after the other.
 STAGES = [
     [
         # Its modules are compiled one after the other for the most part, each on one core.
-        [Step("release", ["env", f"BUILD_FLAGS={' '.join(LEAN)}", "sh", ".ci/release.sh", *PROGRAMS], needed=True)],
+        [Step("release", ["env", f"BUILD_FLAGS={' '.join(LEAN)}", "sh", "Sources/Scripts/release.sh", *PROGRAMS], needed=True)],
         [
             # Debian's packages are there by now: none may change under a compiler.
-            Step("setup", ["sh", ".ci/setup.sh", "tests"], needed=True),
+            Step("setup", ["sh", "Sources/Scripts/setup.sh", "tests"], needed=True),
             Step("check", [*YIELDING, "sh", ".ci/format.sh", "check"], needed=True),
         ],
         [Step("simulator", [*YIELDING, "sh", ".ci/sim.sh", "build"])],
@@ -108,7 +108,7 @@ STAGES = [
         [pytest_step("library", "Tests/LibraryTests")],
         [
             Step("build", [*YIELDING, *UNIT_BUILD], needed=True),
-            Step("generated code", ["sh", "Sources/wire-generator/generate.sh", "--check"]),
+            Step("generated code", ["sh", "Sources/Executables/wire-generator/generate.sh", "--check"]),
         ],
     ],
     [
@@ -126,7 +126,7 @@ STAGES = [
         [pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "3", "--dist", "load")],
         [Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "test"], sim_counts)],
         # With the same build, which holds the planted bugs switched off.
-        [pytest_step("planted bugs", "Tests/SimulatorTests", "--noconftest", before=YIELDING)],
+        [pytest_step("planted bugs", "Tests/Core/SimulationTests/test_planted_bugs.py", "--noconftest", before=YIELDING)],
     ],
     # Alone: an idle priority does not give way to containers, which are in other control groups.
     [[pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed")]],
@@ -141,13 +141,13 @@ DEBUG_PROGRAMS = [
     "ETCD_DISCOVERY_UNDER_TEST=.build/debug/etcd-discovery", "ETCD_CONFD_UNDER_TEST=.build/debug/etcd-confd",
     "ETCD_METAD_UNDER_TEST=.build/debug/etcd-metad", "ROUNDS=3"]
 QUICK_CONFORMANCE = ["put", "range", "delete", "txn", "compact", "watch", "gateway", "users", "v2_keys", "ctl_offline"]
-QUICK_PROCESS = ["stored_formats", "promised_names", "crash", "cluster_start"]
+QUICK_PROCESS = ["Member/test_stored_formats", "Project/test_promised_names", "Member/test_crash", "Cluster/test_cluster_start"]
 QUICK_STAGES = [
     [[Step("build", UNIT_BUILD, needed=True)], [Step("check", ["sh", ".ci/format.sh", "check"])]],
     [
         [Step("unit tests", [*UNIT_TESTS, "--skip", SLOW_SUITES], swift_counts)],
         [pytest_step("conformance", *(f"Tests/ConformanceTests/test_{name}.py" for name in QUICK_CONFORMANCE), "-n2", before=DEBUG_PROGRAMS)],
-        [pytest_step("process", *(f"Tests/ProcessTests/test_{name}.py" for name in QUICK_PROCESS), before=DEBUG_PROGRAMS)],
+        [pytest_step("process", *(f"Tests/ProcessTests/{name}.py" for name in QUICK_PROCESS), before=DEBUG_PROGRAMS)],
     ],
 ]
 

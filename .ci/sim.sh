@@ -8,7 +8,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 scratch=.build/sim
-.ci/build.sh simulator -c release --scratch-path "$scratch" -Xswiftc -DPLANTED_BUGS -Xswiftc -enforce-exclusivity=unchecked --product etcd-sim
+Sources/Scripts/build.sh simulator -c release --scratch-path "$scratch" -Xswiftc -DPLANTED_BUGS -Xswiftc -enforce-exclusivity=unchecked --product etcd-sim
 sim=$scratch/release/etcd-sim
 
 case ${1:-forever} in

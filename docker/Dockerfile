@@ -2,7 +2,7 @@
 #   docker build -f docker/Dockerfile -t etcd-swift .
 #   docker build -f docker/Dockerfile -t etcd-swift:compat --target compat .
 # Nothing in it depends on the processor: `docker buildx build --platform linux/arm64 …` makes the image for another one (not tried here).
-# To label it with the version, as `make image` and `make dist` do: --label org.opencontainers.image.version=$(.ci/version.sh)
+# To label it with the version, as `make image` and `make dist` do: --label org.opencontainers.image.version=$(Sources/Scripts/version.sh)
 # `make image` builds the same images from local executables, without any registry.
 FROM swift:6.3-bookworm AS build
 RUN apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
@@ -10,11 +10,10 @@ RUN apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y 
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY Package.swift Makefile ./
-COPY .ci .ci
 COPY Sources Sources
 COPY Tests Tests
 COPY docker docker
-RUN .ci/release.sh etcd-suite && docker/tree.sh /image
+RUN Sources/Scripts/release.sh etcd-suite && docker/tree.sh /image
 
 FROM build AS compat-files
 RUN docker/compat.sh /image

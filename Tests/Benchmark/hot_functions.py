@@ -1,8 +1,8 @@
-"""Writes .ci/hot-functions.txt: the functions that a member needs for the request of a single client, callees behind their callers.
+"""Writes Sources/Scripts/hot-functions.txt: the functions that a member needs for the request of a single client, callees behind their callers.
 
     hot_functions.py PROGRAM
 
-`.ci/release.sh` has the linker put them side by side. Between two requests a processor sleeps or does other things. The fewer pages it then has to find
+`Sources/Scripts/release.sh` has the linker put them side by side. Between two requests a processor sleeps or does other things. The fewer pages it then has to find
 again, the sooner the answer is there. PROGRAM is an executable with its symbols, such as .build/static/release/etcd. It runs under Valgrind.
 """
 
@@ -20,7 +20,7 @@ from etcdtest import cluster, paths  # noqa: E402
 
 import load  # noqa: E402
 
-LIST = paths.ROOT / ".ci" / "hot-functions.txt"
+LIST = paths.ROOT / "Sources/Scripts/hot-functions.txt"
 # What happens less often belongs to the background.
 CALLS_MIN = 300
 SECONDS = 3

@@ -2,7 +2,7 @@
 
     .build/venv/bin/python Tests/Benchmark/proxy.py [--seconds S] [--echo PROGRAM]
 
-One member of ours stands behind both. Prints requests/s and the processor time of the proxy for one request. With `--echo` (Tests/TransportEcho)
+One member of ours stands behind both. Prints requests/s and the processor time of the proxy for one request. With `--echo` (Tests/Benchmark/TransportEcho)
 the last column is our time in multiples of the echo's.
 """
 

@@ -1,6 +1,6 @@
 """What many keys cost a member: restart, memory, snapshots, and how long a request waits while a compaction runs.
 
-`bench.py` measures it. `Tests/StoreBench` has the same for our store alone.
+`bench.py` measures it. `Tests/Benchmark/StoreBench` has the same for our store alone.
 """
 
 import contextlib

@@ -131,7 +131,7 @@ def test_metrics(clusters, proxies):
 
 
 def descriptors():
-    """All messages and enums of Sources/EtcdWire/Protos, by full name."""
+    """All messages and enums of Sources/Core/EtcdWire/Protos, by full name."""
     messages, enums = {}, {}
 
     def visit(holder, inner):
@@ -140,7 +140,7 @@ def descriptors():
             messages[message.full_name] = message
             visit(message, message.nested_types_by_name)
 
-    for proto in (paths.ROOT / "Sources/EtcdWire/Protos").glob("*.proto"):
+    for proto in (paths.ROOT / "Sources/Core/EtcdWire/Protos").glob("*.proto"):
         file = importlib.import_module(proto.stem + "_pb2").DESCRIPTOR
         visit(file, file.message_types_by_name)
     return messages, enums

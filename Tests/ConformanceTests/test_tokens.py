@@ -1,5 +1,5 @@
 """JSON web tokens (`--auth-token jwt,…`): each server has to accept what the other has signed with the same key. The official 3.5 has no
-EdDSA; Tests/AuthTests has tokens of another implementation for that."""
+EdDSA; Tests/Core/AuthTests has tokens of another implementation for that."""
 
 import subprocess
 

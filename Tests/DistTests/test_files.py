@@ -78,7 +78,7 @@ def test_each_linked_library_has_a_version_and_a_notice(release):
     for library in libraries:
         assert f"\n{library['name']} {library['versionInfo']}\n" in notices
     taken = set(re.findall(r"lib(\w+)\.a", " ".join(library["comment"] for library in libraries)))
-    asked = set(re.findall(r'link "(\w+)"', "".join(path.read_text() for path in paths.ROOT.glob("Sources/*/module.modulemap"))))
+    asked = set(re.findall(r'link "(\w+)"', "".join(path.read_text() for path in paths.ROOT.glob("Sources/CLibraries/*/module.modulemap"))))
     assert asked and asked | {"c", "gcc", "swiftCore"} <= taken
 
 
@@ -92,7 +92,8 @@ def test_a_copy_of_the_checkout_with_other_dates_and_permissions_gives_the_same_
         shutil.copy(paths.ROOT / name, other / name)
         (other / name).chmod((other / name).stat().st_mode & 0o700)
     shutil.copytree(paths.BUILD / "shells", other / ".build/shells", symlinks=True)
-    subprocess.run(["python3", other / ".ci/dist/build.py", tmp_path / "again"], env=os.environ | {"TZ": "UTC-9"}, umask=0o077, check=True)
+    command = ["python3", other / "Sources/Scripts/dist/build.py", tmp_path / "again"]
+    subprocess.run(command, env=os.environ | {"TZ": "UTC-9"}, umask=0o077, check=True)
     assert (tmp_path / "again/SHA256SUMS").read_text() == (release / "SHA256SUMS").read_text()
 
 

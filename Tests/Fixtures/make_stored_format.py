@@ -1,4 +1,4 @@
-"""Makes the fixture of a stored format, for Tests/ProcessTests/test_stored_formats.py:
+"""Makes the fixture of a stored format, for Tests/ProcessTests/Member/test_stored_formats.py:
 
     .build/venv/bin/python Tests/Fixtures/make_stored_format.py .build/dist Tests/Fixtures/format-3
 

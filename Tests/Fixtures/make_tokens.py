@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes Tests/ServiceTests/TokenFixtures.swift: new keys in all their forms, and tokens that PyJWT has signed with them.
+"""Makes Tests/Platform/ServiceTests/TokenFixtures.swift: new keys in all their forms, and tokens that PyJWT has signed with them.
 
 Needs the Python packages `pyjwt` and `cryptography`.
 """
@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.x509.oid import NameOID
 
-FILE = pathlib.Path(__file__).resolve().parent.parent / "AuthTests" / "TokenFixtures.swift"
+FILE = pathlib.Path(__file__).resolve().parent.parent / "Core/AuthTests" / "TokenFixtures.swift"
 CLAIMS = {"username": "alice", "revision": 7, "exp": 2_000_000_000}
 
 PEM, PKCS8 = serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes Tests/StorageTests/WALFixture.swift: a short log and a .snap file that a real etcd wrote.
+# Makes Tests/Core/StorageTests/WALFixture.swift: a short log and a .snap file that a real etcd wrote.
 # Usage: make_wal_fixtures.sh <directory with etcd and etcdctl, release 3.5>
 # The member is started twice, so that the log holds several terms; ids and times differ from run to run.
 set -eu
@@ -40,7 +40,7 @@ get key1
 TXN
 stop
 
-python3 - "$work/data/member" "$here/../StorageTests/WALFixture.swift" <<'PYTHON'
+python3 - "$work/data/member" "$here/../Core/StorageTests/WALFixture.swift" <<'PYTHON'
 import glob, os, sys, textwrap
 member, target = sys.argv[1:]
 (segment,) = glob.glob(member + "/wal/*.wal")

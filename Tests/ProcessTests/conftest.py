@@ -1,6 +1,8 @@
 """Our member alone, as a real process with its own directory, and a time limit for every test of this folder."""
 
+import pathlib
 import signal
+import sys
 
 import pytest
 
@@ -10,6 +12,9 @@ from etcdtest.cluster import KIND
 from etcdtest.partition import Network, Unavailable
 from etcdtest.rpc import Client
 from etcdtest.server import Server
+
+# A test may take a helper from a test in another folder.
+sys.path += [str(folder) for folder in sorted(pathlib.Path(__file__).parent.glob("[A-Z]*"))]
 
 BOUND_SECONDS = 300
 LONGEST = {"test_docker.py", "test_docker_stories.py", "test_docker_compat.py", "test_stories.py"}

@@ -1,6 +1,7 @@
 """Machines for the tests of the release: containers of systemd-nspawn that boot a minimal Debian, without Swift and without the checkout.
 
-Each has its own overlay over .build/debian, which `.ci/setup.sh debian` makes. Their network is a bridge in a namespace of its own, with no way out.
+Each has its own overlay over .build/debian, which `Sources/Scripts/setup.sh debian` makes. Their network is a bridge in a namespace of its own,
+with no way out.
 """
 
 import contextlib
@@ -108,7 +109,7 @@ class Machine:
 def machines(count, files):
     """Boots m1, m2, … at 10.0.0.1, 10.0.0.2, …, each with a copy of the folder `files` in root's home, and gives them by name."""
     assert os.geteuid() == 0, "only root can start containers"
-    assert SYSTEM.exists(), f"there is no {SYSTEM}: run `.ci/setup.sh debian`"
+    assert SYSTEM.exists(), f"there is no {SYSTEM}: run `Sources/Scripts/setup.sh debian`"
     with contextlib.ExitStack() as stack:
         # It holds the namespace until its input ends.
         switch = stack.enter_context(subprocess.Popen(

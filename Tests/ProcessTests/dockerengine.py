@@ -36,7 +36,7 @@ def client_environment(directory: pathlib.Path) -> dict[str, str]:
     """The environment of a Docker client that uses only the engine in `directory`.
 
     It has a separate configuration without the user's credentials and proxies. Therefore the compose plugin is searched for in the
-    folders of the user's configuration too. `.ci/setup.sh docker` puts it there on machines without the plugin.
+    folders of the user's configuration too. `Sources/Scripts/setup.sh docker` puts it there on machines without the plugin.
     """
     users = pathlib.Path(os.environ.get("DOCKER_CONFIG") or pathlib.Path.home() / ".docker")
     settings = users / "config.json"
@@ -56,14 +56,14 @@ class Engine:
             raise Unavailable("only root can start a Docker engine")
         for program in ("dockerd", "docker", "unshare", "nsenter"):
             if not shutil.which(program):
-                raise Unavailable(f"there is no {program} program (`.ci/setup.sh docker` installs the engine, or says why not)")
+                raise Unavailable(f"there is no {program} program (`Sources/Scripts/setup.sh docker` installs the engine, or says why not)")
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="etcd-docker-"))
         self.log = self.directory / "log"
         self.process: subprocess.Popen | None = None
         self.environment = client_environment(self.directory)
         if subprocess.run(["docker", "compose", "version"], env=self.environment, capture_output=True).returncode != 0:
             shutil.rmtree(self.directory)
-            raise Unavailable("there is no compose plugin (`.ci/setup.sh docker` installs one, or reports why it can't)")
+            raise Unavailable("there is no compose plugin (`Sources/Scripts/setup.sh docker` installs one, or reports why it can't)")
         refusals = []
         enough = time.monotonic() + 90
         try:
@@ -177,7 +177,7 @@ class Engine:
         return tree
 
     def _version_label(self) -> str:
-        return f"--label=org.opencontainers.image.version={self.do('.ci/version.sh').strip()}"
+        return f"--label=org.opencontainers.image.version={self.do('Sources/Scripts/version.sh').strip()}"
 
     def build(self, tag) -> None:
         """Builds the image as `make image` does."""

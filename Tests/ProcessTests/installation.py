@@ -19,7 +19,8 @@ m2$ systemctl start etcd"""
 
 def pack(folder, *options, **variables):
     """Runs what `make dist` runs after the compiler, with the system's Python."""
-    return subprocess.run(["python3", paths.ROOT / ".ci/dist/build.py", folder, *options], env=os.environ | variables, capture_output=True, text=True)
+    command = ["python3", paths.ROOT / "Sources/Scripts/dist/build.py", folder, *options]
+    return subprocess.run(command, env=os.environ | variables, capture_output=True, text=True)
 
 
 def packages(folder, *options):

@@ -11,7 +11,7 @@ from etcdtest.waiting import until
 
 ETCDCTL = paths.OURS.parent / "etcdctl"
 # With the system's Python, as the Makefile runs them.
-VERBS = ["python3", str(paths.ROOT / ".ci/cluster")]
+VERBS = ["python3", str(paths.ROOT / "Sources/Scripts/cluster")]
 
 
 class Cluster:

@@ -55,8 +55,8 @@ struct ModuleTable {
         // Outside of the loop, because a regex literal is compiled each time it is evaluated.
         let importLine = #/^\s*(?:@\w+(?:\([^)]*\))? +)*(?:(?:public|package|internal|\w*private) )?import +(?:\w+ +(?=\w+\.))?(\w+)/#
         var files: [SourceFile] = []
-        for module in try FileManager.default.contentsOfDirectory(atPath: sources.path()) {
-            let folder = sources.appending(path: module)
+        for group in try FileManager.default.contentsOfDirectory(atPath: sources.path()) {
+            let folder = sources.appending(path: group)
             guard let inside = FileManager.default.enumerator(atPath: folder.path()) else { continue }
             for case let path as String in inside where path.hasSuffix(".swift") {
                 let text = try String(contentsOf: folder.appending(path: path), encoding: .utf8)
@@ -66,8 +66,7 @@ struct ModuleTable {
                     guard line.utf8.count < 200, line.contains("import "), let match = line.firstMatch(of: importLine) else { return nil }
                     return (number + 1, String(match.1))
                 }
-                files.append(
-                    SourceFile(module: module == "EtcdLibrary" ? "Etcd" : module, path: "Sources/\(module)/\(path)", lines: lines, imports: imports))
+                files.append(SourceFile(module: String(path.prefix { $0 != "/" }), path: "Sources/\(group)/\(path)", lines: lines, imports: imports))
             }
         }
         return files.sorted { $0.path < $1.path }

@@ -20,9 +20,9 @@ import Testing
     @Test func `the tests named in the track record exist and have the defect's number`() {
         #expect(rows.count > 30)
         for row in rows {
-            for name in row.tests.matches(of: #/\w+Tests\/\w+(?:\.py)?/#).map(\.output) {
-                let path = "Tests/\(name)" + (name.hasSuffix(".py") ? "" : ".swift")
-                guard let file = repository.files.first(where: { $0.path == path }) else {
+            for name in row.tests.matches(of: #/\w+Tests(?:\/\w+)+(?:\.py)?/#).map(\.output) {
+                let path = String(name) + (name.hasSuffix(".py") ? "" : ".swift")
+                guard let file = repository.files.first(where: { $0.path.hasPrefix("Tests/") && $0.path.hasSuffix("/" + path) }) else {
                     Issue.record("\(row.numbers.joined(separator: ", ")): there is no \(path)")
                     continue
                 }
@@ -33,7 +33,7 @@ import Testing
     }
 
     @Test func `the planted bugs and Python tests named in the track record exist`() throws {
-        let bugs = try #require(repository.files.first { $0.path == "Sources/EtcdBase/PlantedBug.swift" }).text
+        let bugs = try #require(repository.files.first { $0.path == "Sources/Core/EtcdBase/PlantedBug.swift" }).text
         let python = repository.files.filter { $0.path.hasPrefix("Tests/ProcessTests/") }.map(\.text).joined()
         for row in rows {
             let parts = row.tests.split(separator: "planted:")

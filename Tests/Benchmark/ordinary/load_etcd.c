@@ -1,4 +1,4 @@
-// The load generator's gRPC client. Field numbers are those of Sources/EtcdWire/Protos.
+// The load generator's gRPC client. Field numbers are those of Sources/Core/EtcdWire/Protos.
 
 #include <arpa/inet.h>
 #include <nghttp2/nghttp2.h>

@@ -117,7 +117,7 @@ def start_floor(site: Site, has_thread: bool) -> Running:
 
 def start_zookeeper(site: Site) -> Running:
     if not ZOOKEEPER_JAR.exists():
-        raise tools.Failed(f"there is no {ZOOKEEPER_JAR}; `.ci/setup.sh zookeeper` installs it")
+        raise tools.Failed(f"there is no {ZOOKEEPER_JAR}; `Sources/Scripts/setup.sh zookeeper` installs it")
     election_ports, status_ports, processes = ports(), ports() if site.security else site.client_ports, []
     for number in range(MEMBERS):
         folder = site.folder / f"zookeeper-{number}"

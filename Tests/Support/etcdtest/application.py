@@ -13,7 +13,7 @@ import threading
 from . import paths
 from .waiting import PATIENCE
 
-CATALOG = paths.ROOT / "Sources/EtcdLibrary/Etcd.docc"
+CATALOG = paths.ROOT / "Sources/Client/Etcd/Etcd.docc"
 RECIPES = ["Configuration", "ServiceDiscovery", "Lock", "Election", "WorkQueue"]
 MANIFEST = """// swift-tools-version: 6.3
 import PackageDescription

@@ -4,8 +4,8 @@ A test file imports the fixtures `chromium` and `browser`, and calls `browser.op
 the browser's console, an uncaught exception, a dialog, a violation of the content security policy, and a request to another origin. The test
 fails on any of them.
 
-With `CONSOLE_FILES=Sources/CConsoleFiles/Web` the pages come from that folder, with the server's response headers, so that a change to them
-needs no build.
+With `CONSOLE_FILES=Sources/CLibraries/CConsoleFiles/Web` the pages come from that folder, with the server's response headers, so that a change
+to them needs no build.
 
 The policy forbids `eval`, which Playwright's `wait_for_function` needs. Wait with `expect`, or with `until` and `page.evaluate`.
 """

@@ -1,4 +1,4 @@
-"""Certificates made by the `openssl` program when they are needed: for tests, and for `make up TLS=1` (.ci/cluster).
+"""Certificates made by the `openssl` program when they are needed: for tests, and for `make up TLS=1` (Sources/Scripts/cluster).
 
 The make verbs run with the system's Python, so grpc is imported only where a channel is made.
 """

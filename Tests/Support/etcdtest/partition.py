@@ -32,7 +32,7 @@ class Network:
         global _made
         if os.geteuid() != 0:
             raise Unavailable("only root makes network namespaces")
-        assert shutil.which("ip"), "there is no ip program; `.ci/setup.sh tests` installs it"
+        assert shutil.which("ip"), "there is no ip program; `Sources/Scripts/setup.sh tests` installs it"
         _made += 1
         stem = f"et{os.getpid() % 100_000}x{_made}"
         # An address range for tests between networks, RFC 2544.

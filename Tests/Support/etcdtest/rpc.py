@@ -1,4 +1,4 @@
-"""The calls of the v3 API over grpcio, with messages compiled from Sources/EtcdWire/Protos at the first import."""
+"""The calls of the v3 API over grpcio, with messages compiled from Sources/Core/EtcdWire/Protos at the first import."""
 
 import fcntl
 import subprocess
@@ -11,7 +11,7 @@ from .waiting import PATIENCE
 
 
 def _compile_stubs() -> None:
-    protos = sorted((paths.ROOT / "Sources/EtcdWire/Protos").glob("*.proto"))
+    protos = sorted((paths.ROOT / "Sources/Core/EtcdWire/Protos").glob("*.proto"))
     out = paths.BUILD / "python-stubs"
     out.mkdir(parents=True, exist_ok=True)
     with open(out / ".lock", "w") as lock:

@@ -1,6 +1,6 @@
 """One etcd process on the loopback interface with its own directory and ports; stopped by its process id.
 
-The tests' servers and clusters are built on it, and so are the local members of the make verbs (.ci/cluster). Those run with the
+The tests' servers and clusters are built on it, and so are the local members of the make verbs (Sources/Scripts/cluster). Those run with the
 system's Python, so this file uses the standard library alone.
 """
 

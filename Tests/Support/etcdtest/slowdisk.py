@@ -14,7 +14,7 @@ class Unavailable(Exception):
 
 @contextlib.contextmanager
 def slow_syncs(servers, seconds: float):
-    assert shutil.which("strace"), "there is no strace program; `.ci/setup.sh tests` installs it"
+    assert shutil.which("strace"), "there is no strace program; `Sources/Scripts/setup.sh tests` installs it"
     pids = [server.process.pid for server in servers]
     command = [
         "strace", "--follow-forks", "--quiet=all", "--output=/dev/null", "--trace=fsync,fdatasync",

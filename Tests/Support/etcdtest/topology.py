@@ -1,6 +1,6 @@
 """What a cluster consists of: its members and the proxy before them, their ports on this machine, how they find each other, and its compose file.
 
-The make verbs (.ci/cluster) take a topology as their argument, and the tests ask it where the members are. Standard library alone.
+The make verbs (Sources/Scripts/cluster) take a topology as their argument, and the tests ask it where the members are. Standard library alone.
 """
 
 import dataclasses

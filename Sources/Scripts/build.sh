@@ -1,0 +1,24 @@
+#!/bin/sh
+# Runs `swift build`, prints progress and problems only, and keeps the full output in .build/log/NAME.log.
+#   build.sh NAME FLAGS...
+set -eu
+cd "$(dirname "$0")/../.."
+name=$1
+shift
+log=.build/log/$name.log
+mkdir -p .build/log
+rm -f "$log.status"
+printed=0
+echo "build: $name (full output: $log)"
+{ swift build "$@" 2>&1 || echo $? >"$log.status"; } | tee "$log" | while IFS= read -r line; do
+    case $line in
+    \[*/*\]*)
+        # A line of progress every ten seconds is enough.
+        now=$(date +%s)
+        [ $((now - printed)) -lt 10 ] || { printf '%s\n' "$line"; printed=$now; }
+        ;;
+    "" | "Building for "* | "Compiling plugin "* | "Building "*"plugin"*) ;;
+    *) printf '%s\n' "$line" ;;
+    esac
+done
+[ ! -f "$log.status" ] || { echo "build: $name failed; the full output is in $log" >&2; exit 1; }

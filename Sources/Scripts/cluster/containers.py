@@ -1,0 +1,353 @@
+"""The members as containers of the topology's compose file. `processes.Processes` has the same methods for local processes."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tarfile
+from typing import Any
+
+import images
+from certificates import Certificates
+from console import output, quietly, run, say, show
+from etcdtest.topology import ROOT, Place, Topology
+from past import Past
+
+
+def has_engine() -> bool:
+    return shutil.which("docker") is not None and quietly(["docker", "info"], capture_output=True).returncode == 0
+
+
+def compose_file(project: str) -> str | None:
+    """The name, without its ending, of the compose file with which the cluster was started; None if it has no containers."""
+    columns = '{{.Label "com.docker.compose.project"}}|{{.Label "com.docker.compose.project.config_files"}}'
+    # What runs counts before what is stopped.
+    for more in ([], ["--all"]):
+        lines = output(["docker", "ps", *more, "--filter", "label=com.docker.compose.service=etcd0", "--format", columns]) or ""
+        for line in lines.splitlines():
+            its_project, files = line.split("|")
+            if its_project in (project, f"{project}-tls"):
+                name = pathlib.Path(files.split(",")[0]).stem
+                # A bare `docker compose up` reads compose.yaml, which includes that file.
+                return "static" if name == "compose" else name
+    return None
+
+
+class Containers:
+    def __init__(self, topology: Topology, programs: pathlib.Path, directory: pathlib.Path):
+        self.topology = topology
+        self.programs = programs
+        self.directory = directory
+        # Copies of data that another user gets. One that is here is complete, and the member still has to get it back.
+        self.handover = directory / "handover"
+
+    def introduce(self) -> None:
+        say(f"with Docker ({self.topology.image})")
+
+    # The programs of Docker
+
+    def compose(self, *arguments: str, quiet=False, variables=None, also=(), **options) -> subprocess.CompletedProcess:
+        """`variables` are set for this command alone, which reads the files `also` too."""
+        words = [*(word for file in (self.topology.compose, *also) for word in ("-f", file)), *arguments]
+        variables = variables or {}
+        if not quiet:
+            show([*(f"{name}={value}" for name, value in variables.items()), "docker", "compose", *words])
+        environment = os.environ | {"ETCD_RUN": str(self.directory.parent), "PWD": str(ROOT)} | variables
+        return quietly(["docker", "compose", *words], env=environment, **({"check": not quiet} | options))
+
+    def admin(self, *arguments: str, snapshot: str = "", **options: Any) -> subprocess.CompletedProcess:
+        """Runs a command of etcd-admin. `snapshot` is a file of this machine, and becomes its last argument."""
+        file = pathlib.Path(snapshot).resolve()
+        names, variables = ([f"./{file.name}"], {"ETCD_SNAPSHOT_FOLDER": str(file.parent)}) if snapshot else ([], {})
+        return self.compose("run", "--rm", "-T", "admin", *arguments, *names, variables=variables, stdin=subprocess.DEVNULL, **options)
+
+    def container(self, place: Place) -> str:
+        return f"{self.topology.project}-{place.name}-1"
+
+    def volume(self, place: Place) -> str:
+        return f"{self.topology.project}_{place.name}"
+
+    @staticmethod
+    def _profile(place: Place) -> list[str]:
+        """A founder goes without it: compose would make a volume for the learner too."""
+        return [] if place.founder else ["--profile", "learner"]
+
+    def has_image(self) -> bool:
+        return images.exists(self.topology.image)
+
+    def program(self, name: str) -> pathlib.Path:
+        """The image's, for a machine on which nothing was built."""
+        copy = self.directory / "programs" / name
+        if not copy.exists():
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            container = quietly(["docker", "create", self.topology.image], check=True, stdout=subprocess.PIPE).stdout.strip()
+            quietly(["docker", "cp", f"{container}:/usr/local/bin/{name}", copy], check=True, stdout=subprocess.DEVNULL)
+            quietly(["docker", "rm", "--volumes", container], stdout=subprocess.DEVNULL)
+        return copy
+
+    def prepare(self) -> None:
+        """Makes the image if there is none, or if it is ours and older than the executables."""
+        if output(["docker", "compose", "version"]) is None:
+            quietly(["Sources/Scripts/setup.sh", "docker"], check=True)
+        shutil.rmtree(self.directory / "programs", ignore_errors=True)
+        images.refresh(self.topology.image, self.programs)
+        if self.topology.bootstrap == "dns":
+            images.ensure_dns_server()
+
+    # Looking
+
+    def etcdctl(self) -> list[str]:
+        """The members' names resolve only in their network. So a program in a member's container asks the members."""
+        states = self._states()
+        # The engine starts a removed member again and again, and it runs for a moment each time.
+        chosen = min(states, key=lambda place: "(healthy)" not in states[place], default=None)
+        return ["docker", "exec", self.container(chosen), "etcdctl"] if chosen else ["false"]
+
+    def client_url(self, place: Place) -> str:
+        return place.container_client_url
+
+    def peer_url(self, place: Place) -> str:
+        return place.container_peer_url
+
+    def running(self) -> list[Place]:
+        return list(self._states())
+
+    def _states(self) -> dict[Place, str]:
+        """Of those that run, such as "Up 5 minutes (healthy)". One call, since each costs more than a request to a member."""
+        label = f"label=com.docker.compose.project={self.topology.project}"
+        lines = output(["docker", "ps", "--filter", label, "--filter", "status=running", "--format", "{{.Names}} {{.Status}}"]) or ""
+        states = dict(line.split(" ", 1) for line in lines.splitlines())
+        return {place: states[self.container(place)] for place in self.topology.places if self.container(place) in states}
+
+    def has_data(self, place: Place) -> bool:
+        return output(["docker", "volume", "inspect", self.volume(place)]) is not None
+
+    def collect_certificates(self) -> None:
+        """For clients outside of the containers. They may have changed since the last verb."""
+        founder = self.container(self.topology.places[0])
+        Certificates(self.directory).collect(lambda name, target: output(["docker", "cp", f"{founder}:/etc/etcd/{name}", target]))
+
+    def runs(self, place: Place, image: str) -> bool:
+        return (output(["docker", "container", "inspect", "--format", "{{.Config.Image}}", self.container(place)]) or "").strip() == image
+
+    def check_alive(self) -> None:
+        """The engine starts a member that has ended again."""
+
+    def fetch_backup(self, moment: str, file: str) -> None:
+        """From where the service of compose/backup.yml keeps them, whether it runs or not."""
+        fetch = ["run", "--rm", "--no-deps", "-T", "backup", "etcd-backup", "fetch", "--at", moment, "-"]
+        identity = os.environ.get("ETCD_BACKUP_IDENTITY")
+        if identity and not os.access(identity, os.R_OK):
+            sys.exit("ETCD_BACKUP_IDENTITY names no file that can be read; it has to be the file with the private key")
+        with open(file, "wb") as copy:
+            if identity:
+                # The container's user could not read the file.
+                self.compose(*fetch, "--identity", "-", input=pathlib.Path(identity).read_text(), stdout=copy)
+            else:
+                self.compose(*fetch, stdout=copy)
+
+    # Snapshots
+
+    def save_snapshot(self, place: Place, file: str) -> None:
+        inside, part = "/tmp/snapshot.db", pathlib.Path(f"{file}.part").resolve()
+        self.compose("exec", "-T", place.name, "etcdctl", "snapshot", "save", inside, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        self.compose("cp", f"{place.name}:{inside}", str(part))
+        os.sync()
+        part.replace(file)
+
+    def restore(self, file: str, past: Past) -> pathlib.Path:
+        """Gives the founders the data of a snapshot, and leaves them stopped. Returns a folder with what all members had.
+
+        That is moved out of the volumes, so that it outlives them.
+        """
+        running = self.running()
+        for place in reversed(running):
+            self.stop(place)
+        done = self.admin("restore", snapshot=file, check=False, stdout=subprocess.PIPE)
+        kept = re.search(r"is kept as (\S+):", done.stdout)
+        if done.returncode != 0:
+            for place in running:
+                self.start_again(place)
+            sys.exit(done.returncode)
+        before = past.new_folder()
+        if not kept:
+            return before
+        for place in self.topology.places:
+            self._create(place)
+            self._take_out(place, before / place.name, folder=f"/etcd-data/.before-restore/{kept.group(1)}")
+            shutil.rmtree(self.handover / place.name, ignore_errors=True)
+        past.copy_token(self.directory, before)
+        os.sync()
+        self.admin("discard", kept.group(1), stdout=subprocess.DEVNULL)
+        return before
+
+    # Starting
+
+    def start_founders(self, image="") -> None:
+        """`image` is that of the members, if it is another than the proxy's."""
+        if image:
+            also = ["compose/official.yml"] if self.topology.scheme == "https" else []
+            self.compose("up", "--detach", variables={"ETCD_MEMBER_IMAGE": image}, also=also)
+        else:
+            present = self._user(self.topology.image, "image")
+            others = [place.name for place in self.running() if self._user(self.container(place)) != present]
+            if others:
+                sys.exit(
+                    f"{', '.join(others)} ran with an image of another user until now, and {self.topology.image} could not read the data: `make upgrade` "
+                    "replaces one member after the other, and gives the data to the new user")
+            for place in self.topology.founders:
+                self.hand_over_data(place)
+            self.compose("up", "--detach")
+        if self.topology.scheme == "https":
+            self.collect_certificates()
+
+    def start(self, place: Place) -> None:
+        """With the present image, and the data that it has."""
+        self.hand_over_data(place)
+        self.compose(*self._profile(place), "up", "--detach", "--no-deps", place.name)
+
+    upgrade = start
+
+    def start_joining(self, place: Place, cluster: str) -> None:
+        """A member without data is told the members of the cluster, which it joins."""
+        self.compose("up", "--detach", place.name, variables={
+            # Not by the way in which the cluster was founded.
+            **{name: "" for name in self.topology.founding_variables},
+            "ETCD_INITIAL_CLUSTER": cluster, "ETCD_INITIAL_CLUSTER_STATE": "existing"})
+
+    def start_again(self, place: Place) -> None:
+        run(["docker", "start", self.container(place)], stdout=subprocess.DEVNULL)
+
+    def hand_over_data(self, place: Place) -> None:
+        """The official image runs as root, and ours may not read what root has written. After an interruption this goes on where it was."""
+        copy = self.handover / place.name
+        if not copy.exists() and not self.has_data(place):
+            return
+        self._create(place)
+        if self._owner(place) not in (None, self._user(self.topology.image, "image")[0]):
+            self.stop(place)
+            self._take_out(place, copy)
+        elif not copy.exists():
+            return
+        self._fill(place, copy)
+        kept = Past(self.directory).new_folder() / place.name
+        copy.rename(kept)
+        say(f"the data of {place.name} belongs to the user of {self.topology.image} now; {kept} has it as it was")
+
+    def _owner(self, place: Place) -> str | None:
+        """The user to whom the member's data belongs; None if there is none."""
+        with subprocess.Popen(
+                ["docker", "cp", f"{self.container(place)}:/etcd-data/member", "-"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as copy:
+            try:
+                with tarfile.open(fileobj=copy.stdout, mode="r|") as files:
+                    return str(files.next().uid)
+            except tarfile.ReadError:
+                return None
+
+    @staticmethod
+    def _user(name: str, kind="container") -> tuple[str, str]:
+        """And the group."""
+        user, _, group = (output(["docker", kind, "inspect", "--format", "{{.Config.User}}", name]) or "").strip().partition(":")
+        return user or "0", group or "0"
+
+    # Ending
+
+    def stop(self, place: Place) -> None:
+        run(["docker", "stop", "--time", "30", self.container(place)], stdout=subprocess.DEVNULL)
+
+    def kill(self, place: Place) -> None:
+        run(["docker", "kill", "--signal", "KILL", self.container(place)], stdout=subprocess.DEVNULL)
+
+    def remove_data(self, place: Place) -> None:
+        shutil.rmtree(self.handover / place.name, ignore_errors=True)
+        self._save_kept(place)
+        self._remove(place.name)
+
+    def _save_kept(self, place: Place) -> None:
+        """What `admin restore` has kept in the member's volume may be the only copy."""
+        if not self.has_data(place):
+            return
+        self._create(place)
+        copy = self.directory / "kept"
+        shutil.rmtree(copy, ignore_errors=True)
+        copy.mkdir()
+        output(["docker", "cp", f"{self.container(place)}:/etcd-data/.before-restore/.", copy])
+        Past(self.directory).adopt_kept(copy, place.name)
+        shutil.rmtree(copy, ignore_errors=True)
+
+    def _remove(self, service: str) -> None:
+        """Its container and its volume."""
+        container, volume = f"{self.topology.project}-{service}-1", f"{self.topology.project}_{service}"
+        if output(["docker", "container", "inspect", container]) is not None:
+            run(["docker", "rm", "--force", container], stdout=subprocess.DEVNULL)
+        if output(["docker", "volume", "inspect", volume]) is not None:
+            run(["docker", "volume", "rm", volume], stdout=subprocess.DEVNULL)
+
+    def forget_founders(self) -> None:
+        """The discovery service forgets the cluster. Otherwise, members without data could found the same one again."""
+        if self.topology.bootstrap == "discovery":
+            self._remove("discovery")
+
+    def _create(self, place: Place) -> None:
+        """The container, if there is none. Those of the other founders come with it, because each call takes half a second."""
+        if output(["docker", "container", "inspect", self.container(place)]) is None:
+            self.compose(*self._profile(place), "create", "--no-recreate", *([] if place.founder else [place.name]), quiet=True, capture_output=True)
+
+    def copy_data(self, place: Place, target: pathlib.Path) -> None:
+        """Of a stopped member, which keeps it."""
+        copy = self.handover / place.name
+        if copy.exists():
+            run(["cp", "--archive", copy, target])
+        else:
+            self._create(place)
+            self._take_out(place, target)
+
+    def replace_data(self, place: Place, data: pathlib.Path) -> None:
+        """Gives the stopped member this data instead of its own, or none if the folder has none."""
+        self.remove_data(place)
+        # A member whose volume was lost has left an empty folder.
+        if (data / "member").is_dir():
+            self._fill(place, data)
+
+    def _take_out(self, place: Place, target: pathlib.Path, folder: str = "/etcd-data") -> None:
+        """Copies the data of the stopped member. `target` is there only when it is complete."""
+        part = target.with_name(f"{target.name}.part")
+        shutil.rmtree(part, ignore_errors=True)
+        part.mkdir(parents=True)
+        run(["docker", "cp", f"{self.container(place)}:{folder}/.", part], stdout=subprocess.DEVNULL)
+        shutil.rmtree(target, ignore_errors=True)
+        part.rename(target)
+
+    def _fill(self, place: Place, data: pathlib.Path) -> None:
+        """Gives the stopped member a new volume with this data."""
+        name = self.container(place)
+        self._remove(place.name)
+        self._create(place)
+        # The files have to belong to the image's user, whatever user made them here.
+        user, group = self._user(name)
+        pack = ["tar", "-C", str(data), f"--owner={user}", f"--group={group}", "-cf", "-", "member"]
+        unpack = ["docker", "cp", "-", f"{name}:/etcd-data"]
+        show([*pack, "|", *unpack])
+        with subprocess.Popen(pack, stdout=subprocess.PIPE) as packed:
+            quietly(unpack, check=True, stdin=packed.stdout)
+        if packed.returncode != 0:
+            sys.exit(packed.returncode)
+
+    def logs(self, lines: str) -> None:
+        self.compose("--profile", "learner", "logs", "--tail", lines)
+
+    def down(self, volumes: bool) -> None:
+        self.compose("--profile", "*", "down", "--remove-orphans")
+        if volumes:
+            label = f"label=com.docker.compose.project={self.topology.project}"
+            found = (output(["docker", "volume", "ls", "--filter", label, "--format", "{{.Name}}"]) or "").split()
+            backups = f"{self.topology.project}_backup"
+            if others := [name for name in found if name != backups]:
+                run(["docker", "volume", "rm", *others], stdout=subprocess.DEVNULL)
+            Past(self.directory).forget()
+            say("the cluster is removed with its data" + (f"; its backups stay in the volume {backups}" if backups in found else ""))
+        else:
+            first = self.volume(self.topology.places[0])
+            say(f"the cluster is stopped; its data stays in the volumes {first} … (make down VOLUMES=1 removes them)")

@@ -1,0 +1,65 @@
+#!/bin/sh
+# Builds static executables and writes them, stripped, to .build/dist: all that are shipped, or those that are named. The build has
+# its own folder, because its flags differ from those of `swift build`, and each would rebuild everything after the other.
+# BUILD_FLAGS holds more flags for `swift build`.
+set -eu
+root=$(cd "$(dirname "$0")/../.." && pwd)
+cd "$root"
+scratch=.build/static
+dist=.build/dist
+# The functions that a lone request needs, which the linker puts side by side: so a processor that wakes for one has fewer pages to find again.
+# `make hot-functions` lists them anew.
+hot=Sources/Scripts/hot-functions.txt
+order="-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -use-ld=lld -Xlinker --symbol-ordering-file=$hot -Xlinker --no-warn-symbol-ordering"
+# The compiler makes many identical functions, of which the linker keeps one. That saves a twentieth of the size.
+fold="-Xlinker --icf=all"
+shipped=$(sed -n '/^let executables/,/^]/s/^ *(\{0,1\}"\([a-z-]*\)",.*/\1/p' Package.swift | grep -v '^wire-generator$')
+if [ $# -gt 0 ]; then shipped=$*; fi
+
+# Release.commit is this text until it is overwritten. A copy of the sources that is no clone may name its commit in COMMIT.
+unknown="unknown (not built by make in a git clone)"
+commit=${COMMIT:-}
+if [ -z "$commit" ] && [ -e .git ] && commit=$(git rev-parse --short=12 HEAD); then
+    git diff --quiet HEAD || commit=$commit-dirty
+fi
+if [ ${#commit} -gt ${#unknown} ]; then echo "release: COMMIT is \"$commit\": give at most ${#unknown} characters" >&2; exit 1; fi
+
+# name_commit FILE
+name_commit() {
+    LC_ALL=C grep -aboF "$unknown" "$1" | cut -d: -f1 | while read -r offset; do
+        printf %s "$commit" | dd of="$1" ibs=${#unknown} conv=sync,notrunc oflag=seek_bytes seek="$offset" status=none
+    done
+}
+
+mkdir -p "$dist"
+for name in $shipped; do
+    built=$scratch/release/$name
+    # SwiftPM does not know of the list.
+    [ "$built" -nt "$hot" ] || rm -f "$built"
+    # `make dist` reads from the map which libraries the linker took.
+    map=
+    if [ "$name" = etcd-suite ]; then map="-Xlinker -Map=$scratch/etcd-suite.map"; fi
+    # shellcheck disable=SC2086
+    Sources/Scripts/build.sh "$name" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $fold $map ${BUILD_FLAGS:-} --product "$name"
+    # The file is replaced in one step, so that a running member keeps the old one. The two hashes depend on the checkout's path.
+    strip -R .swift_modhash -R .note.gnu.build-id -o "$dist/.$name.new" "$built"
+    [ -z "$commit" ] || name_commit "$dist/.$name.new"
+    mv "$dist/.$name.new" "$dist/$name"
+    linked=$(ldd "$dist/$name" 2>&1 || true)
+    case $linked in
+    *"not a dynamic executable"*) ;;
+    *) echo "release: $name is not static: $linked" >&2; exit 1 ;;
+    esac
+    # glibc's name service loads shared libraries at run time, which a static executable cannot count on. EtcdPlatform/Network/Names resolves names here.
+    # OpenSSL and Swift's runtime bring calls of getaddrinfo and dlopen that are never reached.
+    if nm "$built" | grep -E ' (getpw(nam|uid|ent)|getgr(nam|gid|ent)|initgroups)(_r)?$' >&2; then
+        echo "release: $name uses these functions, which do not work in a static executable" >&2
+        exit 1
+    fi
+    if [ "$name" = etcd ]; then
+        share=$(nm "$built" | awk -v wanted="$(wc -l <"$hot")" 'NR == FNR { hot[$1]; next }
+            $3 in hot { delete hot[$3]; found++ } END { print int(100 * found / wanted) }' "$hot" -)
+        [ "$share" -ge 75 ] || echo "release: etcd has only $share % of the functions in $hot: \`make hot-functions\` lists them anew" >&2
+    fi
+    echo "release: $dist/$name, $(($(stat -c %s "$dist/$name") / 1024)) KiB, not a dynamic executable"
+done

@@ -1,0 +1,99 @@
+"""Tests the simulator itself: with each planted bug (Sources/Core/EtcdBase/PlantedBug.swift) a rule must be broken within 2,000 seeds, and
+without one the same seeds must pass. `make sim-bugs` runs only this.
+
+It is known which faults expose a bug, so each bug is searched for with the profile that causes them. A seed always gives the same
+run; which seed exposes a bug changes with the code.
+"""
+
+import pathlib
+import re
+import subprocess
+
+import pytest
+
+SIMULATOR = pathlib.Path(__file__).resolve().parents[3] / ".build/sim/release/etcd-sim"
+SEEDS = 2000
+# Virtual time with clients, per seed.
+LENGTH = "120s"
+
+BUGS = {
+    "acknowledgeBeforeSync": "network",
+    "voteTwice": "crashes",
+    "commitOlderTerm": "crashes",
+    "truncateOnOldAppend": "network",
+    "learnerInQuorum": "membership",
+    "voteForShorterLog": "network",
+    "readWithoutQuorum": "network",
+    "followerReadWithoutQuorum": "network",
+    "readBeforeTermCommitted": "crashes",
+    "forwardTwice": "network",
+    "applyTwice": "crashes",
+    "indexAheadOfData": "crashes",
+    "applyBeforeDurable": "network",
+    "tornTailAccepted": "disks",
+    "snapshotBeforeDatabase": "crashes",
+    "snapshotWithoutMembers": "crashes",
+    "leaseAttachLost": "crashes",
+    "leaseEndsEarly": "network",
+    "renewalForgotten": "network",
+    "applyByLocalClock": "network",
+    "stalledLeaderStays": "disks",
+    "leaseRunsDuringPause": "clocks",
+    "newMemberAnswers": "membership",
+    "restartedMemberAnswers": "crashes",
+    "originIgnored": "disks",
+    "writeProposedTwice": "crashes",
+    "fenceIgnored": "network",
+    "forgottenCallRepeated": "network",
+    "renewalUnconfirmed": "network",
+    "renewalOverwritten": "spares",
+    "spareCostsQuorum": "spares",
+    "watchGapAfterSnapshot": "network",
+    "watchRepeatAfterSnapshot": "network",
+    "progressAhead": "crashes",
+    "tombstoneLost": "crashes",
+    "txnHalfApplied": "network",
+    "hashDiffers": "network",
+    "rangeMixesRevisions": "network",
+    "termOfStrangerBelieved": "intruder",
+    "commitBeyondLogBelieved": "intruder",
+    "databaseOfStrangerTaken": "intruder",
+    "expireV2ByLocalClock": "clocks",
+    "snapshotWithoutUsers": "crashes",
+    "permissionsCached": "network",
+    "watchRangeUnchecked": "network",
+    "revocationUnchecked": "network",
+    "otherLoginsEnd": "network",
+}
+
+# The seeds that have exposed a bug, by profile.
+exposing: dict[str, set[int]] = {}
+
+
+def simulate(*arguments: str) -> subprocess.CompletedProcess:
+    return subprocess.run(
+        [SIMULATOR, "run", "--quiet", "--time", LENGTH, *arguments], capture_output=True, text=True, errors="replace", timeout=3600)
+
+
+def test_every_planted_bug_has_a_test():
+    message = simulate("--bug", "?").stderr
+    assert set(re.findall(r"\w+", message.partition("choose from")[2])) == set(BUGS)
+
+
+@pytest.mark.parametrize("bug", BUGS)
+def test_the_bug_is_caught(bug):
+    profile = BUGS[bug]
+    run = simulate("--seeds", f"1..{SEEDS}", "--profile", profile, "--bug", bug)
+    assert run.returncode == 1, f"{SEEDS} seeds, and nothing was found:\n{run.stdout[-2000:]}{run.stderr[-2000:]}"
+    seed = re.search(r"^seed (\d+) ", run.stdout, re.M)
+    broken = re.findall(r"^\s*(?:[\d.]+ s\s+)?VIOLATION.*", run.stdout, re.M)
+    assert seed and broken, f"{run.stdout[-2000:]}{run.stderr[-2000:]}"
+    print(f"{bug}: seed {seed.group(1)} ({profile}), {broken[-1].strip()}")
+    exposing.setdefault(profile, set()).add(int(seed.group(1)))
+
+
+@pytest.mark.parametrize("profile", sorted(set(BUGS.values())))
+def test_without_a_bug_the_same_seeds_are_clean(profile):
+    for seed in sorted(exposing.get(profile, {1})):
+        run = simulate("--seeds", f"{seed}..{seed}", "--profile", profile)
+        assert run.returncode == 0, f"{run.stdout[-8000:]}{run.stderr[-2000:]}"

@@ -67,12 +67,14 @@ class Machine(Server):
         self.was_troubled, self.changed_at = True, time.monotonic()
 
     def relieve(self, cause: object) -> None:
-        del self.troubles[cause]
+        self.troubles.pop(cause, None)
         self.changed_at = time.monotonic()
 
     def boot(self) -> None:
         """Starts the member, unless it runs or an operation keeps it down."""
         if not self.running() and not self.has(Trouble.DOWN):
+            # A new process is not frozen.
+            self.troubles = {cause: trouble for cause, trouble in self.troubles.items() if trouble is not Trouble.FROZEN}
             self.spawn()
             self.should_run, self.changed_at = True, time.monotonic()
 

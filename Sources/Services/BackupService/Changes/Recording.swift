@@ -18,6 +18,9 @@ final class Recording {
     /// The newest one, with its leases if they are known.
     private var steady: (state: SteadyState, leases: [Int64: Int64]?)?
     private var usersChange: UsersChange?
+    /// Users are told apart by the number of their changes, which another history may have too. So that number is left out from a break in the
+    /// observation until the next snapshot. Nil in between.
+    private var usersKnownFrom: SteadyState.Point? = SteadyState.Point(milliseconds: .min, revision: .min)
     private var records = ByteBuffer()
     /// Of the oldest record.
     private var firstSeen: Instant?
@@ -91,16 +94,22 @@ final class Recording {
         guard digest.map({ $0.sum == found.sum }) ?? (file.digest == 0 || found.sum.has(number: file.digest)) else {
             return "the keys at revision \(file.last) are others now: it was restored"
         }
-        // A name does not tell encrypted values, nor whether the same number of changes has led to other users.
-        let hasUsers = file.snapshotUsers > SteadyState.users(revision: 1, isEnabled: false)
-        if digest == nil, file.snapshotSeconds != 0, file.digest % 2 == 0 || hasUsers { queue.requestSnapshot() }
+        if max(file.snapshotUsers, steady?.state.users ?? 0) > SteadyState.users(revision: 1, isEnabled: false) { usersKnownFrom = nil }
+        // A name does not tell encrypted values.
+        if usersKnownFrom == nil || digest == nil && file.snapshotSeconds != 0 && file.digest % 2 == 0 { queue.requestSnapshot() }
         digest = found
         appendDigest()
         return nil
     }
 
     /// `leases` is nil if they are unknown.
-    func note(_ state: SteadyState, leases: [Int64: Int64]?) {
+    func note(_ seen: SteadyState, leases: [Int64: Int64]?) {
+        var state: SteadyState = seen
+        if let known = usersKnownFrom {
+            state.from = .init(milliseconds: max(seen.from.milliseconds, known.milliseconds), revision: max(seen.from.revision, known.revision))
+        } else {
+            state.users = 0
+        }
         let earlier = steady?.state
         if let earlier, earlier.from != state.from { ChangeRecords.append(.steady, earlier.numbers, to: &records) }
         steady = (state, leases)
@@ -166,6 +175,7 @@ final class Recording {
         noticeSnapshot()
         finish()
         (file.snapshotSeconds, file.snapshotRevision, file.snapshotUsers) = (snapshot.seconds, snapshot.revision, users)
+        if usersKnownFrom == nil { usersKnownFrom = SteadyState.Point(milliseconds: snapshot.seconds * 1000, revision: snapshot.revision) }
         appendLeases()
         handOver()
     }

@@ -85,6 +85,8 @@ package struct RecordedStates {
             return Finding(
                 leases: lists[nearest.leases], hasExactUsers: false, hasExactLeases: false, lastSeenMilliseconds: nearest.until.milliseconds)
         }
-        return Finding(leases: nearest.flatMap { lists[$0.leases] }, hasExactUsers: later.contains { $0.users == users }, hasExactLeases: false)
+        // After a time with unknown users, the same number may be that of others.
+        let hasExactUsers: Bool = later.prefix { $0.users != 0 }.contains { $0.users == users }
+        return Finding(leases: nearest.flatMap { lists[$0.leases] }, hasExactUsers: hasExactUsers, hasExactLeases: false)
     }
 }

@@ -15,14 +15,21 @@ package struct Packing: Sendable {
     package var suffix: String { (compresses ? ".zst" : "") + (recipients.isEmpty ? "" : ".age") }
 
     /// `target` is synced on return, and is not there after a failure. `progress` receives the bytes read so far and in total.
-    package func pack(file: String, to target: String, progress: @escaping (Int, Int) -> Void = { _, _ in }) throws(ArchiveError) {
-        try packed(ArchiveStream(file: file, progress: progress)).write(to: target)
+    /// An encrypted file carries `label` in the clear: words of printable ASCII.
+    package func pack(file: String, to target: String, label: [String] = [], progress: @escaping (Int, Int) -> Void = { _, _ in })
+        throws(ArchiveError)
+    {
+        try packed(ArchiveStream(file: file, progress: progress), label: label).write(to: target)
+    }
+
+    package static func label(ofEncrypted file: String) throws(ArchiveError) -> [String] {
+        try AgeHeader.label(ArchiveStream(file: file, progress: { _, _ in }))
     }
 
     package func pack(_ bytes: [UInt8]) throws(ArchiveError) -> [UInt8] { try packed(ArchiveStream(bytes)).rest(bytesMax: .max) ?? [] }
 
-    private func packed(_ plain: ArchiveStream) throws(ArchiveError) -> ArchiveStream {
+    private func packed(_ plain: ArchiveStream, label: [String] = []) throws(ArchiveError) -> ArchiveStream {
         let stream = compresses ? ZstdCompressor.stream(plain) : plain
-        return recipients.isEmpty ? stream : try AgePayload.encrypting(stream, to: recipients)
+        return recipients.isEmpty ? stream : try AgePayload.encrypting(stream, to: recipients, label: label)
     }
 }

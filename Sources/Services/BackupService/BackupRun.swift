@@ -54,10 +54,12 @@ struct BackupRun {
                     + "A member that lags behind has given it, perhaps through a proxy; name the members themselves with --endpoints")
         }
         let witness = try compare(&trial, of: member, with: others, source, cluster)
-        let file = try pack(in: work)
-        var backup = Backup(seconds: seconds, cluster: cluster, revision: trial.revision, bytes: try size(file))
-        backup.suffix = settings.packing.suffix
-        willStore(backup, try comparison.admit(backup, snapshot: work.snapshot).users)
+        var backup = Backup(seconds: seconds, cluster: cluster, revision: trial.revision, bytes: 0)
+        let outline: SnapshotOutline = try comparison.outline(of: backup, snapshot: work.snapshot)
+        let file = try pack(in: work, label: outline.label)
+        (backup.bytes, backup.suffix) = (try size(file), settings.packing.suffix)
+        try comparison.admit(backup, outline)
+        willStore(backup, outline.users)
         try storage.store(file, as: backup)
         logger.info(
             "made a verified backup",
@@ -70,9 +72,9 @@ struct BackupRun {
     }
 
     /// Returns the file to store. Comes after the verification: what is encrypted cannot be read here again.
-    private func pack(in work: borrowing WorkDirectory) throws(BackupFailure) -> String {
+    private func pack(in work: borrowing WorkDirectory, label: [String]) throws(BackupFailure) -> String {
         guard !settings.packing.isPlain else { return work.snapshot }
-        do throws(ArchiveError) { try settings.packing.pack(file: work.snapshot, to: work.packed) } catch {
+        do throws(ArchiveError) { try settings.packing.pack(file: work.snapshot, to: work.packed, label: label) } catch {
             let isFull = (try? Files.freeBytes(settings.workDirectory)) ?? .max < Int64(try size(work.snapshot))
             throw BackupFailure(isFull ? .space : .storage, "the snapshot cannot be packed: \(error)")
         }

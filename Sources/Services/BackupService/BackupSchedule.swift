@@ -54,20 +54,20 @@ struct BackupSchedule {
         // Credentials may have been replaced since the last time.
         let storage = try settings.storage.open(logger: logger)
         try storage.prepare()
-        let (made, isCompared) = try makeForRecording(in: storage)
+        let (made, comparison) = try makeForRecording(in: storage)
         state.noteSuccess(made, took: Clock.now - began)
-        do throws(BackupFailure) { if isCompared { try removeSuperfluous(storage, besides: made) } } catch {
+        do throws(BackupFailure) { if comparison.hasCatalogue { try removeSuperfluous(storage, besides: made, comparison) } } catch {
             logger.warn("the backup was made, but the old ones cannot be listed", ["error": .string(error.description)])
         }
         return made
     }
 
     /// A snapshot belongs to a recording that was under way before it began and after it ended.
-    private func makeForRecording(in storage: any BackupStorage) throws(BackupFailure) -> (Backup, isCompared: Bool) {
+    private func makeForRecording(in storage: any BackupStorage) throws(BackupFailure) -> (Backup, BackupComparison) {
         changes?.wait(atMost: .seconds(10)) { $0.recording != nil }
         let comparison = BackupComparison(in: storage, state, logger: logger)
         var run = BackupRun(settings: settings, comparison: comparison, logger: logger)
-        guard let changes else { return (try run.make(in: storage), comparison.hasCatalogue) }
+        guard let changes else { return (try run.make(in: storage), comparison) }
         let (recording, sighting, wasWanted) = changes.with { fields in
             defer { fields.wantsSnapshot = false }
             fields.snapshotsBegun += 1
@@ -75,15 +75,18 @@ struct BackupSchedule {
         }
         comparison.recording = recording
         run.willStore = { changes.offer($0, users: $1, takenDuring: recording == nil ? nil : sighting) }
-        do throws(BackupFailure) { return (try run.make(in: storage), comparison.hasCatalogue) } catch {
+        do throws(BackupFailure) { return (try run.make(in: storage), comparison) } catch {
             if wasWanted { changes.requestSnapshot() }
             throw error
         }
     }
 
-    private func removeSuperfluous(_ storage: any BackupStorage, besides made: Backup) throws(BackupFailure) {
+    private func removeSuperfluous(_ storage: any BackupStorage, besides made: Backup, _ comparison: BackupComparison) throws(BackupFailure) {
         var kept = try storage.catalogue().of(made.cluster)
         let plan = RetentionPlan(settings.retention, kept, besides: made)
+        // A bucket guards its objects by itself, and each download has a price.
+        let scratch: String = settings.workDirectory
+        if settings.storage.isFolder, try !comparison.checkSuccessors(of: plan, in: kept, besides: made, scratch: scratch) { return }
         for backup in plan.superfluous.backups {
             do throws(BackupFailure) { try storage.remove(backup) } catch {
                 logger.warn("an old backup cannot be removed", ["name": .string(backup.name), "error": .string(error.description)])

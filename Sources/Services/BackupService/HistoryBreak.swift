@@ -6,7 +6,8 @@ struct HistoryBreak: Equatable, Sendable {
     var seconds: Int64
     var cluster: ClusterID
     var revision: Int64
-    /// False if the backup could not be compared with the end of a recording, or repeats a known break. What it follows stays, and nobody is alerted.
+    /// False if the backup could not be compared with the end of a recording, is damaged, or repeats a known break. What it follows
+    /// stays, and nobody is alerted.
     var isCertain: Bool
 
     /// Inside the folder or the prefix of the backups.

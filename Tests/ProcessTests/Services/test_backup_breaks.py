@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import subprocess
 import time
 
 import pytest
@@ -9,6 +10,7 @@ import pytest
 from etcdtest import bolt, paths
 from etcdtest.backup import Backup, Recorder
 from etcdtest.rpc import Client
+from etcdtest.server import Server
 from etcdtest.utl import hash_of, restore, save
 from etcdtest.waiting import until
 from test_backup import listed, run
@@ -40,7 +42,7 @@ def flip(path) -> None:
     path.write_bytes(content)
 
 
-@pytest.mark.parametrize("loss", ["empty", "overtaken", "deleted", "bumped"])
+@pytest.mark.parametrize("loss", ["empty", "overtaken", "deleted", "replaced", "bumped"])
 def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy, tmp_path):
     put(client, b"first")
     snapshot = save(member, tmp_path / "snapshot.db")
@@ -50,6 +52,10 @@ def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy,
     [good], wanted = listed("--to", folder), hash_of(client)
     if loss == "deleted":
         client.call("DeleteRange", key=b"key", range_end=b"kez")
+    elif loss == "replaced":
+        client.call("DeleteRange", key=b"\0", range_end=b"\0")
+        for number in range(9):
+            put(client, b"other%d" % number)
     else:
         other = come_back(member, *((snapshot, "--bump-revision", 1000, "--mark-compacted") if loss == "bumped" else ()))
         for number in range(0 if loss == "empty" else 9):
@@ -63,6 +69,40 @@ def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy,
         service.start()
         [began] = until(lambda: service.metric("etcd_backup_history_break_timestamp_seconds"), service.log_tail).values()
         assert 0 <= time.time() - began < 3600
+
+
+def test_an_encrypted_backup_is_compared_without_its_key(member, client, folder, identity):
+    flags = (*TIGHT, "--encrypt-to", identity.with_suffix(".pub"))
+    put(client, b"key")
+    assert "new history" not in once(member, folder, *flags) + once(member, folder, *flags)
+    [good] = listed("--to", folder)
+    other = come_back(member)
+    for _ in range(3):
+        put(other, b"heartbeat")
+    assert "a new history begins" in once(member, folder, *flags)
+    assert listed("--to", folder)[0] == good
+    assert subprocess.run(["age", "-d", "-i", identity, folder / good["name"]], capture_output=True).returncode == 0
+
+
+def test_a_damaged_backup_does_not_take_the_place_of_a_whole_one(member, client, folder, copy):
+    put(client, b"key")
+    for _ in range(2):
+        once(member, folder, "--keep-hourly", 0, "--keep-daily", 0, "--keep-weekly", 0)
+    (whole, damaged), wanted = listed("--to", folder), hash_of(client)
+    flip(folder / damaged["name"])
+    come_back(member).close()
+    assert "a backup is damaged" in once(member, folder, *TIGHT)
+    once(member, folder, *TIGHT)
+    assert fetched(folder, copy, whole["name"]) == wanted
+
+
+def test_fetch_names_the_cluster_that_had_another_id(member, client, folder, copy):
+    put(client, b"key")
+    once(member, folder)
+    earlier = client.call("Status").header.cluster_id
+    with Server(paths.OURS) as other:
+        once(other.start(), folder)
+    assert f"take --cluster {earlier:x}" in run("fetch", "--to", folder, copy).stderr
 
 
 @pytest.mark.parametrize("is_encrypted", [False, True])

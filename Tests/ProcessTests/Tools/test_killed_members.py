@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import importlib
 import json
+import os
 import pathlib
 import random
 
@@ -122,6 +123,14 @@ def test_a_damaged_log_is_applied_up_to_the_damage_with_a_warning(killed, tmp_pa
         assert "acknowledged writes may be missing" in warning and "damaged" in warning
     for path in (data, tmp_path / "restored"):
         assert utl("inspect", "keys", path, "/late/").stdout == "/late/first\n"
+
+
+def test_a_log_that_is_cut_inside_a_record_is_not_taken_for_whole(killed, tmp_path):
+    data = copy(killed.data, tmp_path / "data")
+    segment = next((data / "member/wal").glob("*.wal"))
+    os.truncate(segment, segment.read_bytes().index(b"the first late value"))
+    (warning,) = warnings(utl("snapshot", "restore", data, "--data-dir", tmp_path / "restored"))
+    assert "acknowledged writes may be missing" in warning
 
 
 def test_the_log_of_another_member_is_not_applied(killed, stopped):

@@ -19,14 +19,26 @@ struct AgeHeader {
     private let input: ArchiveStream
     private var stanzas: [Stanza] = []
     private var otherTypes: [String] = []
+    private var label: [String] = []
     /// All that was read.
     private var text: [UInt8] = []
 
     static func begins(_ head: [UInt8]) -> Bool { head.starts(with: format.utf8) }
 
-    static func text(fileKey: [UInt8], recipients: [AgeRecipient]) throws(ArchiveError) -> [UInt8] {
+    /// The type of a stanza that wraps no key. Readers pass over the types that they do not know.
+    private static let labelType: String = "etcd-backup"
+
+    /// The words of that stanza, which nothing has authenticated yet. Empty if the file has none.
+    static func label(_ input: ArchiveStream) throws(ArchiveError) -> [String] {
+        var header: AgeHeader = AgeHeader(input: input)
+        _ = try header.read()
+        return header.label
+    }
+
+    static func text(fileKey: [UInt8], recipients: [AgeRecipient], label: [String] = []) throws(ArchiveError) -> [UInt8] {
         var text = format + "v1\n"
         for stanza in recipients.map({ $0.wrap(fileKey) }) { text += "-> X25519 \(base64(stanza.share))\n\(base64(stanza.body))\n" }
+        if !label.isEmpty { text += "-> \(labelType) \(label.joined(separator: " "))\n\n" }
         text += "---"
         text += " \(base64(mac(Array(text.utf8), fileKey)))\n"
         guard text.utf8.count <= bytesMax else { throw ArchiveError("\(recipients.count) recipients are too many for one file; give fewer") }
@@ -67,6 +79,7 @@ struct AgeHeader {
             body += try bytes(line)
             if line.count < Self.bodyColumns { break }
         }
+        guard type != Self.labelType else { return label = arguments.map { String(decoding: $0, as: UTF8.self) } }
         guard type == "X25519" else { return otherTypes.append(type) }
         guard arguments.count == 1, body.count == Self.fileKeyBytes + AgeCrypto.tagBytes else { throw malformed }
         let share = try bytes(arguments[arguments.startIndex])

@@ -7,9 +7,9 @@ enum AgePayload {
     private static let chunkBytes = 64 << 10
 
     /// The whole file, with its header.
-    static func encrypting(_ input: ArchiveStream, to recipients: [AgeRecipient]) throws(ArchiveError) -> ArchiveStream {
+    static func encrypting(_ input: ArchiveStream, to recipients: [AgeRecipient], label: [String] = []) throws(ArchiveError) -> ArchiveStream {
         let (fileKey, nonce) = (Entropy.bytes(AgeHeader.fileKeyBytes), Entropy.bytes(nonceBytes))
-        let start = try AgeHeader.text(fileKey: fileKey, recipients: recipients) + nonce
+        let start = try AgeHeader.text(fileKey: fileKey, recipients: recipients, label: label) + nonce
         let key = AgeCrypto.derive(fileKey, salt: nonce, label: "payload")
         return chunks(of: input, bytes: chunkBytes) { chunk, counter, isLast in
             let sealed = AgeCrypto.seal(chunk, key: key, counter: counter, isLast: isLast)

@@ -23,7 +23,7 @@ enum HistoryCheck {
     static func objection(to last: Backup, _ earlier: SnapshotOutline?, _ new: SnapshotOutline) -> String? {
         guard new.revision >= last.revision else { return "the revision went back from \(last.revision) to \(new.revision)" }
         if let earlier {
-            if let found = new.keys[last.revision], found != earlier.keys[last.revision] { return otherKeys(at: last.revision) }
+            if let found = new.keys[last.revision], earlier.keys[last.revision]?.agrees(with: found) != true { return otherKeys(at: last.revision) }
             if new.users / 2 < earlier.users / 2 { return "users and roles are back in an earlier state" }
             if hasNewLog(new, since: last.revision, idleEntries: saturatingDifference(earlier.appliedIndex, last.revision)) { return newLog }
         }
@@ -31,6 +31,7 @@ enum HistoryCheck {
         guard let before = (earlier ?? new).keys[last.revision]?.lastingKeys else {
             return left == 0 ? "no keys without a lease are left, and the last backup cannot be read to see whether it has any" : nil
         }
+        if before > 1, new.oldestLastingRevision > last.revision { return "all \(before) keys without a lease were deleted, and others written" }
         return left * 2 < before ? "of \(before) keys without a lease, \(left) are left" : nil
     }
 

@@ -163,11 +163,20 @@ struct RestorePoint {
         {
             warnings.append("changes up to revision \(file.last) are recorded, but no backup leads to them; this is the backup of \(snapshot.time)")
         }
+        if choice.cluster.isEmpty, let other = catalogue.backups.last(where: { $0.cluster != snapshot.cluster && $0.seconds <= snapshot.seconds }),
+            choice.now - other.seconds < Self.recentBreakSeconds
+        {
+            warnings.append(
+                "the cluster has had a new id since \(other.time), as after a restore or a loss of all data; for the state before, take "
+                    + "--cluster \(other.cluster.hex)")
+        }
         guard let mark = breaks.last(where: { $0.isCertain && $0.cluster == snapshot.cluster }), choice.now - mark.seconds < Self.recentBreakSeconds,
             let end = catalogue.end(before: mark, among: catalogue.periods)
         else { return }
         let period = end.periods.filter { $0.until / 1000 <= mark.seconds }.max { $0.until < $1.until }
-        let way = period.map { "\(Self.end(of: $0))" } ?? end.backup.name
+        var way = period.map { "\(Self.end(of: $0))" } ?? end.backup.name
+        // Keys were deleted while the recording went on, and names do not tell when.
+        if period == nil, !end.periods.isEmpty { way += " (or better a date or revision just before the loss: all are recorded)" }
         warnings.append(
             "the cluster had lost data or was restored by \(mark.time), and this is a state after that; for the one before, take --at \(way)")
     }

@@ -127,9 +127,11 @@ enum ExportCommand {
         let text =
             "no key is under \(GoText.quote(prefix)) at revision \(revision)"
             + (isFileName ? "; a file is named with --output" : miss.advice(forPrefix: prefix))
-        guard let path, let earlier = try? ImportCommand.read(path, path), !earlier.entries.isEmpty else { return Terminal.warn(text) }
-        throw ExitError(
-            ExitError.Status.error, "\(path) has \(PlanReport.keys(earlier.entries.count)), and stays until you remove it, because \(text)")
+        guard let path, Files.stamp(path)?.bytes ?? 0 > 0 else { return Terminal.warn(text) }
+        let count: Int? = (try? ImportCommand.read(path, path))?.entries.count
+        guard count != 0 else { return Terminal.warn(text) }
+        let content: String = count.map(PlanReport.keys) ?? "other content"
+        throw ExitError(ExitError.Status.error, "\(path) has \(content), and stays until you remove it, because \(text)")
     }
 
     private static func explain(_ error: ClientError, _ revision: Int64, _ context: CommandContext) -> ExitError {

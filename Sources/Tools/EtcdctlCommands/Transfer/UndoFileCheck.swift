@@ -17,7 +17,7 @@ struct UndoFileCheck {
 
     private func checkAge() throws(ExitError) {
         guard let staleness = stored.staleness else { return }
-        guard stored.files.log != nil else { return warn(staleness) }
+        guard stored.files.log != nil || stored.files.member != nil else { return warn(staleness) }
         try object("\(staleness). Add --to \(stored.revision) to go on with what there is")
     }
 
@@ -27,7 +27,8 @@ struct UndoFileCheck {
         guard plan.count == plan.deletions.count, plan.count > 0, plan.unchanged == 0, plan.lostLeases.isEmpty else { return }
         let text = "\(stored.files.path) has none of the selected keys, so all of them would be deleted"
         // Members that were started with the same flags have the same ids, so the revisions have to fit too.
-        if isOwn == true, stored.revision > 1, stored.revision <= plan.revision { return warn(text) }
+        let isContradicted: Bool = plan.deletions.contains { $0.modRevision <= stored.revision }
+        if isOwn == true, !isContradicted, stored.revision > 1, stored.revision <= plan.revision { return warn(text) }
         try object("\(text). Check that it is the right file; if it is, leave out --yes and confirm, or use `etcdctl del`")
     }
 

@@ -25,6 +25,7 @@ package struct LogSurvey {
     private let directory: String
     private let segments: [WALSegmentName]
     private var endsEarly = false
+    private var knowsSyncedEnd: Bool = false
     private var entryCount = 0
     /// The first index of each term, ascending.
     private var terms: [(first: LogIndex, term: Term)] = []
@@ -48,12 +49,16 @@ package struct LogSurvey {
         } catch { damage = error.description }
         tear = records.tear
         let end = records.position
+        knowsSyncedEnd = syncedEnd != nil
         endsEarly = syncedEnd.map { end < ($0.sequence, $0.offset) } ?? false
     }
 
     /// Why the log lacks entries that it once had; nil if nothing says so.
     var loss: String? {
         if let damage { return "the log is damaged behind entry \(lastIndex): \(damage)" }
+        if let tear, !knowsSyncedEnd {
+            return "the log breaks off behind entry \(lastIndex), which is harmless only after a power loss: \(tear)"
+        }
         return endsEarly || state.commit > lastIndex ? "the log in \(directory) is cut off behind entry \(lastIndex)" : nil
     }
 

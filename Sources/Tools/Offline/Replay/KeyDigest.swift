@@ -2,7 +2,7 @@ import EtcdBase
 import EtcdWire
 
 /// A checksum of all keys that exist at one revision. Unlike HashKV it does not depend on compactions, and it follows changes one by one. So a
-/// snapshot, a recording and a cluster can be compared. Memory: about 32 bytes for each key.
+/// snapshot, a recording and a cluster can be compared. Memory: about 40 bytes for each key.
 package struct KeyDigest {
     package struct Sum: Equatable, Sendable {
         /// Of the keys with their revisions, versions, leases and the lengths of their values.
@@ -10,8 +10,17 @@ package struct KeyDigest {
         package private(set) var withValues: UInt32 = 0
         /// Those without a lease, which do not go by themselves.
         package private(set) var lastingKeys = 0
+        private var hasValues: Bool = true
 
         package init() {}
+
+        /// All that may be known of encrypted keys.
+        init(withoutValues: UInt32, lastingKeys: Int) { (self.withoutValues, self.lastingKeys, hasValues) = (withoutValues, lastingKeys, false) }
+
+        /// As far as both tell.
+        package func agrees(with other: Sum) -> Bool {
+            hasValues && other.hasValues ? self == other : (withoutValues, lastingKeys) == (other.withoutValues, other.lastingKeys)
+        }
 
         /// For the name of a file, and never 0. It is even without the values: a name must not help to guess a value that is encrypted.
         package func number(showingValues: Bool) -> UInt32 { showingValues ? withValues | 1 : max(2, withoutValues & ~1) }
@@ -28,6 +37,7 @@ package struct KeyDigest {
         var withoutValues: UInt32
         var withValues: UInt32
         var isLasting: Bool
+        var createRevision: Int64
     }
 
     package private(set) var sum = Sum()
@@ -36,6 +46,9 @@ package struct KeyDigest {
     private var numbers: [UInt8] = []
 
     package init() {}
+
+    /// When the oldest key without a lease was created.
+    var oldestLastingRevision: Int64? { rows.values.lazy.filter(\.isLasting).map(\.createRevision).min() }
 
     package mutating func apply(_ change: Mvccpb.KeyValue, isDeletion: Bool) {
         let encoded = change.encoded()
@@ -59,7 +72,8 @@ package struct KeyDigest {
         }
         let shape = CRC32C.checksum(continuing: CRC32C.checksum(key), numbers.rawSpan)
         let whole = CRC32C.checksum(continuing: shape, row.subscripted(view.value))
-        let made = Row(withoutValues: Self.mixed(shape), withValues: Self.mixed(whole), isLasting: view.lease == 0)
+        let made = Row(
+            withoutValues: Self.mixed(shape), withValues: Self.mixed(whole), isLasting: view.lease == 0, createRevision: view.createRevision)
         rows[place] = made
         sum.add(made, times: 1)
     }

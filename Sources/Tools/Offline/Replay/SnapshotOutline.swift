@@ -11,6 +11,21 @@ package struct SnapshotOutline: Sendable {
     package var users: Int64
     /// At its own revision, and at those that were asked for and that it still has.
     package var keys: [Int64: KeyDigest.Sum]
+    /// When its oldest key without a lease was created; 0 if that is unknown.
+    package var oldestLastingRevision: Int64 = 0
+
+    /// For the header of an encrypted backup. It tells nothing of values.
+    package var label: [String] {
+        let sum: KeyDigest.Sum = keys[revision] ?? KeyDigest.Sum()
+        return [revision, appliedIndex, users, Int64(sum.withoutValues), Int64(sum.lastingKeys)].map { String($0) }
+    }
+
+    package init?(label: [String]) {
+        let numbers: [Int64] = label.compactMap { Int64($0) }
+        guard numbers.count == 5, let checksum = UInt32(exactly: numbers[3]), numbers.allSatisfy({ $0 >= 0 }) else { return nil }
+        let sum: KeyDigest.Sum = KeyDigest.Sum(withoutValues: checksum, lastingKeys: Int(numbers[4]))
+        self.init(revision: numbers[0], appliedIndex: numbers[1], users: numbers[2], keys: [numbers[0]: sum])
+    }
 
     package init(revision: Int64, appliedIndex: Int64, users: Int64, keys: [Int64: KeyDigest.Sum]) {
         (self.revision, self.appliedIndex, self.users, self.keys) = (revision, appliedIndex, users, keys)
@@ -35,6 +50,7 @@ package struct SnapshotOutline: Sendable {
             for next in wanted + [revision] where next <= revision { keys[next] = digest.sum }
             let index = Int64(clamping: BoltReader.number(meta[MetaKey.consistentIndex.bytes]))
             self.init(revision: revision, appliedIndex: index, users: try reader.users(), keys: keys)
+            oldestLastingRevision = digest.oldestLastingRevision ?? 0
         } catch { throw ToolError("\(error)") }
     }
 }

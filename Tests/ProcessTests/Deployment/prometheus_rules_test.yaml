@@ -1,5 +1,5 @@
 # For `promtool test rules`: a cluster that is well, and one with a fault for each rule.
-rule_files: [../../Configs/prometheus-rules.yaml]
+rule_files: [../../../Configs/prometheus-rules.yaml]
 evaluation_interval: 1m
 tests:
   - name: a cluster that is well

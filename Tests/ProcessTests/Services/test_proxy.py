@@ -403,7 +403,9 @@ def spoken(log: list[dict], message: str) -> dict:
 def test_the_gateway_says_what_the_official_one_says(clusters, proxies):
     cluster = clusters("ours")
     nobody = "127.0.0.1:1"
-    ours, official = (proxies(mode, [cluster.any().address, nobody]) for mode in ("gateway", "official gateway"))
+    endpoints = [cluster.any().address, nobody]
+    # By default ours drops an endpoint that is no member, perhaps before it has tried it.
+    ours, official = proxies("gateway", endpoints, "--endpoints-auto-sync-interval=0"), proxies("official gateway", endpoints)
     for proxy in (ours, official):
         until(lambda: [proxy.get("/health"), "deactivated endpoint" in proxy.log()][1], proxy.log_tail)
     for message in ("ready to proxy client requests", "deactivated endpoint"):

@@ -281,8 +281,8 @@ class SpareStepsIn(Operation):
         self.end()
         if world.verdict.eventually(Rule.HONEST, "a replaced member ends", lambda _: self.machine.is_healthy and self.machine.log_tail(2)):
             serving.check_exits(world)
-            # The cluster takes no member while a voter is missing.
-            if len(world.healthy_voters) == 3:
+            # The cluster takes no member while a voter is missing, and none joins from behind a firewall.
+            if len(world.healthy_voters) == 3 and not self.machine.troubles:
                 self.copies.forget_disk(self.machine.disk)
                 world.join(self.machine)
 

@@ -105,8 +105,8 @@ def check_restarted(world: World, machine: Machine) -> None:
 
 
 def keys_in(world: World, path: pathlib.Path) -> set[bytes]:
-    """Of a snapshot or a data directory."""
-    outcome = world.run(paths.OUR_UTL, "inspect", "keys", path, PREFIX.decode())
+    """Of a snapshot or a data directory. A killed member may have acknowledged a write that its log does not show to be committed."""
+    outcome = world.run(paths.OUR_UTL, "inspect", "keys", path, PREFIX.decode(), "--with-uncommitted")
     if outcome.status != 0:
         world.verdict.violate(Rule.COMPLETE, "a copy of the data cannot be read", f"{path}: {outcome}")
     return set(outcome.output.encode().split())

@@ -3,6 +3,9 @@ import Raft
 
 /// Membership changes whose clients still wait. Each is proposed repeatedly until it is applied, since a leader silently drops a change while another
 /// one is in progress. Applying a change twice has no effect, and only the first time is answered.
+///
+/// Known fault: if the first copy to be applied is refused, one that the network has delayed may still succeed after the membership has changed.
+/// Seed 8000309 of the simulator ends with a learner whose addition was refused.
 struct ProposedChanges {
     /// Oldest first. `id`: the request id under which the client waits.
     private var changes: [(id: UInt64, data: Bytes, nextAttempt: Instant)] = []

@@ -1,11 +1,18 @@
-// swift-tools-version: 6.3
+// swift-tools-version: 6.2
 import PackageDescription
+
+// Warnings stop only the build that developers make. Swift 6.2 wants `unsafe` in other places than 6.3, and C's types differ between processors.
+#if compiler(>=6.3) && arch(x86_64)
+    let warnings = WarningLevel.error
+#else
+    let warnings = WarningLevel.warning
+#endif
 
 // One list of settings for every target (CONTRIBUTING H19). `Lifetimes` lets a type hand out a borrowed span of its own storage.
 let settings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .strictMemorySafety(),
-    .treatAllWarnings(as: .error),
+    .treatAllWarnings(as: warnings),
     .enableExperimentalFeature("Lifetimes"),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),

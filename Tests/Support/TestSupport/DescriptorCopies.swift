@@ -10,7 +10,7 @@ package final class DescriptorCopies {
         copies = try Files.list("/proc/self/fd").compactMap(Int32.init).compactMap { descriptor in
             var target = [CChar](repeating: 0, count: 4096)
             let count = unsafe readlink("/proc/self/fd/\(descriptor)", &target, target.count - 1)
-            guard count > 0, String(decoding: target[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self) == path else { return nil }
+            guard count > 0, String(decoding: target[..<count].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self) == path else { return nil }
             return dup(descriptor)
         }
     }

@@ -75,14 +75,14 @@ package enum PasswordHash {
         let isMade = unsafe salt.withUnsafeBytes { salt in
             unsafe crypt_gensalt_rn("$2b$", UInt(cost), salt.baseAddress, Int32(salt.count), &text, Int32(text.count)) != nil
         }
-        return isMade ? text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) } : nil
+        return isMade ? text.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) } : nil
     }
 
     private static func compute(_ password: [UInt8], _ settings: [UInt8]) -> [UInt8]? {
         // The library wants this much memory, filled with zeros, and leaves no trace of the password in it.
         var memory = [UInt8](repeating: 0, count: MemoryLayout<crypt_data>.size)
-        let password = (password + [0]).map { CChar(bitPattern: $0) }
-        let settings = (settings + [0]).map { CChar(bitPattern: $0) }
+        let password = (password + [0]).map { CChar(truncatingIfNeeded: $0) }
+        let settings = (settings + [0]).map { CChar(truncatingIfNeeded: $0) }
         return unsafe memory.withUnsafeMutableBytes { memory in
             guard let hash = unsafe crypt_rn(password, settings, memory.baseAddress, Int32(memory.count)) else { return nil }
             return unsafe Array(String(cString: hash).utf8)

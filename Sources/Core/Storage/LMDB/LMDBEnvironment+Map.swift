@@ -19,7 +19,7 @@ extension LMDBEnvironment {
     /// Maps the file anew with twice the room, or with less if the process may not have so much. False if it may have none, or a reader is open.
     /// Requires that no other thread uses the store meanwhile.
     func enlargeMap() -> Bool {
-        guard openReaders.load(ordering: .relaxed) == 0 else { return false }
+        guard openReaders.load(ordering: .acquiring) == 0 else { return false }
         let page = Int(getpagesize())
         let steps = [1, 4, 16].map { (mapBytes / $0 + page - 1) / page * page }
         // A defragmentation needs a second map, so the long step must leave room for one.

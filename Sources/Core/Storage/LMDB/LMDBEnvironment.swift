@@ -41,7 +41,7 @@ final class LMDBEnvironment: Sendable {
     private let scannedBytes = Atomic(0)
     static let scannedBytesMax = 64 << 20
 
-    /// Read transactions on the file now.
+    /// Read transactions on the file now. A reader leaves with `.releasing`: who then sees none may remove the map.
     let openReaders = Atomic(0)
 
     /// The file that has replaced this one.

@@ -44,7 +44,7 @@ struct LMDBReader: ~Copyable {
     deinit {
         unsafe mdb_cursor_close(rows)
         unsafe mdb_txn_abort(transaction)
-        environment.openReaders.wrappingSubtract(1, ordering: .relaxed)
+        environment.openReaders.wrappingSubtract(1, ordering: .releasing)
     }
 
     var openReaders: Int { environment.openReaders.load(ordering: .relaxed) }
@@ -61,7 +61,7 @@ struct LMDBReader: ~Copyable {
     /// Holds nothing of the map while `body` runs. Has to be renewed afterwards.
     func suspend(_ body: () -> Void) {
         unsafe mdb_txn_reset(transaction)
-        environment.openReaders.wrappingSubtract(1, ordering: .relaxed)
+        environment.openReaders.wrappingSubtract(1, ordering: .releasing)
         body()
         environment.openReaders.wrappingAdd(1, ordering: .relaxed)
     }

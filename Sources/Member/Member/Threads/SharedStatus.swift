@@ -16,7 +16,7 @@ final class SharedStatus: Sendable {
     private let current = Mutex(ReplicaStatus())
     /// What is asked for with every call, without the lock.
     private let leaderless = Atomic(false)
-    private let electing = Atomic(false)
+    private let ledOrElecting = Atomic(false)
     private let leftBehind = Atomic(false)
     private let learner = Atomic(false)
     private let leader = Atomic<UInt64>(0)
@@ -32,8 +32,8 @@ final class SharedStatus: Sendable {
     var isLeader: Bool { leads.load(ordering: .relaxed) }
     var leaderID: MemberID { MemberID(leader.load(ordering: .relaxed)) }
     var hasLeader: Bool { leader.load(ordering: .relaxed) != 0 }
-    /// Whether calls that require a leader are accepted.
-    var expectsLeader: Bool { hasLeader || electing.load(ordering: .relaxed) }
+    /// Whether calls that require a leader are accepted. One value, since other threads may see two change in either order.
+    var expectsLeader: Bool { ledOrElecting.load(ordering: .relaxed) }
 
     func update(_ status: ReplicaStatus) {
         let old = current.withLock { current in
@@ -43,7 +43,7 @@ final class SharedStatus: Sendable {
         if old != status.leader { traffic.leaderChanged() }
         leaderless.store(status.isLeaderless, ordering: .relaxed)
         leftBehind.store(status.isLeftBehind, ordering: .relaxed)
-        electing.store(status.isElecting, ordering: .relaxed)
+        ledOrElecting.store(status.leader.rawValue != 0 || status.isElecting, ordering: .relaxed)
         learner.store(status.isMereLearner, ordering: .relaxed)
         leads.store(status.isLeader, ordering: .relaxed)
         leader.store(status.leader.rawValue, ordering: .relaxed)

@@ -86,7 +86,7 @@ final class SignatureKey: @unchecked Sendable {
         var name = [CChar](repeating: 0, count: 64)
         var count = 0
         guard unsafe EVP_PKEY_get_group_name(key, &name, name.count, &count) == 1 else { return nil }
-        return String(decoding: name.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        return String(decoding: name.prefix(count).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
     }
 
     /// Whether both have the same public key.

@@ -26,7 +26,7 @@ struct DestinationFile: Sendable {
             let length = unsafe readlink(path, &target, target.count)
             guard length > 0 else { break }
             links.append((path, unsafe lstat(path, &status) == 0 ? status.st_uid : .max))
-            let text = String(decoding: target[..<length].map { UInt8(bitPattern: $0) }, as: UTF8.self)
+            let text = String(decoding: target[..<length].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
             path = text.hasPrefix("/") ? text : Files.directory(of: path) + "/" + text
         }
         self.path = path

@@ -15,7 +15,7 @@ func environmentVariable(_ name: String) -> String? { unsafe getenv(name).map { 
 
 extension String {
     /// From a buffer that a C function has filled.
-    init(terminated buffer: [CChar]) { self.init(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self) }
+    init(terminated buffer: [CChar]) { self.init(decoding: buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self) }
 
     /// A domain name without the dot that marks it as complete.
     var withoutFinalDot: String { hasSuffix(".") ? String(dropLast()) : self }

@@ -5,3 +5,6 @@
 // Later releases have other functions for messages, which Debian 12 lacks.
 #define CARES_NO_DEPRECATED
 #include <ares.h>
+
+/// A macro in the release of Debian 12, and a case of an enumeration in later ones.
+static const int ccares_no_data = ARES_ENODATA;

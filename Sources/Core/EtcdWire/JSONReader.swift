@@ -15,7 +15,7 @@ package struct JSONReader: ~Copyable {
     /// Bytes are written as text, or as `{"base64":"…"}`; see `JSONWriter.Style.gatewayText`.
     let bytesAreText: Bool
     /// The field being read, for messages.
-    private var fieldName = Name()
+    private var fieldName: Name
 
     /// A member's name. Names need no copy, unless they are written with escapes.
     private struct Name {
@@ -38,6 +38,7 @@ package struct JSONReader: ~Copyable {
         text = span.array
         self.position = position
         self.bytesAreText = bytesAreText
+        fieldName = Name()
     }
 
     /// Reads the next message.

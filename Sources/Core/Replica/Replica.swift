@@ -99,8 +99,9 @@ package struct Replica: ~Copyable {
         self.state = state
         committedAtStart = self.raft.committed
         proposals = ProposalQueue(firstID: requestIDSeed &+ 1, bytesMax: configuration.maxRequestBytes)
-        quotas = PrefixQuotas(requestTimeout: configuration.requestTimeout)
+        var quotas = PrefixQuotas(requestTimeout: configuration.requestTimeout)
         quotas.rebuild(from: self.state.store, now: now)
+        self.quotas = quotas
         fences = FenceTracking(last: self.state.applied)
         trackedCalls = TrackedCalls(configuration, completeAfter: max(self.state.applied, self.state.consistentIndex))
         reads = ReadQueue()

@@ -194,9 +194,8 @@ extension EtcdConfiguration {
         givenHosts = flags.isSet("host-whitelist") ? flags.list("host-whitelist").map(\.withoutOuterWhitespace) : []
         refusesForeignSites = enableUI || flags.bool("refuse-foreign-sites")
         isUIReadOnly = flags.bool("ui-read-only")
-        knownHostNames =
-            (listenClientURLs + listenClientHTTPURLs + advertiseClientURLs).filter { !$0.isUnix }.map(\.host)
-            + flags.list("host-whitelist").map(\.withoutOuterWhitespace).filter { $0 != "*" }
+        knownHostNames = (listenClientURLs + listenClientHTTPURLs + advertiseClientURLs).filter { !$0.isUnix }.map(\.host)
+        knownHostNames += flags.list("host-whitelist").map(\.withoutOuterWhitespace).filter { $0 != "*" }
         socketReusePort = flags.bool("socket-reuse-port")
         socketReuseAddress = flags.bool("socket-reuse-address")
         metrics = MetricsDetail(rawValue: flags.text("metrics")) ?? .basic

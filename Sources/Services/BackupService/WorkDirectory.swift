@@ -16,8 +16,12 @@ struct WorkDirectory: ~Copyable {
 
     init(in parent: String) throws(BackupFailure) {
         let path = "\(parent)/\(Self.name)"
+        self.init(path, lock: try Self.locked(path))
+    }
+
+    private init(_ path: String, lock: consuming FileDescriptor) {
         self.path = path
-        lock = try Self.locked(path)
+        self.lock = lock
         Self.isOwned.store(true, ordering: .relaxed)
         clear()
     }

@@ -16,7 +16,7 @@ struct ModelRun: ~Copyable {
     var transcript: [String]?
 
     /// The rows that the backend has to hold: those of the model, and dropped ones that a compaction has yet to delete.
-    var disk = MemoryDisk()
+    var disk: MemoryDisk
     var stored: [NaiveStore.Row] = []
     var expectedJobs: [ExpectedJob] = []
     var waitingJobs: [(job: CompactionJob, expected: ExpectedJob)] = []
@@ -32,9 +32,15 @@ struct ModelRun: ~Copyable {
     }
 
     init(seed: UInt64) throws {
+        let disk = MemoryDisk()
+        self.init(seed, disk, try Store(backend: Backend.inMemory(disk)))
+    }
+
+    private init(_ seed: UInt64, _ disk: MemoryDisk, _ store: consuming Store) {
         random = RandomSource(seed: seed)
-        store = try Store(backend: Backend.inMemory(disk))
-        store.keysPerChange = 1
+        self.disk = disk
+        self.store = store
+        self.store.keysPerChange = 1
     }
 
     // MARK: steps

@@ -192,7 +192,7 @@ import Testing
         var f = try WatchFixture()
         let reason = "rpc error: code = PermissionDenied desc = etcdserver: permission denied"
         var outputs = WatchOutputs()
-        f.hub.refuse(WatchFixture.stream(1), reason, store: f.store, into: &outputs)
+        f.refuse(1, reason, into: &outputs)
         let (_, items, heads, _) = outputs.takeBlocks()
         let response = try WatchResponse(decoding: heads.span.subscripted(items[0].head))
         #expect(response.created && response.canceled && response.watchID == -1 && response.cancelReason == reason)

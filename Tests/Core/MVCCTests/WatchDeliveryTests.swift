@@ -217,7 +217,7 @@ import Testing
         }
         f.create(1, "b")
         for key in ["a", "b"] { try f.write(put: key, "v") }
-        f.hub.publish(f.changes, store: f.store, into: &f.outputs)
+        f.publishToOutputs()
         let (recipients, items, _, _) = f.outputs.takeBlocks()
         #expect(Set(recipients.map(\.stream)) == [WatchFixture.stream(1), WatchFixture.stream(2)])
         #expect(recipients.map(\.count).sorted() == [3, 4] && items.count == 7)

@@ -10,7 +10,7 @@ struct WatchFixture: ~Copyable {
     var store: Store
     var hub: WatchHub
     var now = Instant(nanoseconds: 0)
-    private let disk = MemoryDisk()
+    private let disk: MemoryDisk
     private let writer: BackendWriter
     var changes = ChangeSet()
     var outputs = WatchOutputs()
@@ -22,10 +22,22 @@ struct WatchFixture: ~Copyable {
     static let stamp = ResponseStamp(clusterID: ClusterID(11), memberID: MemberID(22), raftTerm: Term(3))
 
     init(_ limits: WatchLimits = WatchLimits(), seed: UInt64 = 1) throws {
+        let disk = MemoryDisk()
         let backend = Backend.inMemory(disk)
-        writer = backend.makeWriter()
-        store = try Store(backend: backend)
+        let writer = backend.makeWriter()
+        self.init(limits, seed, disk, writer, try Store(backend: backend))
+    }
+
+    private init(_ limits: WatchLimits, _ seed: UInt64, _ disk: MemoryDisk, _ writer: BackendWriter, _ store: consuming Store) {
+        (self.disk, self.writer) = (disk, writer)
+        self.store = store
         hub = WatchHub(revision: 1, stamp: WatchFixture.stamp, limits: limits, seed: seed)
+    }
+
+    mutating func publishToOutputs() { hub.publish(changes, store: store, into: &outputs) }
+
+    mutating func refuse(_ stream: UInt64, _ reason: String, into outputs: inout WatchOutputs) {
+        hub.refuse(Self.stream(stream), reason, store: store, into: &outputs)
     }
 
     static func stream(_ number: UInt64) -> WatchStreamID { WatchStreamID(loop: UInt8(number % 2), rawValue: number) }

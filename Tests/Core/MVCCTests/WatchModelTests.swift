@@ -47,7 +47,7 @@ struct WatchModelRun: ~Copyable {
     }
 
     init(seed: UInt64) throws {
-        random = RandomSource(seed: seed)
+        var random = RandomSource(seed: seed)
         var limits = WatchLimits()
         limits.streamBytesMax = Int.random(in: 100...3000, using: &random)
         limits.sliceRows = Int.random(in: 1...20, using: &random)
@@ -56,7 +56,12 @@ struct WatchModelRun: ~Copyable {
         limits.fragmentBytes = Int.random(in: 100...400, using: &random)
         limits.eventBytesPerCall = Int.random(in: 200...5000, using: &random)
         limits.progressInterval = .seconds(10)
-        f = try WatchFixture(limits, seed: seed)
+        self.init(random, try WatchFixture(limits, seed: seed))
+    }
+
+    private init(_ random: RandomSource, _ fixture: consuming WatchFixture) {
+        self.random = random
+        f = fixture
     }
 
     private mutating func chance(_ percent: Int) -> Bool { Int.random(in: 0..<100, using: &random) < percent }

@@ -21,7 +21,10 @@ struct KeySeparator {
     @inline(__always)
     var key: RawSpan {
         @_lifetime(immortal)
-        get { unsafe _overrideLifetime(RawSpan(_unsafeStart: UnsafeRawPointer(base) + 4, byteCount: Int(base.load(as: UInt32.self))), borrowing: ()) }
+        get {
+            let start = unsafe UnsafeRawPointer(base) + 4
+            return unsafe _overrideLifetime(RawSpan(_unsafeStart: start, byteCount: Int(base.load(as: UInt32.self))), borrowing: ())
+        }
     }
 
     func free() { unsafe CEtcdSystem.free(base) }

@@ -15,6 +15,10 @@ extension Store {
     ) throws(StoreError) {
         let loader = loadsKeys ? Store.loader(of: backend, hashSeed: hashSeed) : IndexLoader()
         if let damaged = loader.damaged { throw .damaged(damaged) }
+        self.init(backend, loaded: loader, attach)
+    }
+
+    private init(_ backend: consuming Backend, loaded loader: IndexLoader, _ attach: (LeaseID, RawSpan) -> Void) {
         let finished = Store.revision(backend.value(.meta, key: Bytes("finishedCompactRev").span))
         let scheduled = Store.revision(backend.value(.meta, key: Bytes("scheduledCompactRev").span))
         currentRevision = max(loader.greatest, finished ?? 1, scheduled ?? 1)

@@ -27,7 +27,12 @@ package struct ChildTally: ~Copyable {
     package init(_ request: Usagepb.ChildrenRequest, isPaged: Bool = true) throws(UsageRefusal) {
         try UsageRefusal.check("the limit", request.limit)
         try UsageRefusal.check("the order", Int64(request.order.rawValue), in: 0...2)
-        levels = try KeyLevels(prefixBytes: request.prefix.count, separator: request.separator, depth: request.depth, usualDepth: 1)
+        let levels = try KeyLevels(prefixBytes: request.prefix.count, separator: request.separator, depth: request.depth, usualDepth: 1)
+        self.init(checked: request, levels, isPaged: isPaged)
+    }
+
+    private init(checked request: Usagepb.ChildrenRequest, _ levels: KeyLevels, isPaged: Bool) {
+        self.levels = levels
         order = request.order
         limit = request.limit == 0 ? .max : Int(request.limit)
         bytesMax = isPaged ? UsagePage.bytesMax : .max

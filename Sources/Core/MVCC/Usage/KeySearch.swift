@@ -22,6 +22,10 @@ package struct KeySearch: ~Copyable {
         try UsageRefusal.check("the length of the text", Int64(request.text.count), in: 1...65_536)
         try UsageRefusal.check("the limit", request.limit)
         try UsageRefusal.check("the target", Int64(request.target.rawValue), in: 0...2)
+        self.init(checked: request)
+    }
+
+    private init(checked request: Usagepb.SearchRequest) {
         let folding = request.ignoreCase ? CaseFolding(for: request.text) : nil
         var folded = ByteBuffer()
         folding?.fold(request.text.rawSpan, into: &folded)

@@ -42,16 +42,13 @@ struct ReplicatedLog: ~Copyable {
     private(set) var durableWrite = WriteNumber.zero
 
     init(_ recovered: RecoveredState) throws(RaftError) {
-        base = recovered.base
         var last = recovered.base
-        ring.reserve(recovered.entries.count)
         for entry in recovered.entries {
             guard entry.index == last.index.next else {
                 throw .recoveredEntriesNotConsecutive(expected: last.index.next, found: entry.index)
             }
             guard entry.term >= last.term else { throw .recoveredTermsDescend(at: entry.index) }
             last = LogPosition(index: entry.index, term: entry.term)
-            ring.append(entry)
         }
         guard recovered.hardState.commit <= last.index else {
             throw .recoveredCommitBeyondLog(commit: recovered.hardState.commit, last: last.index)
@@ -59,9 +56,16 @@ struct ReplicatedLog: ~Copyable {
         guard recovered.applied <= last.index else {
             throw .recoveredAppliedBeyondLog(applied: recovered.applied, last: last.index)
         }
-        guard recovered.applied >= base.index else {
-            throw .recoveredAppliedBeforeLog(applied: recovered.applied, base: base.index)
+        guard recovered.applied >= recovered.base.index else {
+            throw .recoveredAppliedBeforeLog(applied: recovered.applied, base: recovered.base.index)
         }
+        self.init(checked: recovered, last: last)
+    }
+
+    private init(checked recovered: RecoveredState, last: LogPosition) {
+        base = recovered.base
+        ring.reserve(recovered.entries.count)
+        for entry in recovered.entries { ring.append(entry) }
         // Only committed entries are applied or compacted; the saved commit index may lag behind both.
         committed = Swift.max(recovered.hardState.commit, recovered.applied)
         applied = recovered.applied

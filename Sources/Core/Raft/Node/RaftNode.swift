@@ -16,7 +16,7 @@ import EtcdBase
 ///    `applied(through:)`;
 /// 4. answer reads when their index is applied.
 package struct RaftNode: ~Copyable {
-    package let configuration: RaftConfiguration
+    package private(set) var configuration: RaftConfiguration
     package internal(set) var term: Term
     /// The candidate that this member voted for in `term`; zero if none.
     var vote: MemberID
@@ -83,10 +83,14 @@ package struct RaftNode: ~Copyable {
     var softStateTaken: SoftState
 
     package init(configuration: RaftConfiguration, recovered: RecoveredState, random: RandomSource) throws(RaftError) {
+        if let contradiction = recovered.confState.contradiction { throw .recoveredConfigurationInvalid(contradiction) }
+        self.init(configuration, recovered, try ReplicatedLog(recovered), random)
+    }
+
+    private init(_ configuration: RaftConfiguration, _ recovered: RecoveredState, _ recoveredLog: consuming ReplicatedLog, _ random: RandomSource) {
         self.configuration = configuration
         self.random = random
-        if let contradiction = recovered.confState.contradiction { throw .recoveredConfigurationInvalid(contradiction) }
-        log = try ReplicatedLog(recovered)
+        log = recoveredLog
         retained = recovered.retained
         // A torn write may have kept entries of a term and lost the hard state written after them. A member that has an entry of
         // a term is in that term. A vote in it would already have been durable.

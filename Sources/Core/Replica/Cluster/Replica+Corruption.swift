@@ -133,7 +133,7 @@ extension Replica {
     private mutating func askForHashes(_ number: UInt64, _ own: HashReport, into effects: inout Effects) {
         monitors.corruption.underWay?.own = own
         let others = state.membership.sorted.map(\.id).filter { $0 != configuration.memberID }
-        monitors.corruption.underWay?.waitingFor = Set(others)
+        monitors.corruption.underWay?.waitingFor.formUnion(others)
         let request = HashReport.request(revision: own.hashRevision)
         for member in others { ask(member, .peerHashKV, request, for: .hash(comparison: number), into: &effects) }
         if others.isEmpty { monitors.corruption.underWay?.settleAt = raft.committed }

@@ -47,8 +47,14 @@ package struct BoltImport: ~Copyable {
 
     package init(_ bolt: String, to disk: MemoryDisk) throws(BackendError) { try self.init(bolt, .memory(BackendWriter(.memory(disk)))) }
 
-    private init(_ bolt: String, _ target: Target) throws(BackendError) {
-        let opened: (BoltReader, [BoltBucket])
+    private init(_ bolt: String, _ target: Target) throws(BackendError) { self.init(try Self.open(bolt), target) }
+
+    private init(_ opened: (BoltReader, [BoltBucket]), _ target: Target) {
+        (reader, buckets) = opened
+        self.target = target
+    }
+
+    private static func open(_ bolt: String) throws(BackendError) -> (BoltReader, [BoltBucket]) {
         do throws(BoltError) {
             let reader = try BoltReader(bolt)
             var buckets = try reader.buckets()
@@ -56,10 +62,8 @@ package struct BoltImport: ~Copyable {
             guard let rows = buckets.firstIndex(where: { Bucket(name: $0.name) == .key }) else { throw .missingBucket(path: bolt, name: "key") }
             // The last one is the first to be copied.
             buckets.append(buckets.remove(at: rows))
-            opened = (reader, buckets)
+            return (reader, buckets)
         } catch { throw .bolt(error) }
-        (reader, buckets) = opened
-        self.target = target
     }
 
     /// Copies about `budgetRows` entries, or gives the store its name when it has all of them.

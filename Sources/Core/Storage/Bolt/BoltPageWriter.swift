@@ -12,7 +12,7 @@ struct BoltLayout: Equatable {
 /// Numbers the pages of a new bbolt file and writes them in order. The first three depend on all others, so that these are laid out once before.
 struct BoltPageWriter: ~Copyable {
     /// Nil while the pages are only laid out.
-    private let output: (any BoltOutput)?
+    private var output: (any BoltOutput)?
     private var pending = ByteBuffer()
     /// Number of the page that the next `append` writes; at the end, the file's number of pages.
     private(set) var nextPage: UInt64 = 3

@@ -29,8 +29,10 @@ struct LMDBRowWriter: ~Copyable {
 
     init(_ path: String, _ pace: WritingPace = .full) throws(BackendError) {
         try LMDBVersion.linked.checkIsTested(for: path)
-        file = try NewFileWriter(path, pace)
+        self.init(try NewFileWriter(path, pace))
     }
+
+    private init(_ file: consuming NewFileWriter) { self.file = file }
 
     private var nextPage: UInt64 { firstPending + UInt64(pages.count / LMDBFormat.pageBytes) }
 

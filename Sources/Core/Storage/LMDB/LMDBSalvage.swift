@@ -58,6 +58,7 @@ struct LMDBSalvage: ~Escapable {
 
     private func half(_ place: Int) -> Int { Int(file.byte(at: place)) | Int(file.byte(at: place + 1)) << 8 }
 
+    @_lifetime(self: copy self)
     private mutating func look(at page: Int) {
         let start = page * LMDBFormat.pageBytes
         let listEnd = half(start + 12)
@@ -71,6 +72,7 @@ struct LMDBSalvage: ~Escapable {
         }
     }
 
+    @_lifetime(self: copy self)
     private mutating func look(atNode node: Int, _ page: Int) {
         let header = file.loadLittleEndian64(at: node)
         let key = LMDBStructure.KeyPlace(place: node + LMDBFormat.nodeHeaderBytes, count: Int(header >> 48))
@@ -98,6 +100,7 @@ struct LMDBSalvage: ~Escapable {
     }
 
     /// False when the value is not what was written.
+    @_lifetime(self: copy self)
     private mutating func take(_ keyPlace: LMDBStructure.KeyPlace, _ place: LMDBStructure.KeyPlace, _ page: Int) -> Bool {
         let key = file._extracting(unchecked: keyPlace.place, count: keyPlace.count)
         let value = file._extracting(unchecked: place.place, count: place.count)

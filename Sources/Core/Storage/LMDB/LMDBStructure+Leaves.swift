@@ -5,6 +5,7 @@ extension LMDBStructure {
     /// Checks all leaves, and with that completes the check. Two threads share a long file, each with its own copy of what is known.
     ///
     /// `pages`: so many are taken at a time.
+    @_lifetime(self: copy self)
     mutating func checkLeaves(pages: Int) throws(BackendError) {
         isCheckingLeaves = true
         var second = self
@@ -31,6 +32,7 @@ extension LMDBStructure {
     }
 
     /// Returns what is wrong.
+    @_lifetime(self: copy self)
     private mutating func checkLeaves(parts: [Range<Int>]) -> BackendError? {
         guard let receiver else { return checkLeaves(parts: parts, rowTree: nil) { _, _, _ in false } }
         var fault: BackendError?
@@ -38,6 +40,7 @@ extension LMDBStructure {
         return fault
     }
 
+    @_lifetime(self: copy self)
     private mutating func checkLeaves(parts: [Range<Int>], rowTree: Int?, _ take: RowReceiver.Take) -> BackendError? {
         var rowTree = rowTree
         let reader = map.flatMap { $0.makeReader(leafCount: leafCount, partPages: parts.first?.count ?? 0) }
@@ -60,6 +63,7 @@ extension LMDBStructure {
     private func isMostlyLeaves(_ part: Range<Int>) -> Bool { states[part].count { $0 == 0 || $0 == Self.value } * 8 < part.count }
 
     /// `rowTree`: the tree whose rows `take` gets; it becomes nil when they end early.
+    @_lifetime(self: copy self)
     private mutating func checkLeaves(
         _ part: Range<Int>, in pages: RawSpan, first: Int, _ rowTree: inout Int?, _ take: RowReceiver.Take
     ) throws(BackendError) {

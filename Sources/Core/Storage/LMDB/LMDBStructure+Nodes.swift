@@ -21,6 +21,7 @@ extension LMDBStructure {
 
     /// Checks a page of a tree, and returns the number of its nodes. Their keys must ascend within `range`, and the nodes must fill the page's
     /// end without gaps: LMDB moves them when it writes.
+    @_lifetime(self: copy self)
     mutating func checkNodes(of page: LMDBPage, _ kind: LMDBFormat.PageKind, _ tree: Int, _ range: KeyRange) throws(BackendError) -> Int {
         let (number, listEnd, nodesStart) = (page.number, page.half(12), page.half(14))
         guard page.word(0) == UInt64(number), page.half(10) == Int(kind.rawValue) else {
@@ -86,6 +87,7 @@ extension LMDBStructure {
     }
 
     /// Whether each node ends where another one begins, or with the page. Together with the sum of their sizes this means that none overlap.
+    @_lifetime(self: copy self)
     private mutating func isFilled(_ page: LMDBPage, _ kind: LMDBFormat.PageKind, _ count: Int) -> Bool {
         for index in nodeStarts.indices { nodeStarts[index] = 0 }
         for index in 0..<count {
@@ -103,6 +105,7 @@ extension LMDBStructure {
     // MARK: Data
 
     /// Data that refers to other pages.
+    @_lifetime(self: copy self)
     private mutating func checkData(of page: LMDBPage, _ index: Int, _ header: UInt64, _ tree: Int) throws(BackendError) {
         let node = page.node(index)
         let key = page.keyPlace(at: node)
@@ -118,6 +121,7 @@ extension LMDBStructure {
     }
 
     /// Returns the place of the value.
+    @_lifetime(self: copy self)
     private mutating func checkLongValue(_ first: UInt64, _ byteCount: Int, _ tree: Int) throws(BackendError) -> Int {
         try claim(inUse: first, by: tree)
         let start = Int(first) * LMDBFormat.pageBytes
@@ -138,6 +142,7 @@ extension LMDBStructure {
     }
 
     /// The number of pages, then the pages, descending. The record may be longer than that.
+    @_lifetime(self: copy self)
     private mutating func checkFreePages(_ transaction: KeyPlace, at place: Int, _ byteCount: Int) throws(BackendError) {
         // `checkNodes` has only compared the key if there are others.
         guard transaction.count == 8, word(transaction.place) > 0, word(transaction.place) <= meta.transaction, byteCount >= 8,

@@ -125,6 +125,7 @@ struct LMDBStructure: ~Escapable {
     // MARK: Pages
 
     /// Notes that something refers to a page, which nothing else may do.
+    @_lifetime(self: copy self)
     private mutating func claim(_ page: UInt64, as state: UInt64, by tree: Int) throws(BackendError) {
         guard page >= 2, page < UInt64(pageCount) else {
             throw damage("it has \(file.byteCount) bytes, and \(name(tree)) refers to page \(page) of \(meta.lastPage)")
@@ -141,14 +142,17 @@ struct LMDBStructure: ~Escapable {
         unsafe file.withUnsafeBytes { unsafe csystem_touch($0.baseAddress! + page * LMDBFormat.pageBytes) }
     }
 
+    @_lifetime(self: copy self)
     mutating func claim(free page: UInt64) throws(BackendError) { try claim(page, as: Self.free, by: Self.freeList) }
 
+    @_lifetime(self: copy self)
     mutating func claim(inUse page: UInt64, by tree: Int) throws(BackendError) {
         try claim(page, as: isCheckingLeaves ? Self.value : Self.inUse, by: tree)
     }
 
     // MARK: Trees
 
+    @_lifetime(self: copy self)
     private mutating func walk(_ tree: Int) throws(BackendError) {
         let record = trees[tree].record
         // In a meta page the higher bits are settings of the environment.
@@ -164,6 +168,7 @@ struct LMDBStructure: ~Escapable {
     }
 
     /// `levels`: so many levels begin with this page, the last of them with leaves.
+    @_lifetime(self: copy self)
     private mutating func walk(_ number: UInt64, levels: Int, _ tree: Int, _ range: KeyRange) throws(BackendError) {
         try claim(number, as: Self.inUse, by: tree)
         let file = file
@@ -185,6 +190,7 @@ struct LMDBStructure: ~Escapable {
     }
 
     /// Notes a child of the last parent. A page has fewer than 4,096 nodes.
+    @_lifetime(self: copy self)
     private mutating func claim(leaf page: UInt64, _ index: Int, by tree: Int) throws(BackendError) {
         try claim(page, as: UInt64(parents.count) << 12 | UInt64(index), by: tree)
         leafCount += 1
@@ -205,6 +211,7 @@ struct LMDBStructure: ~Escapable {
     }
 
     /// Returns the number of its nodes.
+    @_lifetime(self: copy self)
     mutating func checkLeaf(_ page: LMDBPage, _ tree: Int, _ range: KeyRange) throws(BackendError) -> Int {
         let count = try checkNodes(of: page, .leaf, tree, range)
         trees[tree].found.leafPages += 1
@@ -213,6 +220,7 @@ struct LMDBStructure: ~Escapable {
     }
 
     /// Adds the tree of a bucket, whose record is in the main tree.
+    @_lifetime(self: copy self)
     mutating func addBucket(_ name: KeyPlace, recordAt place: Int) throws(BackendError) {
         guard trees.count < Self.treesMax else { throw damage("it has more than \(Self.treesMax - 2) buckets") }
         trees.append(Tree(record: LMDBTreeRecord(file, at: place), name: name))

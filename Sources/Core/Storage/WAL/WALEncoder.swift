@@ -121,7 +121,7 @@ package struct WALEncoder: Sendable {
             let base = unsafe room.baseAddress.unsafelyUnwrapped
             let expected = 8 + 2 + 6 + 1 + lengthSize
             unsafe fill(base + expected)
-            let data = unsafe RawSpan(_unsafeStart: base + expected, byteCount: dataSize)
+            let data = unsafe RawSpan(_unsafeStart: UnsafeRawPointer(base + expected), byteCount: dataSize)
             after = CRC32C.checksum(continuing: previous, data)
             let start = 8 + 2 + 1 + varintSize(UInt64(after)) + 1 + lengthSize
             if start != expected { unsafe (base + start).copyMemory(from: base + expected, byteCount: dataSize) }

@@ -35,10 +35,14 @@ package struct WALRecovery: ~Copyable {
 
     /// Plans the reading of the log from `snapshot` (index and term) on. `names` are the segments in the directory.
     package init(segments names: [WALSegmentName], from snapshot: WALSnapshot, limits: WALLimits) throws(WALError) {
+        self.init(planned: try Self.plan(names.sorted(), from: snapshot.index), from: snapshot, limits: limits)
+    }
+
+    private init(planned: [WALSegmentName], from snapshot: WALSnapshot, limits: WALLimits) {
         self.limits = limits
         self.snapshot = snapshot
         decoder = WALDecoder(fileSize: 0, continuing: 0, recordBytesMax: limits.recordBytesMax)
-        segments = try Self.plan(names.sorted(), from: snapshot.index)
+        segments = planned
     }
 
     private static func plan(_ names: [WALSegmentName], from index: LogIndex) throws(WALError) -> [WALSegmentName] {

@@ -11,7 +11,7 @@ struct TriedLock<Value: ~Copyable>: ~Copyable {
 
     var isHeldByThisThread: Bool { holder.load(ordering: .relaxed) == Thread.currentID }
 
-    borrowing func withLock<Result>(_ body: (inout sending Value) -> sending Result) -> sending Result {
+    borrowing func withLock<Result>(_ body: (inout Value) -> sending Result) -> sending Result {
         value.withLock { value in
             holder.store(Thread.currentID, ordering: .relaxed)
             defer { holder.store(0, ordering: .relaxed) }
@@ -19,7 +19,7 @@ struct TriedLock<Value: ~Copyable>: ~Copyable {
         }
     }
 
-    borrowing func withLockIfAvailable<Result>(_ body: (inout sending Value) -> sending Result) -> sending Result? {
+    borrowing func withLockIfAvailable<Result>(_ body: (inout Value) -> sending Result) -> sending Result? {
         guard holder.load(ordering: .relaxed) == 0 else { return nil }
         return value.withLockIfAvailable { value in
             holder.store(Thread.currentID, ordering: .relaxed)

@@ -29,7 +29,7 @@ package struct EarlierFiles {
     static func name(of path: String, _ milliseconds: Int64, isLocal: Bool) -> String {
         let file = String(path.split(separator: "/").last ?? "")
         let parts = parts(of: file)
-        return path.dropLast(file.count) + parts.prefix + time(milliseconds, isLocal: isLocal) + parts.suffix
+        return String(path.dropLast(file.count)) + parts.prefix + time(milliseconds, isLocal: isLocal) + parts.suffix
     }
 
     /// 2026-11-21T09-12-00.123: texts in the order of the times.

@@ -3,7 +3,7 @@ import EtcdBase
 import EtcdWire
 
 /// One value of a report, and how it is written for people and in JSON. No byte of a user reaches a terminal as a control character.
-enum ReportCell {
+enum ReportCell: Sendable {
     typealias Fields = [(name: String, cell: ReportCell)]
 
     case none

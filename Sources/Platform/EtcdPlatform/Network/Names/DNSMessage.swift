@@ -44,7 +44,7 @@ enum DNSMessage {
             case .name: addNames(message, to: &records)
             case .service: addServices(message, to: &records)
             }
-        return status == 0 || status == Int32(ARES_ENODATA) ? records : nil
+        return status == 0 || status == ccares_no_data ? records : nil
     }
 
     private static func addIPv4(_ message: [UInt8], to records: inout [DNSRecord]) -> Int32 {

@@ -5,6 +5,12 @@ set -eu
 root=$(cd "$(dirname "$0")/.." && pwd)
 tree=$1
 shells=$root/.build/shells
+emulator=
+# Those of a release lie beside its libraries, and may be for another processor.
+if [ -n "${RELEASE_FOR:-}" ]; then
+    shells=$root/.build/trixie/$RELEASE_FOR
+    [ ! -f "$root/.build/cross/qemu-$RELEASE_FOR" ] || emulator=$root/.build/cross/qemu-$RELEASE_FOR
+fi
 
 download() { (cd "$1" && apt-get -qq -o APT::Sandbox::User=root download busybox-static bash-static); }
 
@@ -33,7 +39,7 @@ ln -s usr/bin sbin
 ln -s bin usr/sbin
 cp "$(find "$shells" -type f -path '*/bin/busybox')" usr/bin/busybox
 cp "$(find "$shells" -type f -path '*/bin/bash-static')" usr/bin/bash
-for applet in $(usr/bin/busybox --list); do [ -e "usr/bin/$applet" ] || ln -s busybox "usr/bin/$applet"; done
+for applet in $(${emulator:+"$emulator"} usr/bin/busybox --list); do [ -e "usr/bin/$applet" ] || ln -s busybox "usr/bin/$applet"; done
 for package in busybox-static bash-static; do cp "$shells/usr/share/doc/$package/copyright" "usr/share/doc/$package.copyright"; done
 mkdir usr/share/common-licenses
 cp /usr/share/common-licenses/GPL-2 /usr/share/common-licenses/GPL-3 usr/share/common-licenses

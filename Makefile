@@ -2,12 +2,14 @@
 # reference etcd under .build) and says so.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references screenshots library-docs check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-arm64 test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references screenshots library-docs check-generated clean setup
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
 CLUSTER := command -v python3 >/dev/null || Sources/Scripts/setup.sh packages; python3 Sources/Scripts/cluster
 PYTEST := $(PYTHON) -m pytest -c Tests/pytest.ini --rootdir Tests
+# The processor of a release.
+ARCH ?= $(shell dpkg --print-architecture)
 BAD_DAY := PYTHONPATH=Tests/Support:Tests/BadDayTests $(PYTHON) -m badday
 
 help: ## show this text
@@ -79,7 +81,12 @@ test-proxy: release ## compare ours with the official etcd again, with etcd-prox
 
 test-dist: dist ## install the release in minimal Debian machines and follow the manual; also takeover from Debian's etcd, upgrade, purge, lintian and the images
 	@Sources/Scripts/setup.sh tests docker lintian
-	PACKAGES=.build/packages $(PYTEST) --noconftest -o "pythonpath=Support ProcessTests" Tests/ProcessTests/Deployment/test_release.py Tests/DistTests
+	RELEASE_FOR="$(ARCH)" PACKAGES=.build/packages $(PYTEST) --noconftest -o "pythonpath=Support ProcessTests" Tests/ProcessTests/Deployment/test_release.py Tests/DistTests
+
+test-arm64: ## on x86-64: build for arm64, and run its unit tests, the stories and a cluster of both processors under emulation (its own builds)
+	@Sources/Scripts/setup.sh packages tests for-arm64
+	@Sources/Scripts/release.sh etcd
+	@.ci/arm64.sh
 
 test-helm: ## render the Helm chart, and check it against the schemas of Kubernetes
 	@Sources/Scripts/setup.sh tests
@@ -141,11 +148,11 @@ release: ## build all executables, static and stripped, into .build/dist
 	@Sources/Scripts/release.sh
 
 # Debug information holds the checkout's path, and would reach the stripped executable through its build id.
-dist: ## build a release into .build/packages: archive, .deb, both images, SPDX list, notices, checksums (MAINTAINER="Name <address>" for the .deb)
-	@Sources/Scripts/setup.sh packages
-	@BUILD_FLAGS="-debug-info-format none" Sources/Scripts/release.sh etcd-suite
+dist: ## build a release into .build/packages: archive, .deb, both images, SPDX list, notices, checksums (ARCH=amd64 or arm64; MAINTAINER="Name <address>" for the .deb)
+	@Sources/Scripts/setup.sh packages "for-$(ARCH)"
+	@RELEASE_FOR="$(ARCH)" BUILD_FLAGS="-debug-info-format none $$BUILD_FLAGS" Sources/Scripts/release.sh etcd-suite
 	@rm -rf .build/packages
-	@python3 Sources/Scripts/dist/build.py .build/packages
+	@RELEASE_FOR="$(ARCH)" python3 Sources/Scripts/dist/build.py .build/packages
 
 # Under sudo the toolchain is seldom in PATH: then it installs what `make release` has built.
 install: ## build and install the programs, the unit, manual pages and completions (PREFIX=/usr/local; DESTDIR=folder: below that folder)

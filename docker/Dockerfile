@@ -1,22 +1,24 @@
 # Builds the images where the public registries can be reached:
 #   docker build -f docker/Dockerfile -t etcd-swift .
 #   docker build -f docker/Dockerfile -t etcd-swift:compat --target compat .
-# Nothing in it depends on the processor: `docker buildx build --platform linux/arm64 …` makes the image for another one (not tried here).
+# It builds for the processor of the machine, amd64 or arm64. For the other one use `make dist ARCH=…`: an emulated compiler takes many hours.
 # To label it with the version, as `make image` and `make dist` do: --label org.opencontainers.image.version=$(Sources/Scripts/version.sh)
 # `make image` builds the same images from local executables, without any registry.
 FROM swift:6.3-bookworm AS build
 RUN apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
-        libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev libzstd-dev binutils make \
-    && rm -rf /var/lib/apt/lists/*
+        binutils ca-certificates debian-archive-keyring
 WORKDIR /source
+# The C libraries are those of a release.
+COPY Sources/Scripts/setup.sh Sources/Scripts/
+RUN Sources/Scripts/setup.sh "for-$(dpkg --print-architecture)"
 COPY Package.swift Makefile ./
 COPY Sources Sources
 COPY Tests Tests
 COPY docker docker
-RUN Sources/Scripts/release.sh etcd-suite && docker/tree.sh /image
+RUN export RELEASE_FOR="$(dpkg --print-architecture)" && Sources/Scripts/release.sh etcd-suite && docker/tree.sh /image
 
 FROM build AS compat-files
-RUN docker/compat.sh /image
+RUN RELEASE_FOR="$(dpkg --print-architecture)" docker/compat.sh /image
 
 FROM scratch AS compat
 COPY --from=compat-files /image /

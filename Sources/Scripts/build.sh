@@ -1,6 +1,7 @@
 #!/bin/sh
 # Runs `swift build`, prints progress and problems only, and keeps the full output in .build/log/NAME.log.
 #   build.sh NAME FLAGS...
+# With RELEASE_FOR=amd64 or arm64 it builds for that processor, with the libraries of a release.
 set -eu
 cd "$(dirname "$0")/../.."
 name=$1
@@ -9,8 +10,9 @@ log=.build/log/$name.log
 mkdir -p .build/log
 rm -f "$log.status"
 printed=0
+if [ -n "${RELEASE_FOR:-}" ]; then set -- Sources/Scripts/build-for.sh "$RELEASE_FOR" "$@"; else set -- swift build "$@"; fi
 echo "build: $name (full output: $log)"
-{ swift build "$@" 2>&1 || echo $? >"$log.status"; } | tee "$log" | while IFS= read -r line; do
+{ "$@" 2>&1 || echo $? >"$log.status"; } | tee "$log" | while IFS= read -r line; do
     case $line in
     \[*/*\]*)
         # A line of progress every ten seconds is enough.

@@ -2,11 +2,18 @@
 # Builds static executables and writes them, stripped, to .build/dist: all that are shipped, or those that are named. The build has
 # its own folder, because its flags differ from those of `swift build`, and each would rebuild everything after the other.
 # BUILD_FLAGS holds more flags for `swift build`.
+# With RELEASE_FOR=amd64 or arm64 they are those of a release, with Debian trixie's libraries in place of this machine's, in .build/dist-ARCH.
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$root"
-scratch=.build/static
-dist=.build/dist
+target=${RELEASE_FOR:-}
+scratch=.build/static${target:+-$target}
+dist=.build/dist${target:+-$target}
+case $target in
+amd64) strip=x86_64-linux-gnu-strip ;;
+arm64) strip=aarch64-linux-gnu-strip ;;
+*) strip=strip ;;
+esac
 # The functions that a lone request needs, which the linker puts side by side: so a processor that wakes for one has fewer pages to find again.
 # `make hot-functions` lists them anew.
 hot=Sources/Scripts/hot-functions.txt
@@ -34,22 +41,21 @@ name_commit() {
 mkdir -p "$dist"
 for name in $shipped; do
     built=$scratch/release/$name
-    # SwiftPM does not know of the list.
-    [ "$built" -nt "$hot" ] || rm -f "$built"
+    # SwiftPM knows neither of the list nor of newer libraries.
+    for input in "$hot" ${target:+".build/trixie/$target/.holds"}; do [ "$built" -nt "$input" ] || rm -f "$built"; done
     # `make dist` reads from the map which libraries the linker took.
     map=
     if [ "$name" = etcd-suite ]; then map="-Xlinker -Map=$scratch/etcd-suite.map"; fi
     # shellcheck disable=SC2086
-    Sources/Scripts/build.sh "$name" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $fold $map ${BUILD_FLAGS:-} --product "$name"
+    Sources/Scripts/build.sh "$name${target:+-$target}" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $fold $map ${BUILD_FLAGS:-} --product "$name"
     # The file is replaced in one step, so that a running member keeps the old one. The two hashes depend on the checkout's path.
-    strip -R .swift_modhash -R .note.gnu.build-id -o "$dist/.$name.new" "$built"
+    $strip -R .swift_modhash -R .note.gnu.build-id -o "$dist/.$name.new" "$built"
     [ -z "$commit" ] || name_commit "$dist/.$name.new"
     mv "$dist/.$name.new" "$dist/$name"
-    linked=$(ldd "$dist/$name" 2>&1 || true)
-    case $linked in
-    *"not a dynamic executable"*) ;;
-    *) echo "release: $name is not static: $linked" >&2; exit 1 ;;
-    esac
+    if readelf --dynamic "$dist/$name" | grep NEEDED >&2; then
+        echo "release: $name is not static: it needs these libraries" >&2
+        exit 1
+    fi
     # glibc's name service loads shared libraries at run time, which a static executable cannot count on. EtcdPlatform/Network/Names resolves names here.
     # OpenSSL and Swift's runtime bring calls of getaddrinfo and dlopen that are never reached.
     if nm "$built" | grep -E ' (getpw(nam|uid|ent)|getgr(nam|gid|ent)|initgroups)(_r)?$' >&2; then

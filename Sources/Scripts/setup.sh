@@ -10,6 +10,8 @@
 #   setup.sh lintian      Debian's checker of packages
 #   setup.sh zookeeper    ZooKeeper with Java, which only the benchmark runs
 #   setup.sh venv         .build/venv alone, which also has the linter and the type checker
+#   setup.sh for-ARCH     what a release for amd64 or arm64 needs: .build/trixie/ARCH with the newest C libraries of Debian trixie, and for
+#                         another processor than this machine's .build/cross, with Swift of Debian sid and an emulator
 #   setup.sh docker       Docker Engine, and the compose plugin in the user's ~/.docker where the machine has none
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -18,6 +20,10 @@ build=$root/.build
 # google/protobuf/descriptor.proto, which our .proto files import, is in libprotobuf-dev.
 build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev libzstd-dev
     protobuf-compiler libprotobuf-dev python3 make git binutils"
+# A release has those of trixie, whose OpenSSL needs trixie's C library. Tests need the shared libraries, and the compat image the shells.
+release_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev libzstd-dev
+    libc6-dev linux-libc-dev libgcc-14-dev libstdc++-14-dev gcc-14-base busybox-static bash-static
+    libnghttp2-14 libssl3t64 liblmdb0 libcares2 libyaml-0-2 zlib1g libcrypt1 libpcre2-8-0 libzstd1 libc6 libgcc-s1 libstdc++6"
 # `openssl` makes certificates, `ip` makes the networks that the partition tests cut, h2load measures, the shells read etcdctl's completion scripts,
 # systemd-analyze reads the unit, dnsmasq serves names, curl sends the README's requests, cfssl and easyrsa make certificates as
 # Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, xz unpacks the stored formats,
@@ -86,10 +92,10 @@ venv() {
     echo "$wanted" >"$stamp"
 }
 
-# The machine's own Debian mirror, read from apt's lists: no host is named here.
+# The machine's own Debian mirror, or that with the label $1, read from apt's lists: no host is named here.
 mirror() {
     apt-get indextargets --format '$(ORIGIN)|$(LABEL)|$(REPO_URI)' 'Created-By: Packages' |
-        sed -n 's/^Debian|Debian|//p' | head -n 1
+        sed -n "s/^Debian|${1:-Debian}|//p" | head -n 1
 }
 
 # Sets `uri` to that mirror, or ends with a message about $1.
@@ -112,32 +118,100 @@ download() (
     }
 )
 
-# Unpacks packages of Debian trixie into the folder $1 without installing them. The machine's own apt settings stay as they are.
+# Prepares an apt with its own sources, lists and cache in the folder $1, for the release $2 of Debian and the processor $3. $4: a mirror of
+# security fixes. The machine's own apt settings stay as they are.
+begin_apt() {
+    work=$1
+    need_mirror "packages of $2"
+    rm -rf "$work"
+    mkdir -p "$work/etc" "$work/lists/partial" "$work/cache/archives/partial"
+    : >"$work/status"
+    signed="[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]"
+    echo "deb $signed $uri $2 main" >"$work/etc/debian.list"
+    [ -z "${4:-}" ] || echo "deb $signed $4 $2-security main" >>"$work/etc/debian.list"
+    apt_architecture=$3
+    private_apt update
+}
+
+# Downloads go to $work/cache/archives.
+private_apt() (
+    cd "$work/cache/archives"
+    apt-get -qq -o Dir::Etc::SourceList=/dev/null -o Dir::Etc::SourceParts="$work/etc" -o Dir::State::Lists="$work/lists" \
+        -o Dir::Cache="$work/cache" -o Dir::State::Status="$work/status" -o APT::Sandbox::User=root -o Debug::NoLocking=true \
+        -o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o Acquire::Languages=none \
+        -o APT::Architecture="$apt_architecture" -o APT::Architectures="$apt_architecture" "$@"
+)
+
+# Replaces the folder $1 by the files of the downloaded packages, and removes that apt. No script of theirs runs. `dpkg-query --admindir` can tell
+# which package a file is from.
+end_apt() {
+    files=$work/files
+    mkdir -p "$files/var/lib/dpkg/info"
+    for deb in "$work"/cache/archives/*.deb; do
+        dpkg-deb --vextract "$deb" "$files" | sed 's|^\./$|/.|; s|^\./|/|; s|/$||' >"$files/var/lib/dpkg/info/$(dpkg-deb --field "$deb" Package).list"
+        printf '%s\nStatus: install ok installed\n\n' "$(dpkg-deb --field "$deb")" >>"$files/var/lib/dpkg/status"
+    done
+    for folder in lib lib64; do [ -e "$files/$folder" ] || ln -s "usr/$folder" "$files/$folder"; done
+    rm -rf "$1"
+    mv "$files" "$1"
+    rm -rf "$work"
+}
+
+# Unpacks packages of Debian trixie into the folder $1 without installing them.
 unpack_trixie() {
     tree=$1
     shift
-    need_mirror "$* of trixie"
-    work=$tree.work
-    rm -rf "$work" "$tree"
-    mkdir -p "$work/etc" "$work/lists/partial" "$work/cache/archives/partial" "$work/debs" "$tree"
-    cat >"$work/etc/trixie.sources" <<SOURCES
-Types: deb
-URIs: $uri
-Suites: trixie
-Components: main
-Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
-SOURCES
-    : >"$work/status"
-    # A private apt: its own source, lists and cache.
-    private="-o Dir::Etc::SourceList=/dev/null -o Dir::Etc::SourceParts=$work/etc -o Dir::State::Lists=$work/lists
-        -o Dir::Cache=$work/cache -o Dir::State::Status=$work/status -o APT::Sandbox::User=root -o Debug::NoLocking=true
-        -o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o Acquire::Languages=none"
+    begin_apt "$tree.work" trixie "$(dpkg --print-architecture)"
+    private_apt download "$@"
+    end_apt "$tree"
+}
+
+# Asks Debian each time, so that no release goes out without a security fix.
+release_libraries() {
+    tree=$build/trixie/$1
+    need_mirror "the libraries of a release"
+    begin_apt "$tree.work" trixie "$1" "$(mirror Debian-Security)"
     # shellcheck disable=SC2086
-    apt-get -qq $private update
+    wanted=$(private_apt download --print-uris $release_packages | cut -d' ' -f2 | sort)
+    if [ -n "$wanted" ] && [ "$(cat "$tree/.holds" 2>/dev/null)" = "$wanted" ]; then rm -rf "$work"; return; fi
+    say "unpacking the C libraries of Debian trixie into .build/trixie/$1"
     # shellcheck disable=SC2086
-    (cd "$work/debs" && apt-get -qq $private download "$@")
-    for deb in "$work"/debs/*.deb; do dpkg-deb --extract "$deb" "$tree"; done
-    rm -rf "$work"
+    private_apt download $release_packages
+    end_apt "$tree"
+    echo "$wanted" >"$tree/.holds"
+}
+
+# The compiler for this machine and the runtime for the processor $1 have to be of one version, so they come together.
+cross_compiler() {
+    cross=$build/cross
+    [ -d "$cross/runtime-$1" ] && return
+    say "unpacking Swift of Debian sid into .build/cross: it downloads 1.2 GB and takes 6 GB"
+    begin_apt "$cross/work" sid "$(dpkg --print-architecture)"
+    # The manifest is compiled for this machine, and Swift looks for the C++ library that gcc brings.
+    private_apt install --download-only -y --no-install-recommends swiftlang g++ dash coreutils
+    end_apt "$cross/compiler"
+    ln -s usr/bin "$cross/compiler/bin"
+    begin_apt "$cross/work" sid "$1"
+    private_apt download swiftlang libswiftlang
+    end_apt "$cross/runtime-$1"
+}
+
+# Trixie's is static, so it runs on any release.
+emulator() {
+    [ -x "$build/cross/qemu-$1" ] && return
+    say "unpacking qemu-user of Debian trixie into .build/cross"
+    unpack_trixie "$build/cross/qemu" qemu-user
+    mv "$build/cross/qemu/usr/bin/qemu-$2" "$build/cross/qemu-$1"
+    rm -rf "$build/cross/qemu"
+}
+
+# $1 is the processor as Debian names it, $2 as the compilers do.
+release_for() {
+    release_libraries "$1"
+    [ "$1" != "$(dpkg --print-architecture)" ] || return 0
+    install_missing "binutils-$(echo "$2" | tr _ -)-linux-gnu" util-linux mount
+    emulator "$1" "$2"
+    cross_compiler "$1"
 }
 
 reference() {
@@ -150,7 +224,7 @@ reference() {
     for program in etcd etcdctl etcdutl; do
         [ -x "$reference/usr/bin/$program" ] && cp "$reference/usr/bin/$program" "$reference/bin/"
     done
-    rm -rf "$reference/usr" "$reference/etc" "$reference/lib"
+    rm -rf "$reference/usr" "$reference/etc" "$reference/var" "$reference/lib" "$reference/lib64"
     say "reference: $("$reference/bin/etcd" --version | head -n 1)"
 }
 
@@ -225,6 +299,9 @@ plugin() {
 for step in "$@"; do
     case $step in
     packages | programs | tests | docker | venv | debian | lintian | zookeeper) $step ;;
+    for-amd64) release_for amd64 x86_64 ;;
+    for-arm64) release_for arm64 aarch64 ;;
+    for-*) echo "setup.sh: ARCH is \"${step#for-}\": write amd64 or arm64" >&2; exit 2 ;;
     *) echo "setup.sh: unknown step \"$step\"" >&2; exit 2 ;;
     esac
 done

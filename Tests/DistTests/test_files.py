@@ -82,16 +82,21 @@ def test_each_linked_library_has_a_version_and_a_notice(release):
     assert asked and asked | {"c", "gcc", "swiftCore"} <= taken
 
 
+def test_the_release_has_openssl_3_5(release):
+    versions = {package["name"]: package["versionInfo"] for package in json.loads((release / "sbom.spdx.json").read_text())["packages"]}
+    assert versions["openssl"].startswith("3.5.")
+
+
 def test_a_copy_of_the_checkout_with_other_dates_and_permissions_gives_the_same_bytes(release, tmp_path):
-    other = tmp_path / "another place"
+    other, processor = tmp_path / "another place", os.environ["RELEASE_FOR"]
     other.mkdir()
     (other / ".git").symlink_to(paths.ROOT / ".git")
     tracked = subprocess.check_output(["git", "ls-files", "--cached", "--others", "--exclude-standard"], cwd=paths.ROOT, text=True).splitlines()
-    for name in [*reversed(tracked), ".build/dist/etcd-suite", ".build/static/etcd-suite.map"]:
+    for name in [*reversed(tracked), f".build/dist-{processor}/etcd-suite", f".build/static-{processor}/etcd-suite.map"]:
         (other / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(paths.ROOT / name, other / name)
         (other / name).chmod((other / name).stat().st_mode & 0o700)
-    shutil.copytree(paths.BUILD / "shells", other / ".build/shells", symlinks=True)
+    (other / ".build/trixie").symlink_to(paths.BUILD / "trixie")
     command = ["python3", other / "Sources/Scripts/dist/build.py", tmp_path / "again"]
     subprocess.run(command, env=os.environ | {"TZ": "UTC-9"}, umask=0o077, check=True)
     assert (tmp_path / "again/SHA256SUMS").read_text() == (release / "SHA256SUMS").read_text()

@@ -9,7 +9,12 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 NAME = "etcd-swift"
-SUITE = ROOT / ".build/dist/etcd-suite"
+# `make dist` names a processor, and packs what release.sh has built for it. Without one, it is the build of `make release`.
+_SUFFIX = f"-{os.environ['RELEASE_FOR']}" if os.environ.get("RELEASE_FOR") else ""
+SUITE = ROOT / f".build/dist{_SUFFIX}/etcd-suite"
+LINK_MAP = ROOT / f".build/static{_SUFFIX}/etcd-suite.map"
+# There is one only for another processor than this machine's.
+EMULATOR = ROOT / f".build/cross/qemu{_SUFFIX}"
 # The executable also answers to `confd` and `metad`. Those names are not installed, so that they never replace the originals of a user.
 PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy", "etcd-confd", "etcd-metad")
 
@@ -26,7 +31,11 @@ def ask(program: str, *arguments: str, **variables: str) -> str:
     """What a program of the suite prints. The caller's ETCD variables do not reach it."""
     if not SUITE.exists():
         sys.exit(f"there is no {SUITE}: `make release` builds it, with a Swift toolchain in PATH")
-    return subprocess.run([program, *arguments], executable=SUITE, env=variables, stdout=subprocess.PIPE, text=True, check=True).stdout
+    command: list[str | pathlib.Path] = [program, *arguments]
+    executable = SUITE
+    if EMULATOR.is_file():
+        command, executable = [EMULATOR, "-0", program, SUITE, *arguments], EMULATOR
+    return subprocess.run(command, executable=executable, env=variables, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
 def built_version() -> str:

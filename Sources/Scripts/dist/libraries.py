@@ -8,9 +8,8 @@ import re
 import subprocess
 import sys
 
-from checkout import NAME, ROOT, output
+from checkout import LINK_MAP, NAME, output
 
-LINK_MAP = ROOT / ".build/static/etcd-suite.map"
 # A line of lld's map about a section of an input file: two addresses, size, alignment, and `file:(section)` or `archive(member):(section)`.
 INPUT = re.compile(r"^ *\w+ +\w+ +\w+ +\d+ {9}(/.*?)(?:\([^()/]*\))?:\(", re.M)
 # SwiftPM keeps the objects of each of our modules in a folder of its own.
@@ -31,13 +30,17 @@ class Library:
 
 def linked() -> list[Library]:
     if not LINK_MAP.exists():
-        sys.exit(f"there is no {LINK_MAP}, which says what the linker took: remove .build/static/release/etcd-suite, and run `make dist`")
+        sys.exit(f"there is no {LINK_MAP}, which says what the linker took: remove {LINK_MAP.parent}/release/etcd-suite, and run `make dist`")
     inputs = {os.path.realpath(name) for name in set(INPUT.findall(LINK_MAP.read_text(errors="replace"))) if not OWN_OBJECT.search(name)}
     if not inputs:
         sys.exit(f"{LINK_MAP} names no library: it has to be the map of a static link by lld")
     found: dict[str, Library] = {}
     for path in sorted(inputs):
-        library = _of_toolchain(pathlib.Path(path.split(SWIFT_RUNTIME)[0])) if SWIFT_RUNTIME in path else _of_debian(path)
+        library = _of_debian(pathlib.Path(path))
+        if not library and SWIFT_RUNTIME in path:
+            library = _of_toolchain(pathlib.Path(path.split(SWIFT_RUNTIME)[0]))
+        if not library:
+            sys.exit(f"the linker took {path}, which is in no Debian package, so its version and notice are unknown: build with Debian's library")
         found.setdefault(library.name, dataclasses.replace(library, files=[])).files.append(pathlib.Path(path))
     return [found[name] for name in sorted(found)]
 
@@ -63,15 +66,18 @@ def _of_toolchain(toolchain: pathlib.Path) -> Library:
     return Library("swift", version[1], "The Swift project", f"pkg:generic/swift@{version[1]}", notice)
 
 
-def _of_debian(path: str) -> Library:
+def _of_debian(path: pathlib.Path) -> Library | None:
+    """The package is installed on this machine, or setup.sh has unpacked it into a folder that has its own list of packages."""
+    root = next((folder for folder in path.parents if (folder / "var/lib/dpkg/status").exists()), pathlib.Path("/"))
+    query, inside = ["dpkg-query", f"--admindir={root / 'var/lib/dpkg'}"], f"/{path.relative_to(root)}"
     # /lib leads to /usr/lib, and dpkg knows a file by one of its two names.
-    owners = subprocess.run(["dpkg-query", "--search", path, path.removeprefix("/usr")], capture_output=True, text=True).stdout
+    owners = subprocess.run([*query, "--search", inside, inside.removeprefix("/usr")], capture_output=True, text=True).stdout
     if not owners:
-        sys.exit(f"the linker took {path}, which is in no Debian package, so its version and notice are unknown: build with Debian's library")
+        return None
     fields = "${Package} ${source:Package} ${source:Version}"
-    package, source, version = output("dpkg-query", "--show", f"--showformat={fields}", owners.split(": ")[0]).split()
+    package, source, version = output(*query, "--show", f"--showformat={fields}", owners.split(": ")[0]).split()
     purl = f"pkg:deb/debian/{source}@{version.replace('+', '%2B')}?arch=source"
-    return Library(source, version, "Debian", purl, _existing(pathlib.Path("/usr/share/doc", package, "copyright"), path))
+    return Library(source, version, "Debian", purl, _existing(root / "usr/share/doc" / package / "copyright", str(path)))
 
 
 def _existing(notice: pathlib.Path, library: str) -> pathlib.Path:

@@ -64,6 +64,7 @@ package struct EtcdConfiguration: Sendable {
     package var strictReconfigurationCheck = true
     package var maxLearners = 1
     package var disarmsSpaceAlarm = true
+    package var defragmentsByItself = true
     /// Nil: learners are promoted only on request.
     package var learnerAutoPromotion: Interval?
     package var servesAsLearner = false

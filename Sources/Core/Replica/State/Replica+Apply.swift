@@ -94,7 +94,7 @@ extension Replica {
     mutating func react(to notices: AppliedRequest.Notices) {
         guard !notices.isEmpty else { return }
         if notices.contains(.exceededQuota) { raiseAlarm(Alarms.noSpace) }
-        if notices.contains(.ownAlarmChanged) { ownAlarmChanged() }
+        if notices.contains(.alarmChanged) { monitors.alarmProposedUntil = now }
         if notices.contains(.announced) { leadership.isAnnounced = true }
         if notices.contains(.clusterVersionSet) { monitors.versions.proposedUntil = now }
     }

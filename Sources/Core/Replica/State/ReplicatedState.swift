@@ -61,6 +61,7 @@ struct ReplicatedState: ~Copyable {
     var isBroad = false
     /// This member's file system is nearly full. Unlike the rest, this is not replicated.
     var isDiskLow = false
+    var space = SpaceNotes()
 
     /// Reads the database that belongs to the log after `snapshot` (nil: the log begins at index 0). Loaded in the order of
     /// formats.md §7.4: leases, keys, alarms, users, members. A state without `loadsKeys` only shows that the rest can be read.

@@ -201,7 +201,8 @@ def test_history_fills_the_quota_and_the_commands_cure_it(clusters, kind):
     finds([only], {"low-space": "m1"})
     until(lambda: only.answer("Put", key=b"key", value=SECRET * 2000) and only.call("Alarm").alarms, "the alarm", pause=0)
     found = finds([only], {"no-space": "m1"}, seconds=15)["findings"]["no-space"]
-    assert "Old revisions" in found["cure"]
+    assert "Old revisions" in found["cure"] and "delete" not in found["cure"]
+    assert bool(re.search(r'history takes [\d.]+ MB \([\d.]+ MB of it in the key "key"\)', found["evidence"])) == (kind == "ours")
     cure([only], found)
     only.put(b"key", SECRET)
     finds([only], {})

@@ -79,6 +79,7 @@ extension Replica {
                 case .probeSerializable: responses.finishMessage(request.ticket, from: responses.bytes.count)
                 }
             } catch {
+                if error == .noSpace, waitsForRoom(request, batch) { continue }
                 if error == .earlyToken, !batch.hasWaited, !isLeaderless {
                     postpone(request, batch)
                 } else {
@@ -181,7 +182,7 @@ extension Replica {
             countRead(WaitingRequest(request, of: batch), answerBytes: responses.producedBytes - produced)
             return
         }
-        try checkQuota(cost: Quota.cost(of: state.plan))
+        if try checkQuotaOrProposeClaim(request, batch) { return }
         if quotas.concerns(state.plan, in: message) { return try proposeWithinQuotas(txn: request, batch) }
         try propose(message, field: RequestField.txn, request, batch)
     }
@@ -223,7 +224,8 @@ extension Replica {
 
     private mutating func admitAlarm(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         let message = batch.block.span.subscripted(request.range)
-        do throws(WireError) { _ = try Etcdserverpb.AlarmRequest(decoding: message) } catch { throw .malformed(error) }
-        try propose(message, field: RequestField.alarm, request, batch)
+        // Encoded anew, so that it has no `MemberNote`.
+        let encoded = try decoded(Etcdserverpb.AlarmRequest.self, message).encoded()
+        try propose(encoded.span, field: RequestField.alarm, request, batch)
     }
 }

@@ -77,8 +77,10 @@ extension Diagnosis {
         let keys: Int64?
         /// Nil: there has never been one.
         let secondsSinceCompaction: Double?
+        let survey: SpaceSurvey?
 
-        init(_ member: Member, now: Int64) {
+        init(_ member: Member, survey: SpaceSurvey?, now: Int64) {
+            self.survey = survey
             let (status, metrics) = (member.status ?? .init(), member.metrics ?? .init())
             self.member = member.id
             size = status.dbSize
@@ -96,16 +98,20 @@ extension Diagnosis {
         var keptRevisions: Int64 { max(0, revision - (compactRevision ?? revision)) }
         /// Each revision has at least one row, and each key needs only one.
         var oldVersions: Int64 { keys.map { keptRevisions - $0 } ?? 0 }
-        var isMostlyHistory: Bool { oldVersions > max(keys ?? 0, 10) }
+        var isMostlyHistory: Bool { survey?.isMostlyHistory ?? (oldVersions > max(keys ?? 0, 10)) }
 
         var text: String {
             let limit = share > 0 ? ", \(Diagnosis.count(share * 100))% of the quota of \(Diagnosis.size(quota ?? 0))" : ""
             let history = keys.map { "; \(keptRevisions) revisions are kept for \($0) keys" } ?? ""
             return "the database takes \(Diagnosis.size(counted))\(limit) (\(Diagnosis.size(inUse)) in use in a file of \(Diagnosis.size(size)))"
-                + history
+                + history + (survey.map { "; " + $0.text(size: Diagnosis.size, name: Diagnosis.name(ofKey:)) } ?? "")
         }
 
-        var compaction: [String] { compactRevision == revision ? [] : ["etcdctl compaction --physical \(revision)"] }
+        /// None if it would give up the history for next to nothing.
+        var compaction: [String] {
+            let isFutile = survey.map { $0.historyBytes < inUse / 20 } ?? false
+            return compactRevision == revision || isFutile ? [] : ["etcdctl compaction --physical \(revision)"]
+        }
     }
 
     private static let lowSpaceShare = 0.8
@@ -117,6 +123,13 @@ extension Diagnosis {
     private static let defragmentation = "etcdctl defrag --cluster --command-timeout=10m"
     private static let compactRegularly =
         "Compact, which gives up the history before that revision, and set --auto-compaction-retention=1h on all members."
+
+    private static func name(ofKey key: [UInt8]) -> String { String(GoText.quote(key).dropFirst().dropLast()) }
+
+    private var spaces: [Space] { answering.map { Space($0, survey: facts.spaceSurvey, now: facts.now) } }
+
+    /// Whether a finding is to say what takes the space.
+    var isShortOfSpace: Bool { hasAlarm("NOSPACE") || spaces.contains { $0.share >= Self.lowSpaceShare || Self.lacksCompaction($0) } }
 
     /// Such a member raises no alarm while the others are a quorum.
     private mutating func checkDiskSpace() {
@@ -132,7 +145,7 @@ extension Diagnosis {
     mutating func checkSpace() {
         _ = scraped(for: .compaction)
         checkDiskSpace()
-        let spaces = answering.map { Space($0, now: facts.now) }
+        let spaces = spaces
         for space in spaces where space.quota == nil { omit(.space, for: space.member, "it tells its quota neither in its status nor in metrics") }
         guard let fullest = spaces.max(by: { ($0.share, $0.counted) < ($1.share, $1.counted) }) else { return }
         let full = spaces.filter { $0.share >= Self.lowSpaceShare }.map(\.member)
@@ -160,13 +173,19 @@ extension Diagnosis {
         return space.oldVersions >= oldVersionsMax || space.inUse > largeBytes || space.share >= historyShare
     }
 
+    /// What loses nothing comes first, then what loses history, then what loses keys.
     private func cure(for space: Space) -> String {
-        if space.isMostlyHistory { return "Old revisions take the space. " + Self.compactRegularly + " Then defragment." }
         if space.inUse < space.counted / 2 { return "Most of the file is free space. Defragment." }
         let disk =
-            space.share < Self.lowSpaceShare ? "The quota is not reached: check the free space of the members' disks. Otherwise delete" : "Delete"
-        return disk + " keys that are not needed (`etcdctl du` shows the largest prefixes), then compact and defragment; or raise "
-            + "--quota-backend-bytes on all members. See docs/recovery.md, \"No space\"."
+            space.share < Self.lowSpaceShare
+            ? "The quota is not reached: check the free space of the members' disks, and whether an operator has raised the alarm. " : ""
+        let cure =
+            space.isMostlyHistory
+            ? "Old revisions take the space. To keep them, raise --quota-backend-bytes on all members. Otherwise compact, which gives up the history "
+                + "before that revision, and set --auto-compaction-retention=1h on all members. Members of the official etcd then need a defragmentation."
+            : "Present keys take the space. Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed (`etcdctl du` shows "
+                + "the largest prefixes), then compact and defragment."
+        return disk + cure + " See docs/recovery.md, \"No space\"."
     }
 
     // MARK: Versions

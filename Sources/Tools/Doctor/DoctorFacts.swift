@@ -47,7 +47,7 @@ package struct DoctorFacts {
         var failures: [Question: String] = [:]
     }
 
-    enum Question { case status, read, metrics, hash }
+    enum Question { case status, read, metrics, hash, space }
 
     /// A port of a member, or an endpoint, as someone without credentials finds it.
     struct Listener {
@@ -71,6 +71,8 @@ package struct DoctorFacts {
     }
 
     var clusterID: UInt64 = 0
+    /// Nil if space is not short, or if no member has told.
+    var spaceSurvey: SpaceSurvey?
     /// Empty if no endpoint has told of any.
     var members: [Member] = []
     /// Why no endpoint has listed the members. Then `members` has the ids from a voter's metrics, without names, URLs and roles.

@@ -109,6 +109,7 @@ package final class Examination {
             observe(for: least, isInDoubt: isInDoubt)
             if let mistake { throw mistake }
             compareHashes()
+            surveySpace()
         }
         collect()
         return facts

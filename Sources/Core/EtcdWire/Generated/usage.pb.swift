@@ -145,7 +145,8 @@ extension Usagepb.ChildrenRequest {
         @inlinable package static var bytes: Order { Order(rawValue: 0) }
         @inlinable package static var keys: Order { Order(rawValue: 1) }
         @inlinable package static var name: Order { Order(rawValue: 2) }
-        @usableFromInline package static var names: StaticString { "BYTES=0,KEYS=1,NAME=2" }
+        @inlinable package static var history: Order { Order(rawValue: 3) }
+        @usableFromInline package static var names: StaticString { "BYTES=0,KEYS=1,NAME=2,HISTORY=3" }
     }
 }
 

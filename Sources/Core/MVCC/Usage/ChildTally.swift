@@ -4,6 +4,8 @@ import EtcdWire
 /// Sums keys, which come in ascending order, by child of a prefix, and decides which children are on the page. Its memory is one page, however many
 /// children there are. A member feeds it from the index, and `etcdctl` from ranges of a member that lacks the call.
 package struct ChildTally: ~Copyable {
+    /// It is to be given the old versions of the keys, and not the present ones.
+    let countsHistory: Bool
     private let levels: KeyLevels
     private let order: Usagepb.ChildrenRequest.Order
     private let limit: Int
@@ -26,9 +28,10 @@ package struct ChildTally: ~Copyable {
     /// `isPaged`: false if only the request's limit bounds the page.
     package init(_ request: Usagepb.ChildrenRequest, isPaged: Bool = true) throws(UsageRefusal) {
         try UsageRefusal.check("the limit", request.limit)
-        try UsageRefusal.check("the order", Int64(request.order.rawValue), in: 0...2)
+        try UsageRefusal.check("the order", Int64(request.order.rawValue), in: 0...3)
         levels = try KeyLevels(prefixBytes: request.prefix.count, separator: request.separator, depth: request.depth, usualDepth: 1)
-        order = request.order
+        countsHistory = request.order == .history
+        order = countsHistory ? .bytes : request.order
         limit = request.limit == 0 ? .max : Int(request.limit)
         bytesMax = isPaged ? UsagePage.bytesMax : .max
         after = request.after

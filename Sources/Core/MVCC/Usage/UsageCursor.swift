@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdWire
+import Storage
 
 /// Where a pass over some ranges of keys goes on. All slices read one revision; only a compaction ends the pass early.
 ///
@@ -42,12 +43,37 @@ extension Store {
     /// Only the rows of keys that have changed since the cursor's revision are read, and those whose lengths are too large for their records.
     package func advance(_ cursor: inout UsageCursor, effort: Int, into tally: inout ChildTally) throws(StoreError) {
         let (hidden, main) = (cursor.namespaceBytes, cursor.revision)
+        if tally.countsHistory { return try advance(&cursor, effort: effort, historyInto: &tally) }
         try visit(&cursor, effort: effort) { ref, revision throws(StoreError) in
             let key = ref.key.extracting(droppingFirst: hidden)
             if ref.mod <= main, let valueBytes = ref.valueBytes { return (tally.add(key, valueBytes: valueBytes), true) }
             let valueBytes = try rowView(revision).value.count
             return (tally.add(key, valueBytes: valueBytes) + Self.rowEffort + valueBytes >> 7, true)
         }
+    }
+
+    /// The history is that of the moment at which a key is visited. So it has no revision, and no compaction ends the pass.
+    private func advance(_ cursor: inout UsageCursor, effort: Int, historyInto tally: inout ChildTally) throws(StoreError) {
+        let hidden = cursor.namespaceBytes
+        try walk(&cursor, effort: effort) { ref throws(StoreError) in
+            guard let history = KeyHistory(of: ref) else { return (1, true) }
+            let key = ref.key.extracting(droppingFirst: hidden)
+            let rowsRead = min(history.count, Self.historyRowsMax)
+            return (tally.add(key, valueBytes: max(0, bytes(of: history) - key.byteCount)) + rowsRead * Self.rowEffort, true)
+        }
+    }
+
+    private static let historyRowsMax = 64
+
+    /// That of a long history is estimated from a sample. The golden ratio spreads it evenly, without the rhythm that puts and deletions may have.
+    private func bytes(of history: KeyHistory) -> Int {
+        let count = history.count
+        var sum = 0
+        for number in 0..<min(count, Self.historyRowsMax) {
+            let spread = (UInt64(number) &* 0x9E37_79B9_7F4A_7C15).multipliedFullWidth(by: UInt64(count)).high
+            sum += backend.rowLength(at: history[count <= Self.historyRowsMax ? number : Int(spread)].revision) ?? 0
+        }
+        return count <= Self.historyRowsMax ? sum : sum * count / Self.historyRowsMax
     }
 
     /// Also ends the slice when the search's page is full.
@@ -68,9 +94,21 @@ extension Store {
     /// One slice: calls `take` for the keys of the next part that exist at the cursor's revision.
     @inline(__always)
     private func visit(
-        _ cursor: inout UsageCursor, effort effortMax: Int, _ take: (KeyRef, Revision) throws(StoreError) -> (effort: Int, goesOn: Bool)
+        _ cursor: inout UsageCursor, effort: Int, _ take: (KeyRef, Revision) throws(StoreError) -> (effort: Int, goesOn: Bool)
     ) throws(StoreError) {
         guard cursor.revision >= prunedRevision else { throw .compacted }
+        let main = cursor.revision
+        try walk(&cursor, effort: effort) { ref throws(StoreError) in
+            guard let revision = ref.revision(at: main) else { return (1, true) }
+            return try take(ref, revision)
+        }
+    }
+
+    /// The same for all keys of the index, deleted ones too.
+    @inline(__always)
+    private func walk(
+        _ cursor: inout UsageCursor, effort effortMax: Int, _ take: (KeyRef) throws(StoreError) -> (effort: Int, goesOn: Bool)
+    ) throws(StoreError) {
         guard let (start, end) = cursor.parts.last else { return }
         var walk = index.walk(BorrowedKeyRange(start.rawSpan, end.rawSpan))
         var ahead = walk
@@ -80,7 +118,7 @@ extension Store {
         while goesOn, effort < effortMax, let ref = walk.next() {
             ahead.next()?.prefetch()
             last = ref
-            let step = if let revision = ref.revision(at: cursor.revision) { try take(ref, revision) } else { (effort: 1, goesOn: true) }
+            let step = try take(ref)
             effort += step.effort
             goesOn = step.goesOn
         }

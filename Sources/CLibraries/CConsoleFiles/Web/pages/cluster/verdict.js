@@ -10,7 +10,8 @@ import { answers, isVoter, nameByID, nameOf, toneOf } from "./model.js";
 /** @typedef {import("./model.js").Cluster} Cluster */
 
 const ALARMS = {
-  NOSPACE: "Writes are rejected. Free disk space, delete keys and compact, or raise --quota-backend-bytes. " +
+  NOSPACE: "Writes are rejected. The doctor's finding says what takes the space. " +
+    "Free disk space or raise --quota-backend-bytes; otherwise compact; delete keys last. " +
     "Go members also need etcdctl defrag, and then etcdctl alarm disarm.",
   CORRUPT: "The members hold different data. Replace the one whose hash differs from the majority's, then run etcdctl alarm disarm.",
 };

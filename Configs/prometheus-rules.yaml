@@ -136,19 +136,28 @@ groups:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to commit to its database"
           action: The disk is too slow, or busy with something else.
 
+      # In our members, which alone have etcd_swift_disk_stalled, the space in use counts towards the quota. In Go members the whole file does.
       - alert: etcdDatabaseQuotaLowSpace
         expr: |
-          100 * last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[5m])
+          100 * (
+            last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[5m])
+            and last_over_time(etcd_swift_disk_stalled{job=~".*etcd.*"}[5m])
+            or last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[5m])
+          )
           / (last_over_time(etcd_server_quota_backend_bytes{job=~".*etcd.*"}[5m]) > 0) > 95
         for: 10m
         labels: {severity: critical}
         annotations:
           summary: "the database of {{ $labels.instance }} has {{ $value | humanize }}% of the size at which writes are refused"
-          action: Compact and defragment, delete keys, or raise --quota-backend-bytes.
+          action: etcdctl doctor says what takes the space. Raise --quota-backend-bytes, or compact; delete keys last.
 
       - alert: etcdExcessiveDatabaseGrowth
         expr: |
-          predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
+          (
+            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
+            and etcd_swift_disk_stalled{job=~".*etcd.*"}
+            or predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
+          )
           > (etcd_server_quota_backend_bytes{job=~".*etcd.*"} > 0)
         for: 10m
         labels: {severity: warning}

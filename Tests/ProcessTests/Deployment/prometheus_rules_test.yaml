@@ -164,6 +164,28 @@ tests:
           - {labels: '{alertname="etcdClientWithManyWatches", severity="warning"}', value: 1}
           - {labels: '{alertname="etcdBackupTooOld", severity="critical"}', value: 1}
 
+  - name: after a compaction the file counts towards the quota only in a Go member
+    interval: 1m
+    input_series:
+      - {series: 'etcd_swift_disk_stalled{job="etcd", instance="ours"}', values: 0x30}
+      - {series: 'etcd_swift_disk_stalled{job="etcd", instance="full"}', values: 0x30}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="ours"}', values: 1010x30}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="full"}', values: 1010x30}
+      - {series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="go"}', values: 1010x30}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd", instance="ours"}', values: 600x30}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd", instance="full"}', values: 990x30}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="etcd", instance="go"}', values: 600x30}
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd", instance="ours"}', values: 1000x30}
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd", instance="full"}', values: 1000x30}
+      - {series: 'etcd_server_quota_backend_bytes{job="etcd", instance="go"}', values: 1000x30}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="etcdDatabaseQuotaLowSpace", instance="full"}', value: 1}
+          - {labels: '{alertname="etcdDatabaseQuotaLowSpace", instance="go"}', value: 1}
+          - {labels: '{alertname="etcdExcessiveDatabaseGrowth", instance="go"}', value: 1}
+
   - name: one member stalls, began with other data and drops log lines, and another has dropped some long ago
     interval: 1m
     input_series:

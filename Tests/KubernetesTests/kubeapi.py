@@ -8,6 +8,7 @@ import ssl
 import subprocess
 import urllib.error
 import urllib.request
+from collections.abc import Sequence
 from typing import Any
 
 from etcdtest import paths
@@ -65,7 +66,7 @@ def path_of(folder: str) -> str:
 class APIServer:
     """With `is_hardened` it encrypts Secrets, and stores custom resources as CBOR."""
 
-    def __init__(self, member: Server, directory: pathlib.Path, is_hardened: bool) -> None:
+    def __init__(self, member: Server, directory: pathlib.Path, is_hardened: bool, more_flags: Sequence[str] = ()) -> None:
         authority = Authority(directory)
         serving = authority.issue("apiserver")
         self.port, self.token, self.log = free_port(), secrets.token_hex(16), directory / "apiserver.log"
@@ -77,7 +78,7 @@ class APIServer:
             "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24", f"--cert-dir={directory}",
             f"--tls-cert-file={serving.certificate}", f"--tls-private-key-file={serving.key}", f"--token-auth-file={directory / 'tokens.csv'}",
             "--service-account-issuer=https://localhost", f"--service-account-key-file={serving.certificate}",
-            f"--service-account-signing-key-file={serving.key}", "--authorization-mode=RBAC"]
+            f"--service-account-signing-key-file={serving.key}", "--authorization-mode=RBAC", *more_flags]
         if is_hardened:
             provider = {"aescbc": {"keys": [{"name": "key1", "secret": base64.b64encode(secrets.token_bytes(32)).decode()}]}}
             (directory / "encryption.json").write_text(json.dumps({

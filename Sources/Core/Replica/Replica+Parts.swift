@@ -14,7 +14,7 @@ private struct EveryPart {
     // What has come, and what this member learns from it.
     let clock, leaderWatch, logins, consensus, disk, peers, quotas, earlyRequests: Void
     // What is due without a request.
-    let soleVoter, fences, leaseLeadership, newTransfers, leaseExpiry, v2Expiry, autoCompaction, cluster: Void
+    let soleVoter, fences, leaseLeadership, newTransfers, leaseExpiry, v2Expiry, autoCompaction, space, cluster: Void
     // Clients that wait.
     let proposals, reads, longAnswers: Void
     // These act only with the ticks, so that an idle member need not wake more often.
@@ -45,7 +45,8 @@ extension Replica {
             newTransfers: beginTransfers(into: &effects),
             leaseExpiry: expireLeases(),
             v2Expiry: expireV2Keys(),
-            autoCompaction: compactByItself(),
+            autoCompaction: (),
+            space: admitWritesWithoutRoom(into: &effects),
             cluster: tendCluster(into: &effects),
             proposals: expireProposals(into: &effects),
             reads: finishReads(into: &effects),
@@ -69,7 +70,10 @@ extension Replica {
             earlyRequests: noteSnapshotWait(),
             soleVoter: (),
             fences: fences.age(now: now, requestTimeout: configuration.requestTimeout),
-            leaseLeadership: (), newTransfers: (), leaseExpiry: (), v2Expiry: (), autoCompaction: (), cluster: (), proposals: (),
+            leaseLeadership: (), newTransfers: (), leaseExpiry: (), v2Expiry: (),
+            autoCompaction: compactByItself(),
+            space: tendSpace(into: &effects),
+            cluster: (), proposals: (),
             reads: reads.repeatConfirmation(with: &raft),
             longAnswers: (),
             trackedCalls: trackedCalls.tick(callWindow, now: now, effects.responses),
@@ -100,7 +104,7 @@ extension Replica {
             newTransfers: (),
             leaseExpiry: consider(raft.isLeader ? leaseLeadership.expiryDeadline(of: state.lessor) : nil),
             v2Expiry: consider(nextV2Sweep),
-            autoCompaction: consider(compactions.nextDeadline),
+            autoCompaction: (), space: (),
             cluster: consider(monitors.nextDeadline(after: now)),
             proposals: consider(proposals.nextDeadline),
             reads: consider(reads.nextDeadline),
@@ -142,7 +146,6 @@ extension Replica {
     }
 
     private mutating func tendCluster(into effects: inout Effects) {
-        disarmIfRoom()
         announce()
         enableAuthentication(into: &effects)
         continuePromotions(into: &effects)

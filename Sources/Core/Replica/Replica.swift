@@ -58,6 +58,8 @@ package struct Replica: ~Copyable {
     /// Work of the background thread that is not done yet.
     var jobs = JobTracking()
     var compactions: CompactionTracking
+    /// What keeps the database within its quota, and its file small.
+    var space = SpaceTracking()
     /// Raft snapshots: this member's own, those that it sends, and the one that it receives.
     var snapshots: SnapshotTracking
 
@@ -123,8 +125,6 @@ package struct Replica: ~Copyable {
         nextTick = now + configuration.tick
         random = RandomSource(seed: requestIDSeed)
         self.raft.report = MemberReport(priority: configuration.leaderPriority, spareAfter: configuration.spareAfter)
-        // An alarm that is there already may be of either kind. Where there is room, an operator has raised it.
-        monitors.isAlarmByHand = self.state.fits(roomToDisarm)
     }
 
     /// What happens to the replica.

@@ -100,6 +100,9 @@ package enum EtcdFlags {
         .init(
             "auto-disarm-nospace", .bool, "true", "Database and history",
             "End the alarm NOSPACE when there is room again; ours alone."),
+        .init(
+            "auto-defrag", .bool, "true", "Database and history",
+            "Shrink the database file when most of it is free, one member at a time; ours alone."),
         .init("quota-backend-bytes", .int, "0", "Database and history", "Database size at which writes are refused (0: 2 GiB; negative: no limit)."),
         .init(
             "auto-compaction-mode", .string, "periodic", "Database and history",

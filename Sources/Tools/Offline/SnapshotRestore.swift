@@ -230,6 +230,8 @@ package struct SnapshotRestore {
         logger.info("Trimming membership information from the backend...")
         trim(.members, &backend)
         trim(.membersRemoved, &backend)
+        // The alarms stay, as with etcd's tool, so that all members begin alike. The new cluster ends those that have no cause in it.
+        backend.delete(.meta, key: Bytes(MetaKey.heldAlarms.bytes).span)
         for member in founders {
             backend.put(.members, key: Bytes(member.id.hex).span, value: Bytes(member.json).span)
             logger.info(

@@ -30,7 +30,8 @@ def unpack(number: int, part: str, server) -> dict:
 def check_whole(server, expected: dict) -> None:
     """The member has the content and takes a write, and has both after a kill and after a stop."""
     # Without the flag, the v2 API is closed while authentication is on. A short election timeout makes the starts quick.
-    server.flags = ["--enable-v2", "--heartbeat-interval=10", "--election-timeout=100"]
+    # The stored alarm has no cause, and would end before it is read.
+    server.flags = ["--enable-v2", "--heartbeat-interval=10", "--election-timeout=100", "--auto-disarm-nospace=false"]
     with contextlib.closing(Administrator(server.start())) as root:
         check_content(root, expected)
         if "users" in expected:

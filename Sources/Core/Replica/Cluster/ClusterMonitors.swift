@@ -18,10 +18,8 @@ struct ClusterMonitors {
 
     /// Questions to other members that are not answered yet.
     var calls = PeerCalls()
-    /// No second proposal about this member's space alarm before this.
+    /// No second proposal about an alarm before this, unless one has changed.
     var alarmProposedUntil = Instant(nanoseconds: 0)
-    /// An operator has raised that alarm.
-    var isAlarmByHand = false
 
     var v2 = V2Clearance()
     var promotions = PendingPromotions()
@@ -50,6 +48,8 @@ struct ClusterMonitors {
             connectedSince[member] = nil
         } else if connectedSince[member] == nil {
             connectedSince[member] = now
+            // It may have been given other data.
+            corruption.recheckSoon()
         }
     }
 
@@ -64,5 +64,6 @@ extension Replica {
     mutating func beginAffairs() {
         monitors.autoPromotion = configuration.autoPromotionDelay.map { AutoPromotion(after: $0) }
         scheduleCorruptionChecks()
+        recallRevisionTimes()
     }
 }

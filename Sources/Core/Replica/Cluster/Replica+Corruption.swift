@@ -20,6 +20,8 @@ struct CorruptionMonitor {
         case periodic
         /// The leader compares the hashes that all members computed during a compaction.
         case compaction
+        /// Under the alarm, the leader compares the whole data again. The alarm ends if all members have the same.
+        case recheck
     }
 
     struct Comparison {
@@ -52,7 +54,20 @@ struct CorruptionMonitor {
     /// Hashes of compactions that are still to be compared in this round, newest first.
     var candidates: [KeyValueHash] = []
 
+    private(set) var nextRecheck = Instant(nanoseconds: .min)
+    private var recheckPause = Interval.zero
+
+    static let recheckPauseMax = Interval.seconds(60)
+
     mutating func endInitial() { (isInitialDue, isContested) = (false, false) }
+
+    mutating func recheckSoon() { (nextRecheck, recheckPause) = (Instant(nanoseconds: .min), .zero) }
+
+    /// Each pause is twice the last, since all members read their whole database.
+    mutating func recheckLater(atLeast least: Interval = .seconds(1), now: Instant) {
+        recheckPause = min(max(least, recheckPause.scaled(by: 2)), Self.recheckPauseMax)
+        nextRecheck = now + recheckPause
+    }
 }
 
 extension Replica {
@@ -80,7 +95,17 @@ extension Replica {
             monitors.corruption.candidates = state.store.rememberedHashes
                 .filter { $0.revision > checked && !incomparable.contains($0.revision) }.sorted { $0.revision > $1.revision }
             compareNextCompaction(into: &effects)
+        } else if !state.alarms.isEmpty, raft.isLeader, monitors.corruption.nextRecheck <= now, isCurrent, !corruptionsFound.isEmpty {
+            monitors.corruption.recheckLater(now: now)
+            begin(.recheck, into: &effects)
         }
+    }
+
+    /// The alarms of the kind CORRUPT that no operator has raised.
+    private var corruptionsFound: [Alarms.Alarm] {
+        guard state.alarms.isRaised(Alarms.corrupt) else { return [] }
+        let held = state.heldAlarms
+        return state.alarms.all(kind: Alarms.corrupt).filter { !held.contains($0) }
     }
 
     private mutating func begin(_ kind: CorruptionMonitor.Kind, into effects: inout Effects) {
@@ -165,6 +190,10 @@ extension Replica {
             monitors.corruption.underWay = comparison
             monitors.corruption.underWay?.isRepeated = true
             hash(for: comparison.number, inputs, into: &effects)
+        case .recheck:
+            let agree = comparison.answers.allSatisfy { $0.report?.compactRevision == own.compactRevision && $0.report?.hash == own.hash }
+            guard raft.isLeader, raft.term == comparison.term, agree, comparison.answers.count + 1 == state.membership.members.count else { return }
+            endCorruption(corruptionsFound)
         case .compaction:
             guard raft.isLeader, raft.term == comparison.term else { return }
             let verdict = HashComparison.compaction(leader: configuration.memberID, own: own, comparison.answers)
@@ -208,12 +237,10 @@ extension Replica {
 
     /// `member`: zero if it is unknown which member is corrupt.
     private mutating func raiseCorruption(of member: MemberID) {
-        guard !state.alarms.all(kind: Alarms.corrupt).contains(.init(member: member, kind: Alarms.corrupt)) else { return }
-        var request = Etcdserverpb.AlarmRequest()
-        request.action = .activate
-        request.memberID = member.rawValue
-        request.alarm = .init(rawValue: Alarms.corrupt)
-        proposeInternally(request, field: RequestField.alarm, .alarm)
+        let alarm = Alarms.Alarm(member: member, kind: Alarms.corrupt)
+        guard !state.alarms.all(kind: Alarms.corrupt).contains(alarm) else { return }
+        monitors.corruption.recheckLater(atLeast: CorruptionMonitor.recheckPauseMax, now: now)
+        propose(.activate, alarm)
     }
 
     // MARK: Answering others

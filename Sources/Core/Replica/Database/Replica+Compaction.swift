@@ -13,20 +13,31 @@ struct CompactionTracking {
     var waiting: [(revision: Int64, client: WaitingClient)] = []
 
     init(_ rule: AutoCompaction, now: Instant) { automatic = AutoCompactor(rule, now: now) }
-
-    var nextDeadline: Instant? { automatic.nextDeadline }
 }
 
 /// Compactions: `--auto-compaction-mode` proposes them, the store drops their keys from its index in slices, and the background
 /// thread removes their rows from the database.
 extension Replica {
-    /// The leader proposes the compaction that `--auto-compaction-mode` asks for.
+    /// To be called once, at the start.
+    mutating func recallRevisionTimes() {
+        guard compactions.automatic.isOn, let row = state.store.backend.value(.meta, key: MetaKey.revisionTimes.bytes) else { return }
+        compactions.automatic.recall(row, revision: state.store.currentRevision, now: now, unixOffset: monitors.unixOffset)
+        state.space.revisionOfPeriodAgo = compactions.automatic.revisionOfPeriodAgo(now: now)
+    }
+
+    /// With every tick. The leader proposes the compaction that `--auto-compaction-mode` asks for.
     mutating func compactByItself() {
-        guard let revision = compactions.automatic.due(now: now, revision: state.store.currentRevision, isLeader: raft.isLeader),
-            revision > state.store.compactRevision
-        else { return }
-        proposeInternally(
-            Etcdserverpb.CompactionRequest.with { $0.revision = revision }, field: RequestField.compaction, .compact)
+        guard compactions.automatic.isOn, isCurrent else { return }
+        if let row = compactions.automatic.note(revision: state.store.currentRevision, now: now, unixOffset: monitors.unixOffset) {
+            state.store.backend.put(.meta, key: MetaKey.revisionTimes.bytes, value: row)
+        }
+        state.space.revisionOfPeriodAgo = compactions.automatic.revisionOfPeriodAgo(now: now)
+        guard raft.isLeader, let revision = state.expiredRevision else { return }
+        if compactions.automatic.takeDue(revision, compactRevision: state.store.compactRevision, now: now) { proposeCompaction(to: revision) }
+    }
+
+    mutating func proposeCompaction(to revision: Int64) {
+        proposeInternally(Etcdserverpb.CompactionRequest.with { $0.revision = revision }, field: RequestField.compaction, .compact)
     }
 
     /// Removes some more keys from the index. When that is complete, the background thread gets the rows to delete.

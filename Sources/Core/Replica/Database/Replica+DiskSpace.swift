@@ -22,7 +22,9 @@ extension Replica {
             if let member = low.first(where: { !raised.contains($0) }) { propose(.activate, Alarms.Alarm(member: member, kind: Alarms.noSpace)) }
             return
         }
-        guard configuration.disarmsSpaceAlarm, state.fitsQuota(roomToDisarm), let member = low.first(where: raised.contains) else { return }
+        guard configuration.disarmsSpaceAlarm, state.fitsQuota(roomToDisarm), !state.alarms.isRaised(Alarms.corrupt) else { return }
+        let held = state.heldAlarms.map(\.member)
+        guard let member = low.first(where: { raised.contains($0) && !held.contains($0) }) else { return }
         // A new leader has yet to get their reports.
         let unknown = voters.filter { $0.id != configuration.memberID && $0.confirmedMatch == .zero }.map(\.id)
         if standing.hasQuorum(without: low + silent + unknown) { propose(.deactivate, Alarms.Alarm(member: member, kind: Alarms.noSpace)) }

@@ -17,6 +17,8 @@ struct JobTracking {
 
     var isHashing: Bool { waiters.values.contains { if case .hashKV = $0.kind { true } else { false } } }
 
+    var isDefragmenting: Bool { waiters.values.contains { if case .defragment = $0.kind { true } else { false } } }
+
     func isOfStore(_ job: UInt64) -> Bool { job >= firstOfStore }
 
     mutating func storeReplaced() { firstOfStore = next }
@@ -153,6 +155,7 @@ extension Replica {
         case .defragmented, .compacted: state.store.backend.renew()
         case .hash, .snapshot, .installed, .failed: break
         }
+        if case .defragment = kind, waiter == nil { fileShrunk() }
         guard let waiter, waiter.ticket != 0 else { return }
         let responses = effects.responses[Int(waiter.loop)]
         switch (result, kind) {

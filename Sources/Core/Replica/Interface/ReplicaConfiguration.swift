@@ -36,6 +36,8 @@ package struct ReplicaConfiguration: Sendable {
     package var quotaBytes: Int64 = 2_147_483_648
     /// The space alarm of this member ends by itself when there is room again (`--auto-disarm-nospace`).
     package var disarmsSpaceAlarm = true
+    /// The member shrinks its file when much of it is free (`--auto-defrag`).
+    package var defragmentsByItself = true
     /// A raft snapshot is made after more than this number of entries (`--snapshot-count`).
     package var snapshotCount: UInt64 = 10_000
     /// Entries kept in memory behind a snapshot for slow followers (`--snapshot-catchup-entries`).

@@ -43,8 +43,8 @@ struct AppliedRequest {
 
         /// The write was the first to exceed the quota: this member has to raise the alarm.
         static let exceededQuota = Notices(rawValue: 1)
-        /// An alarm of this member was raised or ended.
-        static let ownAlarmChanged = Notices(rawValue: 2)
+        /// An alarm was raised or ended.
+        static let alarmChanged = Notices(rawValue: 2)
         /// The cluster knows this member's name and client URLs.
         static let announced = Notices(rawValue: 4)
         static let clusterVersionSet = Notices(rawValue: 8)

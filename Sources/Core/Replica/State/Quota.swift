@@ -21,6 +21,24 @@ enum Quota {
         max(cost(of: txn, txn.levels[level].success), cost(of: txn, txn.levels[level].failure))
     }
 
+    /// Kubernetes compacts only after it has written a revision to this key, in a transaction that tells its API servers whose turn it is. A proxy may
+    /// have put a namespace before the key.
+    private static let compactionKey = Array("compact_rev_key".utf8)
+    private static let claimBytesMax: Int64 = 256
+
+    /// Whether the transaction writes nothing but a few bytes to that key.
+    static func isCompactionClaim(_ txn: borrowing TxnPlan, in message: RawSpan) -> Bool {
+        guard cost(of: txn) <= putOverhead + claimBytesMax else { return false }
+        for operation in txn.operations {
+            switch operation {
+            case .range: continue
+            case .put(let put): if !message.subscripted(put.key).array.reversed().starts(with: compactionKey.reversed()) { return false }
+            case .deleteRange, .txn, .none: return false
+            }
+        }
+        return true
+    }
+
     private static func cost(of txn: borrowing TxnPlan, _ branch: Range<Int>) -> Int64 {
         var sum: Int64 = 0
         for index in branch {

@@ -34,7 +34,7 @@ extension ReplicatedState {
             case .leaseGrant: try grantLease(body, now, stamp, &out)
             case .leaseRevoke: try revokeLease(body, leaseAccess(user, access), stamp, &out)
             case .leaseCheckpoint: try checkpointLeases(body, now, stamp, &out)
-            case .alarm: try changeAlarm(body, stamp, &out)
+            case .alarm: try changeAlarm(body, now, stamp, &out)
             case .clusterVersionSet: try setClusterVersion(body)
             case .clusterMemberAttrSet: try setAttributes(body)
             case .downgradeInfoSet: try setDowngrade(body, stamp, &out)
@@ -121,6 +121,7 @@ extension ReplicatedState {
         try checkTxn(access, in: body)
         let cost = Quota.cost(of: plan)
         if cost > 0 { try checkSpace(cost: cost) }
+        if notices.contains(.exceededQuota), Quota.isCompactionClaim(plan, in: body) { notices.remove(.exceededQuota) }
         var unknown: Set<LeaseID> = []
         for operation in plan.operations {
             guard case .put(let put) = operation, put.lease != 0 else { continue }
@@ -170,40 +171,32 @@ extension ReplicatedState {
 
     // MARK: - Space
 
-    /// Whether a write that adds about `cost` bytes stays within the quota. The file may grow to twice the quota: large values leave gaps that
-    /// only small ones can fill.
-    func fits(_ cost: Int64) -> Bool { !isDiskLow && fitsQuota(cost) }
-
-    func fitsQuota(_ cost: Int64) -> Bool {
-        let quota = configuration.quotaBytes
-        return quota <= 0 || (store.backend.dataBytes + cost < quota && (store.backend.sizeBytes + cost) / 2 < max(quota, Self.smallFileBytes))
-    }
-
-    /// No gaps matter in a file of this size.
-    private static let smallFileBytes: Int64 = 1 << 20
-
     /// Under the alarm the write is refused. The write that exceeds the quota has its effect, which must not depend on the size of
     /// this member's database; its client is told nevertheless that there is no space.
     private mutating func checkSpace(cost: Int64) throws(CallError) {
         if alarms.isRaised(Alarms.noSpace) { throw .noSpace }
-        if !fits(cost) { notices.insert(.exceededQuota) }
+        if !fits(cost), !toleratesExcess(cost) { notices.insert(.exceededQuota) }
     }
 
-    private mutating func changeAlarm(_ body: RawSpan, _ stamp: ResponseStamp, _ out: inout ByteBuffer) throws(CallError) {
+    private mutating func changeAlarm(_ body: RawSpan, _ now: Instant, _ stamp: ResponseStamp, _ out: inout ByteBuffer) throws(CallError) {
         let request = try decoded(Etcdserverpb.AlarmRequest.self, body)
         let alarm = Alarms.Alarm(member: MemberID(request.memberID), kind: request.alarm.rawValue)
         var response = Etcdserverpb.AlarmResponse()
-        if request.action != .get, alarm.member == configuration.memberID, alarm.kind == Alarms.noSpace { notices.insert(.ownAlarmChanged) }
+        let (note, held) = (MemberNote(in: body), heldAlarms)
+        if request.action != .get { notices.insert(.alarmChanged) }
         switch request.action {
         case .get:
+            if let note { space.turn.apply(note, of: alarm.member, now: now) }
             response.alarms = alarms.all(kind: alarm.kind).map(\.message)
         case .activate:
             // Raising no alarm is no alarm (etcd answers with nothing and stores nothing).
             guard alarm.kind != 0 else { break }
             raise(alarm)
+            setHeldAlarms(note == .raisedByMember || held.contains(alarm) ? held : held + [alarm])
             response.alarms = [alarm.message]
         case .deactivate:
             if disarm(alarm) { response.alarms = [alarm.message] }
+            setHeldAlarms(held.filter { $0 != alarm })
         default:
             break
         }

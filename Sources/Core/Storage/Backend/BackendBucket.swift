@@ -49,6 +49,10 @@ package enum MetaKey: String, Sendable {
     case storageVersion
     /// An `EntryMark`. etcd has no such row, so that snapshots and hashes leave it out.
     case entryMark = "swift_entry_mark"
+    /// When this member had which revision. Snapshots and hashes leave it out too.
+    case revisionTimes = "swift_revision_times"
+    /// The alarms that wait for an operator. Snapshots have it, so that a member that was behind learns of them. Members' hashes leave it out.
+    case heldAlarms = "swift_held_alarms"
 
     package var bytes: [UInt8] { Array(rawValue.utf8) }
 }

@@ -52,7 +52,7 @@ extension BackendWriter {
                 copy.contents.append((key.array, value.array))
                 return true
             }
-            if bucket == .meta { copy.contents.removeAll { $0.key == MetaKey.entryMark.bytes } }
+            if bucket == .meta { copy.contents.removeAll { $0.key == MetaKey.entryMark.bytes || $0.key == MetaKey.revisionTimes.bytes } }
             copies.append(copy)
         }
         let last = reader.lastRow

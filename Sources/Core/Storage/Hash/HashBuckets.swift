@@ -81,6 +81,6 @@ package struct HashBuckets: Sendable {
 
     private func isLeftOut(_ bucket: Bucket, _ key: [UInt8]) -> Bool {
         guard leavesOutLogPosition, bucket == .meta else { return false }
-        return key == MetaKey.consistentIndex.bytes || key == MetaKey.term.bytes
+        return key == MetaKey.consistentIndex.bytes || key == MetaKey.term.bytes || key == MetaKey.heldAlarms.bytes
     }
 }

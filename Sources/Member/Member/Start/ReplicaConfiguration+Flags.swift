@@ -22,6 +22,7 @@ extension ReplicaConfiguration {
         maxTxnOps = Int(clamping: flags.maxTxnOperations)
         quotaBytes = flags.backendQuota ?? -1
         disarmsSpaceAlarm = flags.disarmsSpaceAlarm
+        defragmentsByItself = flags.defragmentsByItself
         snapshotCount = flags.snapshotCount
         catchUpEntries = flags.snapshotCatchUpEntries
         tick = flags.heartbeatInterval

@@ -119,10 +119,11 @@ struct StatusNews {
     private static func advice(_ alarm: Alarms.Alarm) -> String {
         switch alarm.kind {
         case Alarms.noSpace:
-            "writes are refused: delete keys and compact the history; then the alarm ends by itself, or by etcdctl alarm disarm. If it comes back, defragment"
+            "writes are refused until there is room; etcdctl doctor says what takes it. Free disk space or raise --quota-backend-bytes; otherwise compact; "
+                + "delete keys last. The alarm ends by itself, but one of an operator or of a Go member needs etcdctl alarm disarm"
         case Alarms.corrupt:
             "the members' data differ: compare etcdctl endpoint hashkv --cluster, replace the member that is wrong "
-                + "(etcdctl member remove, member add, an empty --data-dir), then etcdctl alarm disarm. " + Advice.keepData
+                + "(etcdctl member remove, member add, an empty --data-dir); the alarm then ends, or else etcdctl alarm disarm. " + Advice.keepData
         default: "etcdctl alarm list"
         }
     }

@@ -65,7 +65,7 @@ final class StoredDatabase {
             case .term: position.term = Term(number)
             case .scheduledCompactRevision, .finishedCompactRevision:
                 position.compactRevision = max(position.compactRevision, Int64(bitPattern: number))
-            case .confState, .storageVersion, .entryMark, nil: break
+            case .confState, .storageVersion, .entryMark, .revisionTimes, .heldAlarms, nil: break
             }
         }
         return position

@@ -1,0 +1,68 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+import MVCC
+import Storage
+
+/// What a member knows about space while it applies entries. It is not replicated, and no change of the data depends on it.
+struct SpaceNotes {
+    /// The revision of a retention period ago.
+    var revisionOfPeriodAgo: Int64 = 0
+    var turn = DefragmentationTurn()
+}
+
+/// The space quota (limits.tsv, "quota"), and who has raised the alarms.
+extension ReplicatedState {
+    /// Whether a write that adds about `cost` bytes stays within the quota. The file may grow to twice the quota: large values leave gaps that
+    /// only small ones can fill.
+    func fits(_ cost: Int64) -> Bool { !isDiskLow && fitsQuota(cost) }
+
+    func fitsQuota(_ cost: Int64) -> Bool {
+        let quota = configuration.quotaBytes
+        return quota <= 0 || (store.backend.dataBytes + cost < quota && fitsFile(cost))
+    }
+
+    /// Requires a quota.
+    func fitsFile(_ cost: Int64) -> Bool { (store.backend.sizeBytes + cost) / 2 < max(configuration.quotaBytes, Self.smallFileBytes) }
+
+    /// No gaps matter in a file of this size.
+    private static let smallFileBytes: Int64 = 1 << 20
+
+    /// `--auto-compaction-retention` has given up the history before this revision. Nil: all of that is compacted.
+    var expiredRevision: Int64? {
+        let revision =
+            if case .revision(let count) = configuration.autoCompaction { store.currentRevision - count } else { space.revisionOfPeriodAgo }
+        return revision > max(1, store.compactRevision) ? revision : nil
+    }
+
+    /// A compaction that is allowed, or under way, may bring the data below the quota.
+    var mayGainRoom: Bool { !isDiskLow && (expiredRevision != nil || store.isCompacting) }
+
+    /// Whether a write that exceeds the quota when it is applied is no reason for the alarm yet. New writes wait for the compaction, so only those
+    /// that were under way come on top, and those of members with a larger quota.
+    func toleratesExcess(_ cost: Int64) -> Bool { mayGainRoom && fitsQuota(cost - max(configuration.quotaBytes / 8, 64 << 20)) }
+
+    // MARK: Who has raised an alarm
+
+    /// The raised alarms that wait for an operator: those whose entry has no `MemberNote.raisedByMember`. The database has a row for them, with the
+    /// member's id in 8 bytes and the kind in 4 for each, big-endian. So an alarm that came with the data of etcd or a restore is not among them.
+    var heldAlarms: [Alarms.Alarm] {
+        guard !alarms.isEmpty, let row = store.backend.value(.meta, key: MetaKey.heldAlarms.bytes) else { return [] }
+        let rows = stride(from: 0, to: row.count - 11, by: 12).map { Array(row[$0..<$0 + 12]) }
+        return alarms.all().filter { rows.contains($0.heldRow) }
+    }
+
+    mutating func setHeldAlarms(_ held: [Alarms.Alarm]) {
+        let (key, row) = (MetaKey.heldAlarms.bytes, held.flatMap(\.heldRow))
+        guard row != store.backend.value(.meta, key: key) ?? [] else { return }
+        if row.isEmpty { store.backend.delete(.meta, key: Bytes(key).span) } else { store.backend.put(.meta, key: key, value: row) }
+    }
+}
+
+extension Alarms.Alarm {
+    fileprivate var heldRow: [UInt8] { member.rawValue.bigEndianBytes + kind.bigEndianBytes }
+}
+
+extension FixedWidthInteger {
+    var bigEndianBytes: [UInt8] { stride(from: bitWidth - 8, through: 0, by: -8).map { UInt8(truncatingIfNeeded: self >> $0) } }
+}

@@ -178,7 +178,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
     ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
     ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "Offline", "BackupService", "TestSupport"]),
-    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "Doctor", "EtcdctlCommands"]),
+    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "Doctor", "EtcdctlCommands"]),
     (
         "MemberTests",
         [

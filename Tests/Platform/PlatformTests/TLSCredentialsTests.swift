@@ -78,6 +78,25 @@ import Testing
         try credentials.current()
     }
 
+    @Test(arguments: [-1, 29, 31] as [Int32], [false, true])
+    func `etcd 12427: a certificate of one's own is renewed in its last 30 days, at the start and later`(days: Int32, isRunning: Bool) throws {
+        let credentials = TLSCredentials(.server, .server(own), purpose: "this test", logger: .silent)
+        let start = Clock.now
+        if isRunning { try credentials.current(now: start) }
+        try own.write(CertificateDraft(subject: [("O", "etcd")], hosts: ["member.test"], days: days, extensions: []))
+        let key = try Files.read(own.keyFile)
+        try credentials.current(now: start + .seconds(2))
+        #expect(abs((credentials.daysUntilExpiry ?? 0) - (days < 30 ? 365 : Double(days))) < 0.1 && !credentials.isOutdated)
+        #expect(try Files.read(own.keyFile) == key && CertificateFile(own.certificateFile).leaf().isValid(for: "member.test"))
+    }
+
+    @Test func `a certificate that the operator has given is never renewed`() throws {
+        try own.write(CertificateDraft(subject: [("O", "etcd")], hosts: [], days: 5, extensions: []))
+        let given = TLSSettings.Identity(certificateFile: own.certificateFile, keyFile: own.keyFile)
+        let credentials = TLSCredentials(.server, .server(given), purpose: "this test", logger: .silent)
+        #expect(abs((credentials.daysUntilExpiry ?? 0) - 5) < 0.1)
+    }
+
     @Test func `a certificate of one's own is made once and then used again`() throws {
         let (again, isNew) = try SelfSignedCertificate.use(in: certificates.directory.path + "/server", hosts: [], years: 1)
         #expect(again == own && !isNew)

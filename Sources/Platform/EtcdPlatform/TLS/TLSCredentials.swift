@@ -16,6 +16,8 @@ package final class TLSCredentials: Sendable {
         var checkedAt = Instant(nanoseconds: .min)
         /// Of the last attempt to load them.
         var triedAt = Instant(nanoseconds: .min)
+        /// When it was last asked whether a self-signed certificate is due for renewal.
+        var renewalCheckedAt = Instant(nanoseconds: .min)
         /// Why what the files hold now is not in force.
         var fault: TLSError?
     }
@@ -46,6 +48,7 @@ package final class TLSCredentials: Sendable {
         try state.withLock { state throws(TLSError) in
             if let context = state.context, now < state.checkedAt + TLSCredentials.pause { return context }
             state.checkedAt = now
+            renewIfDue(&state, now: now)
             // Taken before reading: a change in between is seen the next time.
             let stamps = state.settings.files.map { Files.stamp($0) }
             let isChanged = stamps != state.stamps
@@ -67,6 +70,21 @@ package final class TLSCredentials: Sendable {
                     ["purpose": .string(purpose), "error": .string(error.description)])
                 return context
             }
+        }
+    }
+
+    /// Looks at a self-signed certificate once a minute, and when its files have changed. The date in it counts, because the monotonic clock
+    /// stands still while a machine is suspended.
+    private func renewIfDue(_ state: inout State, now: Instant) {
+        guard let identity = state.settings.identity, identity.renewalYears != nil,
+            now >= state.renewalCheckedAt + TLSCredentials.retryPause || state.settings.files.map({ Files.stamp($0) }) != state.stamps
+        else { return }
+        state.renewalCheckedAt = now
+        do throws(TLSError) {
+            guard try SelfSignedCertificate.renewIfDue(identity) else { return }
+            logger.info("renewed the self-signed certificate", ["file": .string(identity.certificateFile)])
+        } catch {
+            logger.warn("the self-signed certificate cannot be renewed now; this is tried again", ["error": .string(error.description)])
         }
     }
 

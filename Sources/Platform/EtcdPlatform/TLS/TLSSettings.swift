@@ -4,6 +4,8 @@ package struct TLSSettings: Sendable, Equatable {
     package struct Identity: Sendable, Equatable {
         package var certificateFile: String
         package var keyFile: String
+        /// Set for a `SelfSignedCertificate`, which is renewed for so many years before it expires.
+        var renewalYears: UInt64?
 
         package init(certificateFile: String, keyFile: String) {
             self.certificateFile = certificateFile

@@ -302,14 +302,19 @@ def test_a_watch_on_a_key_with_a_lease_that_is_revoked(both, watching):
     both.revision
 
 
-def test_prev_kv_of_a_compacted_revision_is_left_out(both, watching):
+def test_a_watch_that_would_miss_a_compacted_previous_value_is_cancelled(both, watching):
     both.put(b"a", b"1")
     both.put(b"a", b"2")
     start = both.revision + 1
     both.put(b"a", b"3")
     both.ok("Compact", revision=both.revision, physical=True)
-    watching.create(b"a", start_revision=start, prev_kv=True)
-    watching.expect("history", flat=True)
+    watching.create(b"a", start_revision=start, prev_kv=True, expect=False)
+    reference, ours = (stream.until(2)[-1] for stream in watching.streams)
+    expected = DIFFERENCES["a previous value that was compacted"]
+    assert tuple("cancelled" if one.canceled else "an event" for one in (reference, ours)) == (expected.reference, expected.ours)
+    assert not reference.events[0].HasField("prev_kv") and ours.compact_revision == start + 1
+    watching.cancel(0)
+    watching.create(b"a", start_revision=ours.compact_revision, prev_kv=True)
     both.put(b"a", b"4")
     watching.expect("the present")
 

@@ -45,28 +45,33 @@ import Testing
         #expect(without == ["PUT a=1@2", "PUT a=2@3", "DELETE a@4", "PUT a=3@5"])
     }
 
-    @Test(arguments: [false, true])
-    func `a previous value that was compacted is omitted`(live: Bool) throws {
+    @Test func `a live watcher gets the previous value of a change that is applied together with its compaction`() throws {
         var f = try WatchFixture()
-        func watch(_ f: inout WatchFixture) {
-            f.create(1, "a") {
-                $0.prevKv = true
-                $0.startRevision = 4
-            }
-            f.catchUp()
-        }
         try f.put("a", "1")
-        try f.put("a", "2")
-        if live { watch(&f) }
-        try f.write(put: "a", "3")
-        try f.write(put: "a", "4")
-        if live { f.publish() }
+        f.create(1, "a") { $0.prevKv = true }
+        try f.write(put: "a", "2")
+        try f.write(delete: "a", to: "")
         try f.store.compact(to: 4)
         f.publish()
-        if !live { watch(&f) }
-        try f.put("a", "5")
         let lines = f.take(1).lines
-        #expect(lines == [live ? "PUT a=3@4 was 2@3" : "PUT a=3@4", "PUT a=4@5 was 3@4", "PUT a=5@6 was 4@5"])
+        #expect(lines == ["PUT a=2@3 was 1@2", "DELETE a@4 was 2@3"])
+    }
+
+    @Test func `etcd 10681: only a watcher that would miss a previous value is cancelled, and it can resume where it is told`() throws {
+        var f = try WatchFixture()
+        try f.put("a", "1")
+        try f.transaction([.put("a", "2"), .put("b", "1")])
+        try f.put("a", "3")
+        try f.store.compact(to: 3)
+        f.compactBackend()
+        f.create(1, "a") { ($0.startRevision, $0.prevKv) = (3, true) }
+        f.create(2, "a") { ($0.startRevision, $0.prevKv) = (4, true) }
+        f.create(3, "a") { $0.startRevision = 3 }
+        f.create(4, "b") { ($0.startRevision, $0.prevKv) = (3, true) }
+        f.catchUp()
+        let (cancelled, resumed, plain, ofNewKey) = (f.take(1), f.take(2).lines, f.take(3).lines, f.take(4).lines)
+        #expect(cancelled.lines.isEmpty && cancelled.last?.canceled == true && cancelled.last?.compactRevision == 4)
+        #expect(resumed == ["PUT a=3@4 was 2@3"] && plain == ["PUT a=2@3", "PUT a=3@4"] && ofNewKey == ["PUT b=1@3"])
     }
 
     @Test(arguments: [false, true])

@@ -272,13 +272,7 @@ struct WatchModelRun: ~Copyable {
     }
 
     private func check(_ event: Mvccpb.Event, against wanted: Entry, _ request: Etcdserverpb.WatchCreateRequest) {
-        if !request.prevKv {
-            #expect(event.prevKv == nil)
-        } else if wanted.main - 1 >= f.store.compactRevision {
-            #expect(event.prevKv == wanted.previous)
-        } else {
-            #expect(event.prevKv == nil || event.prevKv == wanted.previous)
-        }
+        #expect(event.prevKv == (request.prevKv ? wanted.previous : nil))
     }
 
     private func checkProgress(_ expectation: Expectation, _ revision: Int64) {

@@ -142,14 +142,11 @@ import Testing
         try f.delete("a")
         try f.store.compact(to: 4)
         f.compactBackend()
-        f.create(1, "", to: "\0") {
-            $0.startRevision = 4
-            $0.prevKv = true
-        }
+        f.create(1, "", to: "\0") { $0.startRevision = 4 }
         f.catchUp()
         try f.put("b", "2")
         let lines = f.take(1).lines
-        #expect(lines == ["DELETE a@4", "PUT b=2@5 was 1@3"])
+        #expect(lines == ["DELETE a@4", "PUT b=2@5"])
     }
 
     // The same happened after a restart, when only the tombstone of the key was left.

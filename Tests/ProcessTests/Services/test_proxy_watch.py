@@ -273,6 +273,19 @@ def test_a_compaction_and_progress_are_those_of_the_member(clusters, kind):
         assert len(stream.events[0]) == 1 and len(stream.events[1]) == 8
 
 
+def test_a_watch_that_would_miss_a_previous_value_is_cancelled_and_resumes(clusters):
+    cluster = clusters("ours")
+    member = cluster.any()
+    revisions = [member.put(b"k", b"%d" % number).header.revision for number in range(3)]
+    member.call("Compact", revision=revisions[1], physical=True)
+    with Proxy("grpc", cluster).start() as proxy, watching(proxy) as [stream]:
+        stream.add(key=b"k", start_revision=revisions[1], prev_kv=True)
+        until(lambda: stream.canceled, "the end of the watch")
+        stream.add(key=b"k", start_revision=stream.canceled[0].compact_revision, prev_kv=True)
+        until(lambda: stream.events[1], "the next event")
+        assert not stream.events[0] and [event.prev_kv.value for event in stream.events[1]] == [b"1"]
+
+
 def test_a_watch_leaves_a_member_that_is_cut_off_from_the_others(parted):
     cluster, network = parted
     with Proxy("grpc", cluster).start() as proxy, watching(proxy) as [stream]:

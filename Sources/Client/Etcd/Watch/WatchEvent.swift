@@ -12,7 +12,8 @@ public struct WatchEvent: Hashable, Sendable {
     public let revision: Revision
     /// The key after the change; nil if it was deleted.
     public let current: KeyValue?
-    /// The key before the change, if that was requested, the key existed and its history has not been compacted.
+    /// The key before the change, if that was requested and the key existed. If a compaction has taken it, the watch is cancelled; only an official
+    /// etcd sends the event without it.
     public let previous: KeyValue?
 
     /// A put or a deletion.

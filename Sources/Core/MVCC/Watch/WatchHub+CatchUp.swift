@@ -128,6 +128,11 @@ extension WatchHub {
                 let hasEvents = mark < set.firstMark + set.count
                 if !set.isMade || (hasEvents && streams[Int(record.stream)].isBlocked) {
                     watchers[Int(watcher)].options.insert(.wasSkipped)
+                } else if set.lacksPrevious, record.next == store.compactRevision {
+                    // The answer names the first revision from which this watcher can be served, so a client that resumes there is not
+                    // cancelled again (etcd #10681).
+                    watchers[Int(watcher)].options.insert(.wasSkipped)
+                    cancelCompacted(watcher, record.next + 1, into: &outputs)
                 } else if hasEvents {
                     deliver(watcher, set, from: mark, revision: published, into: &outputs)
                 }

@@ -43,6 +43,7 @@ extension WatchHub {
             let change = scratch.matches[Int(match)].change
             match = scratch.matches[Int(match)].next
             guard variant & (changes.changes[Int(change)].isDelete ? 2 : 1) == 0 else { continue }
+            if isFull, Self.isPreviousCompacted(changes.changes[Int(change)], store) { set.lacksPrevious = true }
             let known = isFull ? scratch.fullEvents[Int(change)] : scratch.plainEvents[Int(change)]
             if known.isEmpty || (!scratch.chosen.isEmpty && Int(known.offset) != set.end) { isAdjacent = false }
             set.end = Int(known.offset) + known.count
@@ -125,13 +126,25 @@ extension WatchHub {
         if change.isDelete { events.field(0x18, int64: change.revision.main) }
     }
 
-    /// The live row at the revision before the change. Nil if there was none or if that revision was compacted.
+    /// Whether the key had a value before the change that can no longer be looked up.
+    ///
+    /// A change that was just applied names its previous row. That row is still there even if a compaction was applied in the same turn, because
+    /// rows are deleted only after the turn.
+    private static func isPreviousCompacted(_ change: ChangeSet.Change, _ store: borrowing Store) -> Bool {
+        change.revision.main <= store.compactRevision && needsLookUp(change)
+    }
+
+    /// As in etcd, the previous value is the one before the transaction, also for a key that the transaction itself changes twice.
+    private static func needsLookUp(_ change: ChangeSet.Change) -> Bool {
+        change.previous == unknownRevision || change.previous?.main == change.revision.main
+    }
+
+    /// The live row at the revision before the change. Nil if there was none or if it was compacted.
     @_lifetime(borrow store)
     private func previousRow(of change: ChangeSet.Change, in changes: borrowing ChangeSet, _ store: borrowing Store) -> RawSpan? {
-        guard change.revision.main - 1 >= store.compactRevision else { return nil }
+        guard !Self.isPreviousCompacted(change, store) else { return nil }
         var previous = change.previous
-        // As etcd: the value before the transaction, also for a key that the transaction itself changes twice.
-        if previous == WatchHub.unknownRevision || previous?.main == change.revision.main {
+        if Self.needsLookUp(change) {
             previous = store.revision(of: changes.bytes.span.subscripted(change.key), at: change.revision.main - 1)
         }
         guard let previous else { return nil }

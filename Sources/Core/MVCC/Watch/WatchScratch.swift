@@ -36,6 +36,8 @@ struct WatchScratch {
         var firstMark = 0
         var count = 0
         var end = 0
+        /// An event lacks its previous value, because a compaction has taken that.
+        var lacksPrevious = false
     }
 
     mutating func beginDelivery(changes: Int) {

@@ -63,7 +63,9 @@ package struct WatchCheck: Sendable {
 
     private mutating func cancelled(_ response: Etcdserverpb.WatchResponse, _ model: borrowing Model, _ now: Instant) throws(Violation) -> End {
         guard response.compactRevision > 0 else { return .cancelled(response.cancelReason) }
-        guard response.compactRevision <= model.compactRevision else {
+        // The previous values of the events at a compaction's revision are gone, so a watch that wants them goes on behind it.
+        let lost: Int64 = request.prevKv && replacesValue(at: response.compactRevision - 1, model) ? 1 : 0
+        guard response.compactRevision - lost <= model.compactRevision else {
             throw violation("cancelled for a compaction at \(response.compactRevision), but the log's last is \(model.compactRevision)", now)
         }
         // Revision `compactRevision` itself is still available.
@@ -135,12 +137,18 @@ package struct WatchCheck: Sendable {
         let previous = model.live(change.key, at: change.revision - 1)
         if request.prevKv, let previous { expected.prevKv = model.row(change.key, previous) }
         if event == expected { return }
-        // A previous value that a compaction removed is left out.
-        if event.prevKv == nil, change.revision - 1 < model.compactRevision {
-            expected.prevKv = nil
-            if event == expected { return }
-        }
         throw violation("event \(event), should be \(expected)", now)
+    }
+
+    /// Whether an event of this revision deletes a key or changes one that existed.
+    private func replacesValue(at revision: Int64, _ model: borrowing Model) -> Bool {
+        var place = model.firstChange(after: revision - 1)
+        while place < model.changes.count, model.changes[place].revision == revision {
+            let change = model.changes[place]
+            if isWanted(change, model), model.version(change).isDelete || model.live(change.key, at: revision - 1) != nil { return true }
+            place += 1
+        }
+        return false
     }
 
     private func isWanted(_ change: Model.Change, _ model: borrowing Model) -> Bool {

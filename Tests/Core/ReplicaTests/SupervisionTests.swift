@@ -54,6 +54,18 @@ import Testing
         #expect(back >= .seconds(30) && back <= .seconds(31))
     }
 
+    @Test(arguments: [1, 2])
+    func `one slow sync in an idle cluster does not keep the highest priority from leading, but two do`(slowSyncs: Int) throws {
+        let cluster = try TestCluster(3) { id, configuration in configuration.leaderPriority = id == 3 ? 1 : 0 }
+        try #require(cluster.wait { cluster.leader === cluster[3] })
+        cluster.send(cluster[3], .moveLeader, Etcdserverpb.MoveLeaderRequest.with { $0.targetID = 1 })
+        try #require(cluster.wait { cluster.leader === cluster[1] })
+        for _ in 0..<2 { for member in cluster.members { member.replica?.noteSyncTime(.milliseconds(1)) } }
+        for _ in 0..<slowSyncs { cluster[3].replica?.noteSyncTime(.milliseconds(50)) }
+        cluster.advance(.seconds(35))
+        #expect(cluster.leader === cluster[slowSyncs == 1 ? 3 : 1])
+    }
+
     @Test(arguments: [false, true])
     func `a leader whose disk is slow for some seconds hands over if it is told to`(isEnabled: Bool) throws {
         let cluster = try TestCluster(3) { _, configuration in configuration.handsOverWhenSlow = isEnabled }

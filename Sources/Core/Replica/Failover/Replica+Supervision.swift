@@ -7,11 +7,13 @@ extension Replica {
     /// The mean time of the log's syncs since the last call. For the driver to call once a second, if there were any.
     package mutating func noteSyncTime(_ time: Interval) {
         raft.report.syncTime = time
+        supervision.noteSyncTime(time, now: now)
         supervision.compareDisks(raft, state.membership, now: now)
     }
 
     /// With every tick.
     mutating func superviseMembers(into effects: inout Effects) {
+        if let time = supervision.settledSyncTime(now: now) { raft.report.syncTime = time }
         guard raft.isLeader, state.appliedTerm == raft.term, let decision = supervision.tick(raft, state.membership, now: now) else { return }
         switch decision {
         case .useSpare(let step): take(step, into: &effects)

@@ -25,6 +25,8 @@ struct Supervision {
     }
 
     private var memory = Memory()
+    /// This member's last sync time, the lower one of its last two, and when it was measured.
+    private var measured: (last: Interval, confirmed: Interval, at: Instant)?
     private let memberID: MemberID
     private let tickLength: Interval
     private let electionTicks: Int
@@ -50,6 +52,15 @@ struct Supervision {
 
     /// A transfer of the leadership has begun.
     mutating func noteTransfer(now: Instant) { memory.holdsBackUntil = now + holdBackTime }
+
+    mutating func noteSyncTime(_ time: Interval, now: Instant) { measured = (time, min(time, measured?.last ?? .zero), now) }
+
+    /// The sync time to report once the last measurement is old. An idle member measures nothing, so one slow sync would otherwise keep the
+    /// leadership from it until the next write.
+    func settledSyncTime(now: Instant) -> Interval? {
+        guard let measured, now - measured.at >= Self.slowSampleLifetime else { return nil }
+        return measured.confirmed
+    }
 
     /// To be called when this member has a new sync time.
     mutating func compareDisks(_ raft: borrowing RaftNode, _ membership: Membership, now: Instant) {

@@ -80,7 +80,12 @@ struct BackupSettings: Sendable {
         (retention.changesSeconds, retention.endedDays) = (changesRetention.milliseconds / 1000, Int64(min(count("keep-ended-days"), 1 << 32)))
         guard !flags.bool("once") || !flags.bool("continuous") else { throw UsageError("--once and --continuous exclude each other", status: 2) }
         guard changesRetention > .zero else { throw Self.mistake("keep-changes", flags.text("keep-changes"), "must be more than 0") }
-        packing = Packing(compresses: flags.bool("compress"), recipients: try Self.recipients(flags.list("encrypt-to")))
+        let recipients = try Self.recipients(flags.list("encrypt-to"))
+        // An empty variable sets nothing. An empty flag usually comes from a shell's variable that is not set.
+        guard !recipients.isEmpty || !given.isSet("encrypt-to") && flags.text("encrypt-to").isEmpty else {
+            throw UsageError("--encrypt-to names no key, so backups would not be encrypted; give a public key (age1...), or leave it out", status: 2)
+        }
+        packing = Packing(compresses: flags.bool("compress"), recipients: recipients)
         let level = flags.text("log-level")
         guard let known = LogLevel.allCases.first(where: { $0.name == level.lowercased() }) else {
             throw Self.mistake("log-level", level, "no such level")

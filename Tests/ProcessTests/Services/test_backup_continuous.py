@@ -431,6 +431,8 @@ def test_age_and_zstd_open_a_packed_backup(member, client, folder, copy, identit
     assert fetched(folder, copy, backup["name"], ETCD_BACKUP_IDENTITY=str(identity)) == hash_of(client) and copy.read_bytes() == by_hand
     secret = identity.read_text().split()[-1]
     assert secret not in run("--once", "--to", folder, "--encrypt-to", secret, code=2).stderr
+    for nothing in ("", " , "):
+        assert "names no key" in run("--once", "--to", folder, "--encrypt-to", nothing, code=2).stderr
 
 
 def test_a_bucket_keeps_packed_changes(member, client, copy, identity, tmp_path):

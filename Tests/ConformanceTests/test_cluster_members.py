@@ -162,11 +162,10 @@ def refusals_of_a_learner(both) -> None:
         ("Range", {"key": b"k1"}), ("Put", {"key": b"k1"}), ("DeleteRange", {"key": b"k1"}), ("Compact", {"revision": 5}),
         ("Txn", {"success": [ops.put(b"k1")]}), ("Txn", {"success": [ops.get(b"k1")]}), ("LeaseGrant", {"TTL": 100, "ID": 4}),
         ("Lock", {"name": b"n", "lease": 4}), ("Unlock", {"key": b"n/4"}), ("Campaign", {"name": b"n", "lease": 4}), ("Leader", {"name": b"n"}),
-        ("LeaseRevoke", {"ID": 4}), ("LeaseTimeToLive", {"ID": 4}), ("LeaseLeases", {}), ("MemberList", {"linearizable": True}),
-        ("MemberList", {"linearizable": False}), ("MemberAdd", {"peerURLs": [URL.format(1205)]}), ("MemberRemove", {"ID": 5}),
-        ("MemberUpdate", {"ID": 5, "peerURLs": [URL.format(1205)]}), ("MemberPromote", {"ID": 5}), ("Alarm", {}), ("Hash", {}),
-        ("HashKV", {}), ("Txn", {"success": [ops.get(b"k1", serializable=True)]}), ("MoveLeader", {"targetID": 5}), ("Downgrade", {"version": "3.4.0"}),
-        ("Check", {"service": ""}),
+        ("LeaseRevoke", {"ID": 4}), ("LeaseTimeToLive", {"ID": 4}), ("LeaseLeases", {}),
+        ("MemberAdd", {"peerURLs": [URL.format(1205)]}), ("MemberRemove", {"ID": 5}),
+        ("MemberUpdate", {"ID": 5, "peerURLs": [URL.format(1205)]}), ("MemberPromote", {"ID": 5}), ("Alarm", {"action": "DEACTIVATE"}),
+        ("Txn", {"success": [ops.get(b"k1", serializable=True)]}), ("MoveLeader", {"targetID": 5}), ("Downgrade", {"version": "3.4.0"}),
     ):
         answers = both.answers(method, at="m4", **fields)
         if {a.details for a in answers} == {refused}:
@@ -174,6 +173,11 @@ def refusals_of_a_learner(both) -> None:
         else:
             both.same(f"{method} at a learner", answers[0].code, answers[1].code)
             both.same(f"{method} at a learner", *[side.text(a.details) for side, a in zip(both.sides, answers)])
+    for method, fields in (
+        ("MemberList", {"linearizable": True}), ("MemberList", {}), ("Alarm", {}), ("Hash", {}), ("HashKV", {}), ("Defragment", {}),
+        ("Range", {"key": b"health"}), ("Check", {"service": ""}),
+    ):
+        both.same(f"{method} at a learner", tuple(a.code for a in both.answers(method, at="m4", **fields)), expected("what tools ask a learner"))
     both.call("Range", at="m4", key=b"k", range_end=b"l", serializable=True)
     both.call("Status", at="m4", ignore=IGNORED_IN_STATUS)
 

@@ -16,7 +16,7 @@ extension Examination {
         let current = asked.filter { !diagnosis.failed.contains($0.id) }
         for (position, member) in facts.members.enumerated() {
             let ofVoter = asked.count > 1 ? "no hash within \(patience.text); raise --command-timeout" : "no other voter answers"
-            facts.members[position].failures[.hash] = member.votes ? ofVoter : "learners give no hash"
+            facts.members[position].failures[.hash] = member.votes ? ofVoter : "learners are not compared"
         }
         guard asked.count > 1 else { return }
         let deadline = Clock.now + patience

@@ -64,7 +64,10 @@ def test_the_answers_follow_a_cluster_that_loses_one_member_after_the_other(clus
     assert allowed([m1], f"{m2.id:x}") == allowed([m1], "m2") == (
         f"Member {m2.id:x} (m2) can be stopped now: 2 of 3 voters would be left healthy, and a quorum needs 2\n")
 
-    assert "is a learner" in etcdctl([learner], "cluster", "status", "--command-timeout=60s").stderr
+    if kind == "ours":
+        status([learner], health="healthy healthy healthy healthy")
+    else:
+        assert "is a learner" in etcdctl([learner], "cluster", "status", "--command-timeout=60s").stderr
 
     m3.kill()
     found = status([m3, m1], health="healthy healthy unknown healthy", has_quorum=True, unknown_voters=1, may_fail=0)

@@ -104,7 +104,7 @@ def test_members_out_of_reach_are_not_dead_and_a_proxy_leads_to_them(clusters):
 
         proxy.start()
         until(lambda: all(one["members"][0]["name"] == "m4" for one in finds([proxy], {})["not_checked"] if "hashes" in one["checks"]), "hashes")
-        until(lambda: "is a learner" in etcdctl([learner], "doctor", "--command-timeout=500ms").stderr, "the reason is given")
+        finds([learner, m1], {})
         m3.kill()
         finds([proxy], {"no-tolerance": "m3"})
 

@@ -89,27 +89,37 @@ extension Replica {
         for signal in batch.signals { take(signal, of: batch, responses) }
     }
 
-    /// A learner serves what needs no quorum and no vote (etcd's isRPCSupportedForLearner), and the questions of other members.
+    /// A learner serves what etcd's does (isRPCSupportedForLearner), the questions of other members, and what tools need to look after it.
+    /// It refuses the work of applications, which then go to a voter.
     private func checkLearner(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         switch request.method {
         case .status, .snapshot, .watchClients, .probeLinearizable, .probeSerializable, .peerLeaseKeepAlive, .peerLeaseTimeToLive,
             .peerLeaseDeadlines, .peerPromote,
-            .peerHashKV, .peerDowngradeEnabled, .peerVersion, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
+            .peerHashKV, .peerDowngradeEnabled, .peerVersion, .v2, .v2Watch, .v2Statistics, .v2PasswordHash, .defragment, .hash, .hashKV:
             return
+        case .authenticate, .authStatus, .memberList: if followsLeader { return }
+        case .alarm:
+            if followsLeader, try decoded(Etcdserverpb.AlarmRequest.self, batch.block.span.subscripted(request.range)).action == .get { return }
         case .range:
+            let message = batch.block.span.subscripted(request.range)
             let range: Etcdserverpb.RangeRequest.View
-            do throws(WireError) { range = try .init(decoding: batch.block.span.subscripted(request.range)) } catch { throw .malformed(error) }
+            do throws(WireError) { range = try .init(decoding: message) } catch { throw .malformed(error) }
             if range.serializable { return }
+            // `etcdctl endpoint health` reads this key.
+            if range.rangeEnd.isEmpty, message.subscripted(range.key).array.elementsEqual("health".utf8) { return }
         case .children, .search, .top: if try UsageTracking.isSerializable(request, batch) { return }
         case .rangeStream, .put, .deleteRange, .txn, .compact, .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseLeases, .leaseKeepAlive, .watch,
-            .alarm, .defragment, .hash, .hashKV, .moveLeader, .memberList, .memberAdd, .memberRemove, .memberUpdate, .memberPromote,
-            .downgrade, .authEnable, .authDisable, .authStatus, .authenticate, .userAdd, .userGet, .userList, .userDelete,
+            .moveLeader, .memberAdd, .memberRemove, .memberUpdate, .memberPromote,
+            .downgrade, .authEnable, .authDisable, .userAdd, .userGet, .userList, .userDelete,
             .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleGet, .roleList, .roleDelete, .roleGrantPermission,
             .roleRevokePermission:
             break
         }
         throw .grpc(.notSupportedForLearner)
     }
+
+    /// Otherwise a learner refuses what any voter could answer, so that the client asks one of those and does not wait here.
+    private var followsLeader: Bool { raft.leader != .zero && !isInstalling && !isStuckBehindSnapshot }
 
     /// Requests that the background thread carries out.
     private mutating func admitJob(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) throws(CallError) {

@@ -23,23 +23,23 @@ extension ClientLoop: GRPCService {
 
     /// Calls that do not go to the replica as they are.
     private func serve(_ stream: StreamHandle, _ handler: MethodHandler, _ message: RawSpan, _ metadata: borrowing CallMetadata) {
-        if shared.isMereLearner { return server.fail(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text) }
         guard case .coordination(let method) = handler else {
             do throws(GRPCStatus) {
                 let answer = handler == .health(.healthList) ? HealthService.servingList : try HealthService.check(message)
                 return server.respond(stream, message: answer)
             } catch { return server.fail(stream, code: error.code, message: error.message) }
         }
+        if shared.isMereLearner { return server.fail(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text) }
         if metadata.hasLeader, !shared.expectsLeader { return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
         coordinated.begin(stream, method, message, token: Bytes(copying: metadata.tokenBytes))
     }
 
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
         let method = GRPCMethod(rawValue: method)!
+        guard method != .healthWatch else { return calls.streams[stream] = .healthWatch }
         if shared.isMereLearner, method != .snapshot {
             return server.finish(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text)
         }
-        guard method != .healthWatch else { return calls.streams[stream] = .healthWatch }
         if method == .watch, shared.isLeftBehind {
             return server.finish(stream, code: GRPCCode.unavailable, message: Etcdserverpb.StatusResponse.diskStalled)
         }

@@ -58,6 +58,11 @@ DIFFERENCES = {
         ("UNAVAILABLE", "etcdserver: request timed out"), "OK"),
     "a learner's refusals": Expected(
         "FailedPrecondition since 3.6", "UNAVAILABLE", "FAILED_PRECONDITION"),
+    "what tools ask a learner": Expected("ours can be looked after like any member (etcd #18801, #21740)", "UNAVAILABLE", "OK"),
+    "a previous value that was compacted": Expected("etcd sends the event without it (etcd #10681)", "an event", "cancelled"),
+    "a flag that agrees with its variable": Expected("etcdctl refuses every flag whose variable is set", 1, 0),
+    "a harmless argument too many": Expected("etcdctl ignores it in silence", b"", b"Warning: "),
+    "a snapshot from several endpoints": Expected("etcdctl wants exactly one (etcd #11695)", 5, 0),
     "a bad value in the environment": Expected(
         "etcdctl ignores a variable that it can't parse and uses the default; ours reports an error", None,
         'Error: invalid value "maybe" for ETCDCTL_HEX: invalid argument "maybe" for "--hex" flag'),

@@ -132,14 +132,14 @@ STORIES = {
               S("snapshot save"), S("snapshot save a b")],
     "environment": [S("get foo", env={"ETCDCTL_BOGUS": "1"}), S("get foo", env={"ETCDCTL_ENDPOINTS": "127.0.0.1:1"}), S("get foo", env={"ETCDCTL_WRITE_OUT": "json"}),
                     S("get", env={"ETCDCTL_BOGUS": "1"}), S("endpoint status -w fields", env={"ETCDCTL_CLUSTER": "true"}), S("put foo bar"),
-                    S("get foo", env={"ETCDCTL_HEX": "true"}), S("get foo --hex", env={"ETCDCTL_HEX": "true"}), S("get foo --hex", env={"ETCDCTL_HEX": ""}),
+                    S("get foo", env={"ETCDCTL_HEX": "true"}), S("get foo --hex", env={"ETCDCTL_HEX": "false"}),
                     S("get foo", env={"ETCDCTL_CERT": "", "ETCDCTL_DISCOVERY_SRV": ""}), S("get foo", env={"ETCDCTL_LIMIT": "1"}),
                     S("get foo", env={"ETCDCTL_CLUSTER": "true"}), S("get foo", env={"ETCDCTL_WRITE_OUT": "bogus"}),
                     S("get foo -w json", env={"ETCDCTL_WRITE_OUT": "fields"}), S("get foo", env={"etcdctl_hex": "true"}),
-                    S("get foo --endpoints=127.0.0.1:1", env={"ETCDCTL_ENDPOINTS": "127.0.0.1:1"}, endpoints=""),
+                    S("get foo --endpoints=127.0.0.1:1", env={"ETCDCTL_ENDPOINTS": "127.0.0.1:2"}, endpoints=""),
                     S("get foo", env={"ETCDCTL_ENDPOINTS": "127.0.0.1:1,127.0.0.1:2", "ETCDCTL_COMMAND_TIMEOUT": "100ms"}, endpoints=""),
                     S("get foo", env={"ETCDCTL_WATCH_KEY": "b"}), S("get foo", env={"ETCDCTL_WATCH_RANGE_END": "b"}),
-                    S("endpoint health", env={"ETCDCTL_CLUSTER": "1"}), S("endpoint health --cluster", env={"ETCDCTL_CLUSTER": "1"}),
+                    S("endpoint health", env={"ETCDCTL_CLUSTER": "1"}), S("endpoint health --cluster", env={"ETCDCTL_CLUSTER": "0"}),
                     S("member list", env={"ETCDCTL_HEX": "1", "ETCDCTL_WRITE_OUT": "json"}), S("alarm list", env={"ETCDCTL_KEEPALIVE_TIME": "3s"})],
     "unreachable": [*[S(f"{c} --command-timeout=300ms", endpoints="127.0.0.1:1") for c in (
         "get foo", "put a b", "del a", "compaction 1", "member list", "lease grant 10", "alarm list", "endpoint health", "endpoint status",
@@ -159,8 +159,7 @@ def test_a_command_s_output_and_status_are_the_official_ones(both, name, tmp_pat
 
 
 REFUSED = {
-    "an argument too many": [
-        S("put a b c"), S("get a b c"), S("defrag x"), S("endpoint status x"), S("member list x"), S("lease list x"), S("version x")],
+    "an argument too many": [S("put a b c"), S("defrag 10.0.0.2:2379"), S("defrag --cluster false")],
     "an unknown word behind a group of commands": [S("lease bogus"), S("lease bogus 12"), S("user bogus"), S("role bogus"), S("auth bogus")],
     "an unknown help topic": [S("help bogus")],
     "text that a transaction would drop": [
@@ -177,6 +176,24 @@ def test_ours_fails_where_the_official_one_reports_success(both, name):
         official, ours = (ctl.run(client, both.ours, step.arguments, stdin=step.stdin) for client in ("official", "ours"))
         assert (official.returncode, ours.returncode) == (expected.reference, expected.ours[0]), (expected.reason, official, ours)
         assert expected.ours[1] in ours.stderr.decode(), ours
+
+
+@pytest.mark.parametrize("line", [
+    "get a b c", "defrag 12345", "endpoint status x", "endpoint health x", "endpoint hashkv x", "member list x", "lease list x", "version x"])
+def test_a_harmless_argument_too_many_gets_a_warning(both, line):
+    expected = DIFFERENCES["a harmless argument too many"]
+    official, ours = (ctl.run(client, both.ours, line.split()) for client in ("official", "ours"))
+    assert (official.returncode, ours.returncode) == (0, 0), (official, ours)
+    assert (official.stderr, ours.stderr[:9]) == (expected.reference, expected.ours) and f'"{line.split()[-1]}"' in ours.stderr.decode()
+
+
+@pytest.mark.parametrize("flag, env", [
+    ("--hex", {"ETCDCTL_HEX": "1"}), ("--hex", {"ETCDCTL_HEX": ""}), ("--dial-timeout=1m", {"ETCDCTL_DIAL_TIMEOUT": "60s"}),
+    ("-wjson", {"ETCDCTL_WRITE_OUT": "json"})])
+def test_a_flag_may_agree_with_its_variable(both, flag, env):
+    expected = DIFFERENCES["a flag that agrees with its variable"]
+    official, ours = (ctl.run(client, both.ours, ["get", "a", flag], env=env) for client in ("official", "ours"))
+    assert (official.returncode, ours.returncode, ours.stderr) == (expected.reference, expected.ours, b""), (official, ours)
 
 
 def test_hex_changes_the_ids_in_json_and_nothing_else(both):

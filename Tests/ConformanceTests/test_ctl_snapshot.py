@@ -26,7 +26,9 @@ def saved(client, side, folder):
     assert (folder / "s.db").stat().st_mode & 0o777 == 0o600
     bad = ctl.run(client, side, ["snapshot", "save", "nodir/s.db"], cwd=folder)
     two = ctl.run(client, side, ["snapshot", "save", "t.db"], cwd=folder, endpoints=f"{side.server.address},{side.server.address}")
-    return [(d.returncode, masks.text(d.stdout.decode()), masks.text(d.stderr.decode())) for d in (done, bad, two)]
+    expected = DIFFERENCES["a snapshot from several endpoints"]
+    assert two.returncode == (expected.ours if client == "ours" else expected.reference), two
+    return [(d.returncode, masks.text(d.stdout.decode()), masks.text(d.stderr.decode())) for d in (done, bad)]
 
 
 def test_snapshot_save(both, tmp_path):

@@ -140,13 +140,14 @@ final class CommandContext {
 
     // MARK: Environment and format
 
-    /// Every inherited flag can also be set by a variable with the prefix ETCDCTL_. To set both is an error.
+    /// Every inherited flag can also be set by a variable with the prefix ETCDCTL_. If both are set, they must agree.
     private func readEnvironment() throws(ExitError) {
         let shared = EtcdctlProgram.globalFlags.map(\.name) + inherited
         let known = Dictionary(shared.map { (CommandContext.variable($0), $0) }, uniquingKeysWith: { first, _ in first })
         let ignored = Set(variables + [EtcdctlProgram.versionVariable])
         for (variable, value) in ProcessEnvironment.all where variable.hasPrefix("ETCDCTL_") && !ignored.contains(variable) {
             if let flag = known[variable], invocation.isGiven(flag) {
+                if value.isEmpty || invocation.agrees(flag, with: value) { continue }
                 logger.fatal(
                     "conflicting environment variable is shadowed by corresponding command-line flag "
                         + "(either unset environment variable or disable flag))",

@@ -25,7 +25,7 @@ package enum EtcdctlProgram {
             Command(
                 "etcdctl", "Read, write and administer an etcd cluster",
                 text: """
-                    A variable can take the place of each global flag: ETCDCTL_ENDPOINTS that of --endpoints, and so on. Both at once are refused.
+                    A variable can take the place of each global flag: ETCDCTL_ENDPOINTS that of --endpoints, and so on. If both are set, they must agree.
                     """,
                 examples: """
                     etcdctl --endpoints=10.0.0.1:2379,10.0.0.2:2379 get color
@@ -37,7 +37,17 @@ package enum EtcdctlProgram {
                     GetCommand.command, LeaseCommand.command, LockCommand.command, MakeMirrorCommand.command, MemberCommand.command,
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,
                     TxnCommand.command, UserCommand.command, VersionCommand.command, WatchCommand.command,
-                ] + additions.map(\.yieldingAbbreviations)), style: .sections(version: Release.etcd, apiVersion: Release.api))
+                ] + additions.map(\.yieldingAbbreviations)
+            )
+            .treatingSurplus(
+                as: .ignored,
+                in: [
+                    "downgrade cancel", "endpoint hashkv", "endpoint health", "endpoint status", "get", "lease list", "member list", "options",
+                    "version",
+                ]
+            )
+            .treatingSurplus(as: .ignoredUnlessTarget, in: ["check datascale", "check perf", "defrag"]),
+            style: .sections(version: Release.etcd, apiVersion: Release.api))
     }
 
     private static var additions: [Command] {

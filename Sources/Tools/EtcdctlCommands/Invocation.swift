@@ -23,6 +23,7 @@ struct Invocation: Sendable {
     func duration(_ name: String) -> Interval { flags.duration(name) }
     func printed(_ name: String) -> String { flags.printed(name) }
     func isGiven(_ name: String) -> Bool { flags.isSet(name) }
+    func agrees(_ name: String, with text: String) -> Bool { flags.agrees(name, with: text) }
 
     /// Go's flags read a number with a leading zero as octal, which nobody means by a revision.
     func checkRevision(_ name: String) throws(ExitError) {

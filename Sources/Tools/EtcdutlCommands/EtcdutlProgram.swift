@@ -26,7 +26,10 @@ package enum EtcdutlProgram {
                 snapshot, BackupCommand.command, CertificatesCommand.command, CheckV2Command.command, DefragmentCommand.command,
                 DiffCommand.command.yieldingAbbreviations, HashKVCommand.command, InspectCommand.command, LogCommand.command, MigrateCommand.command,
                 version,
-            ])
+            ]
+        )
+        .treatingSurplus(as: .ignored, in: ["check v2store", "version"])
+        .treatingSurplus(as: .ignoredUnlessTarget, in: ["backup", "defrag"])
     }
 
     private static let snapshot = Command(

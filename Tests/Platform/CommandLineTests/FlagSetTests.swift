@@ -77,7 +77,7 @@ import Testing
         #expect(message("--urls=ftp://a:1").contains("URL scheme must be"))
     }
 
-    @Test func `the environment sets what the command line does not, and setting both is an error`() throws {
+    @Test func `the environment sets what the command line does not, and must not contradict it`() throws {
         let set = try parse(
             "--count=1", environment: [("TOOL_NAME", "env"), ("TOOL_OTHER", "x"), ("OTHER", "y"), ("TOOL_COUNT", ""), ("TOOL_MDOE", "b")])
         #expect(set.text("name") == "env" && set.int("count") == 1)
@@ -88,9 +88,10 @@ import Testing
         #expect(set.describe("name") == "TOOL_NAME \"env\" (environment variable)")
         #expect(set.describe("count") == "--count \"1\" (command line)")
         #expect(set.describe("size") == "--size \"4\" (default)")
-        #expect(message("--name=a", environment: [("TOOL_NAME", "a")]).contains("both the environment variable TOOL_NAME and the flag --name"))
+        #expect(try parse("--name=a", "--count=16", environment: [("TOOL_NAME", "a"), ("TOOL_COUNT", "0x10")]).int("count") == 16)
+        #expect(message("--name=a", environment: [("TOOL_NAME", "b")]).contains("both the environment variable TOOL_NAME and the flag --name"))
         #expect(message(environment: [("TOOL_COUNT", "x")]).contains("for TOOL_COUNT (environment variable)"))
-        #expect(message("--old-name=a", environment: [("TOOL_NAME", "a")]).contains("--old-name"))
+        #expect(message("--old-name=a", environment: [("TOOL_NAME", "b")]).contains("--old-name"))
     }
 
     @Test func `older names work with a warning, and not together with the new ones`() throws {

@@ -87,9 +87,9 @@ def test_arguments_that_are_not_utf_8_are_kept_or_refused(shared):
 
 @pytest.mark.parametrize("program, line", [
     *((paths.ETCDCTL, line) for line in (
-        "snapshot safe f", "member remvoe 12", "watch a b echo", "watch -i a", "defrag --cluster false", "check perf l", "downgrade cancel 3.5",
+        "snapshot safe f", "member remvoe 12", "defrag --cluster false", "defrag localhost", "check perf /prefix", "check datascale --auto-compact false",
         "role revoke-permission r a b c", "user add u --no-password --new-user-password=x")),
-    *((paths.OUR_UTL, line) for line in ("snapshot save f", "check v3store", "defrag --data-dir a b", "backup --data-dir a --backup-dir b c")),
+    *((paths.OUR_UTL, line) for line in ("snapshot save f", "check v3store", "defrag --data-dir a b/c", "backup --data-dir a --backup-dir b --with-v3 false")),
     (paths.BACKUP, "list --to a b"), (paths.PROXY, "grpc start --listen-addr=: --endpoints=:"),
     (paths.DISCOVERY, "serve --listen-urls=:")], ids=lambda part: getattr(part, "name", part))
 def test_a_word_without_a_meaning_is_refused(program, line, tmp_path):
@@ -97,7 +97,18 @@ def test_a_word_without_a_meaning_is_refused(program, line, tmp_path):
     nowhere = {"ETCDCTL_ENDPOINTS": f"127.0.0.1:{free_port()}"}
     done = subprocess.run([program, *line.split()], capture_output=True, text=True, timeout=PATIENCE, env=ctl.environment(nowhere), cwd=tmp_path)
     assert done.returncode in (1, 128) and done.stdout == ""
-    assert re.search("unknown command|one argument too many|takes its keys from|at the same time", done.stderr), done.stderr
+    assert re.search("unknown command|one argument too many|at the same time", done.stderr), done.stderr
+
+
+def test_a_word_that_can_do_no_harm_gets_a_warning(shared):
+    revision = shared.client.call("Put", key=b"warned", value=b"v").header.revision
+    with started(shared.address, "watch", "warned", "b", "echo", f"--rev={revision}") as process:
+        assert process.stderr.readline().startswith(b'Warning: "echo" ') and process.stdout.readline() == b"PUT\n"
+    assert run(shared.address, "watch", "-i", "a", text=b"")[2].startswith("Warning: ")
+    status, _, errors = run(shared.address, "--timeout=60s", "--total-timeout=60s", "ls", "/", "more", env=V2)
+    assert status == 0 and errors.startswith('Warning: "more" ')
+    done = subprocess.run([paths.OUR_UTL, "version", "3"], capture_output=True, text=True, timeout=PATIENCE, check=True)
+    assert done.stderr.startswith('Warning: "3" ')
 
 
 @pytest.mark.parametrize("words", [

@@ -16,7 +16,7 @@ extension Command {
         }
         // The words behind it were not read.
         if parsed.wantsHelp { throw CommandMistake(text: "there is no help here; write -- before a word that begins with a dash") }
-        if let word = parsed.surplus { throw CommandMistake(text: surplusText(word, path: parsed.path)) }
+        if let word = parsed.surplus.first { throw CommandMistake(text: surplusText(word, path: parsed.path)) }
         return CommandInput(
             path: parsed.path, arguments: parsed.arguments, flags: parsed.flags, argumentsBeforeDashes: parsed.argumentsBeforeDashes)
     }
@@ -27,7 +27,7 @@ extension Command {
         let quoted = GoText.quote(ByteText.bytes(word))
         if hasSubcommands { return "unknown command \(quoted) for \(GoText.quote(name)); see \(name) --help" }
         let advice =
-            if (try? GoText.bool(word)) == false, word != "0" {
+            if SurplusRule.switchesOff(word) {
                 "a flag is switched off with =, as in --flag=false"
             } else if argumentsMax == 0 {
                 "it takes flags only, see \(name) --help"

@@ -23,8 +23,9 @@ package struct Command: Sendable {
     package var isHidden: Bool
     /// Nil for a command that only shows its help.
     package var action: Action?
-    /// More arguments are refused before the action runs. Nil: the action counts them, which is the default if the usage line names any.
+    /// More arguments are refused before the action runs, unless `surplusRule` lets them pass. Nil: the action counts them, which is the default if the usage line names any.
     package var argumentsMax: Int?
+    private(set) var surplusRule = SurplusRule.refused
     /// Its arguments need not be UTF-8, because the action reads them with `ByteText.bytes`.
     package var takesBytes = false
     /// The exit status after a flag that cannot be parsed.
@@ -58,6 +59,19 @@ package struct Command: Sendable {
 
     /// The same command, for one that refuses surplus arguments itself, in the words of etcd's tool.
     package var countingItsArguments: Command { taking(atMost: nil) }
+
+    /// The same tool, with this rule for the commands at these paths, such as `member list`.
+    package func treatingSurplus(as rule: SurplusRule, in paths: [String]) -> Command {
+        var tool = self
+        for path in paths { tool.set(rule, at: path.split(separator: " ")[...]) }
+        return tool
+    }
+
+    private mutating func set(_ rule: SurplusRule, at path: ArraySlice<Substring>) {
+        guard let word = path.first else { return surplusRule = rule }
+        guard let index = subcommands.firstIndex(where: { $0.name == word }) else { preconditionFailure("\(name) has no command \(word)") }
+        subcommands[index].set(rule, at: path.dropFirst())
+    }
 
     /// The same command with `takesBytes`.
     package var takingBytes: Command {

@@ -83,6 +83,18 @@ package struct CommandFlags: Sendable {
         return nil
     }
 
+    /// Whether `other` means the value that the flag has, as `1` means `true` and `60s` means `1m`. The order of a list does not count.
+    package func agrees(_ name: String, with other: String) -> Bool {
+        switch known[name]?.kind {
+        case .bool: (try? GoText.bool(other)) == bool(name)
+        case .int: GoInteger.signed(other) == int(name)
+        case .uint: GoInteger.unsigned(other) == uint(name)
+        case .duration: Interval(text: other) == duration(name)
+        case .strings: Set(CommandFlags.items(other)) == Set(list(name))
+        case .string, nil: other == text(name)
+        }
+    }
+
     package func isSet(_ name: String) -> Bool { given[name] != nil }
 
     package func text(_ name: String) -> String {

@@ -25,10 +25,10 @@ struct CommandParser {
         var command: Command { chain[chain.count - 1] }
         var path: [String] { chain.map(\.name) }
 
-        /// The first argument that the command would pass over. An empty one and a repeated truth say nothing that could be lost.
-        var surplus: String? {
-            guard let count = command.argumentsMax else { return nil }
-            return arguments.enumerated().dropFirst(count).first { !$0.element.isEmpty && !repeatedTruths.contains($0.offset) }?.element
+        /// The arguments that the command would pass over. An empty one and a repeated truth say nothing that could be lost.
+        var surplus: [String] {
+            guard let count = command.argumentsMax else { return [] }
+            return arguments.enumerated().dropFirst(count).filter { !$0.element.isEmpty && !repeatedTruths.contains($0.offset) }.map(\.element)
         }
     }
 

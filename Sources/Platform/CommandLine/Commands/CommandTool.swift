@@ -49,6 +49,7 @@ package struct CommandTool: Sendable {
             printError("Error: \(refusal)\n")
             return ExitError.Status.badArguments
         }
+        for word in parsed.surplus { printError("Warning: \(parsed.command.surplusText(word, path: parsed.path)). It is ignored.\n") }
         return action(
             CommandInput(
                 path: parsed.path, arguments: parsed.arguments, flags: parsed.flags, argumentsBeforeDashes: parsed.argumentsBeforeDashes))
@@ -56,7 +57,9 @@ package struct CommandTool: Sendable {
 
     /// Why the action would not do what the words say.
     private func refusal(of parsed: CommandParser.Parsed, _ words: [String]) -> String? {
-        if let word = parsed.surplus { return parsed.command.surplusText(word, path: parsed.path) }
+        if let word = parsed.surplus.first(where: { !parsed.command.surplusRule.lets(pass: $0) }) {
+            return parsed.command.surplusText(word, path: parsed.path)
+        }
         let texts = parsed.command.takesBytes ? Array(parsed.flags.given.values) : words
         // The word is not shown, because it may be a password.
         guard let bad = texts.first(where: { !ByteText.isPlain($0) }) else { return nil }

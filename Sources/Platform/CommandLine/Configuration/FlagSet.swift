@@ -1,8 +1,8 @@
 /// The flags of a program, and how its command line and environment set them.
 ///
 /// The syntax is that of Go's flag package: -x or --x, the value after = or as the next word, booleans alone or with =. If a flag
-/// occurs several times, the last one counts. To set both a flag and its environment variable is an error, as in etcd (pitfall
-/// 13).
+/// occurs several times, the last one counts. A flag and its environment variable may both be set if they agree; etcd refuses that
+/// too (pitfall 13).
 package struct FlagSet: Sendable {
     package let program: String
     /// "ETCD"; environment variables are this, an underscore and the flag's name in capitals. Nil: none.
@@ -130,8 +130,9 @@ package struct FlagSet: Sendable {
             guard !text.isEmpty else { continue }
             let target = target(definition).name
             if settings.isSet(target), case .commandLine = settings.setting(target).origin {
+                if definition.value(of: text) == settings.setting(target).value { continue }
                 throw UsageError(
-                    "both the environment variable \(variable) and the flag --\(settings.setting(target).writtenName) are set; "
+                    "both the environment variable \(variable) and the flag --\(settings.setting(target).writtenName) are set, and they differ; "
                         + "unset the variable or leave out the flag")
             }
             try set(definition, text, .environment(variable), in: &settings)

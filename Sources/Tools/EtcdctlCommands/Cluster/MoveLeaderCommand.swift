@@ -25,9 +25,14 @@ enum MoveLeaderCommand {
 
     /// The leader and its endpoint: only the leader itself can transfer its leadership.
     private static func leader(_ context: CommandContext, _ client: EtcdClient) throws(ExitError) -> (UInt64, Endpoint) {
-        for endpoint in context.endpoints {
-            let status = try attempt { () throws(ClientError) in try client.status(of: endpoint) }
-            if status.leader == status.header.memberID { return (status.leader, endpoint) }
+        // An endpoint that is down must not keep the leadership from being moved.
+        let answers = EndpointPoll.ask(context.endpoints, client, isEnough: \.leads)
+        let leaders = answers.filter(\.leads)
+        if let found = leaders.max(by: { ($0.status?.raftTerm ?? 0) < ($1.status?.raftTerm ?? 0) }), let status = found.status {
+            return (status.leader, found.endpoint)
+        }
+        if let silent = answers.first(where: { $0.status == nil }) {
+            throw silent.failure?.exit ?? ExitError(ExitError.Status.error, "context deadline exceeded")
         }
         throw .arguments("no leader endpoint given at [\(context.endpoints.map(\.text).joined(separator: " "))]")
     }

@@ -10,8 +10,8 @@ enum SnapshotSave {
         Command(
             "save <filename>", "Save the data of one member to a file",
             text: """
-                Needs exactly one endpoint. The file gets its name when it is complete and checked. A link is followed; a FIFO, a device
-                and - for standard output are written to.
+                Of several endpoints it takes the healthy one that is most advanced. A single one need not be healthy.
+                The file gets its name when it is complete and checked. A link is followed; a FIFO, a device and - for standard output are written to.
                 The download may take any time. It fails when the member is not reached within --command-timeout, stops answering pings, or sends
                 nothing for 10 minutes; a --command-timeout that is given takes the place of those 10 minutes.
                 `etcdutl snapshot restore` makes a new cluster from it.
@@ -24,10 +24,9 @@ enum SnapshotSave {
             do throws(OutputFailure) { place = try OutputPlace(name) } catch { throw ExitError(ExitError.Status.interrupted, error.description) }
             context.printsData = place.isStandardOutput
             let client = try context.client()
-            guard context.endpoints.count == 1 else {
-                let names = context.endpoints.map(\.text).joined(separator: " ")
-                throw ExitError(
-                    ExitError.Status.interrupted, "snapshot must be requested to one selected node, not multiple [\(names)]")
+            if context.endpoints.count > 1 {
+                let answers = EndpointPoll.ask(context.endpoints, client, isEnough: SnapshotChoice.isHealthy)
+                client.channel.setEndpoints([try SnapshotChoice.best(of: answers)])
             }
             do throws(SnapshotSink.Failure) { try save(to: place, client, context) } catch {
                 throw ExitError(ExitError.Status.interrupted, error.text)
@@ -66,14 +65,14 @@ enum SnapshotSave {
         logger.info(
             "fetched snapshot",
             [
-                "endpoint": .string(context.endpoints[0].text), "size": .string(GoText.size(UInt64(sink.size))),
+                "endpoint": .string(client.channel.configuration.endpoints[0].text), "size": .string(GoText.size(UInt64(sink.size))),
                 "took": .string(ago(Clock.now - begun)),
             ])
         try sink.finish()
     }
 
     private static func download(into sink: SnapshotSink, _ client: EtcdClient, _ context: CommandContext) throws(SnapshotSink.Failure) {
-        let (logger, endpoint) = (context.logger, context.endpoints[0].text)
+        let (logger, endpoint) = (context.logger, client.channel.configuration.endpoints[0].text)
         let timeout = context.invocation.duration("command-timeout")
         let silence = context.hasOwnTimeout ? timeout : silenceMax
         var bar = ProgressBar("downloading")

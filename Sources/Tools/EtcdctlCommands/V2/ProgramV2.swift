@@ -17,7 +17,10 @@ enum ProgramV2 {
                 children: KeyCommandsV2.all + WatchCommandsV2.all + [
                     BackupCommandV2.command, ClusterCommandsV2.health, ClusterCommandsV2.member, UserCommandsV2.user, UserCommandsV2.auth,
                     RoleCommandsV2.role,
-                ]),
+                ]
+            )
+            .treatingSurplus(as: .ignored, in: ["cluster-health", "get", "ls", "watch"])
+            .treatingSurplus(as: .ignoredUnlessTarget, in: ["backup"]),
             style: .sections(version: Release.etcd, apiVersion: "2"), separatesFlags: true)
     }
 

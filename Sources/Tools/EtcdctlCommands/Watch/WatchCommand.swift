@@ -23,7 +23,8 @@ enum WatchCommand {
             let context = CommandContext(invocation, variables: [WatchTarget.keyVariable, WatchTarget.endVariable])
             if invocation.bool("interactive") {
                 if let word = invocation.arguments.first, invocation.argumentsBeforeDash != 0 {
-                    throw .arguments("watch -i takes its keys from standard input; write the line `watch \(word)` there, or leave out -i")
+                    Terminal.error(
+                        "Warning: watch -i takes its keys from standard input, and ignores its arguments; write the line `watch \(word)` there.\n")
                 }
                 // The client is made before the first line is read, so that mistakes in the environment are reported at once.
                 let client = try context.client()
@@ -81,15 +82,20 @@ struct WatchTarget {
             throw .arguments("\(WatchTarget.keyVariable) is empty but got \(WatchTarget.endVariable)=\(GoText.quote(end))")
         }
         if !key.isEmpty {
-            guard words.isEmpty else { throw .arguments("bad number of arguments (found conflicting environment key)") }
-            words = [key] + (end.isEmpty ? [] : [end])
+            let named = [key] + (end.isEmpty ? [] : [end])
+            guard words.isEmpty || words == named else { throw .arguments("bad number of arguments (found conflicting environment key)") }
+            words = named
         }
         guard let first = words.first else { throw .arguments("bad number of arguments") }
         if invocation.argumentsBeforeDash != nil, program.isEmpty {
             throw .arguments("bad number of arguments (found separator --, but no commands)")
         }
         if words.count > 2 {
-            throw .arguments("\(GoText.quote(words[2])) is one argument too many: a watch has a key and a range_end; a command stands behind --")
+            // The official tool takes the second word for a range_end only if it is the last.
+            Terminal.error(
+                "Warning: \(GoText.quote(words[2])) is one argument too many: a watch has a key and a range_end, and a command stands behind --. "
+                    + "All but \(GoText.quote(first)) are ignored.\n")
+            words = [first]
         }
         let prefix = invocation.bool("prefix")
         if words.count > 1, prefix { throw .arguments("`range_end` and `--prefix` are mutually exclusive") }

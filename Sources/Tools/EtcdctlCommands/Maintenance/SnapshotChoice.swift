@@ -1,0 +1,35 @@
+import CommandLine
+import EtcdClientCore
+import EtcdWire
+
+/// Decides which of several endpoints gives the snapshot: the healthy one that has applied the most.
+enum SnapshotChoice {
+    /// A lack of space is no reason against a snapshot.
+    static func isHealthy(_ answer: EndpointPoll.Answer) -> Bool {
+        guard answer.isCurrent, let status = answer.status else { return false }
+        let corruption = "memberID:\(status.header?.memberID ?? 0) alarm:CORRUPT"
+        return !status.errors.contains { $0.hasPrefix(corruption) || $0 == Etcdserverpb.StatusResponse.diskStalled }
+    }
+
+    static func best(of answers: [EndpointPoll.Answer]) throws(ExitError) -> Endpoint {
+        let answered = answers.filter { $0.status != nil }
+        if let other = answered.first(where: { $0.status?.header?.clusterID != answered[0].status?.header?.clusterID }) {
+            throw refusal("\(answered[0].endpoint) and \(other.endpoint) belong to different clusters; give the endpoints of one")
+        }
+        if let best = mostAdvanced(answered.filter(isHealthy)) { return best }
+        if let best = mostAdvanced(answered) {
+            throw refusal(
+                "no endpoint is healthy and has a quorum, so a snapshot could lack acknowledged writes; "
+                    + "to save the data of the most advanced one all the same, give only --endpoints=\(best)")
+        }
+        let reasons = answers.map { "\($0.endpoint): \($0.failure?.description ?? "context deadline exceeded")" }
+        throw refusal("no endpoint tells its status (\(reasons.joined(separator: "; "))); check --endpoints and --user, and that the members run")
+    }
+
+    /// The first of equals.
+    private static func mostAdvanced(_ answers: [EndpointPoll.Answer]) -> Endpoint? {
+        answers.max { ($0.status?.raftAppliedIndex ?? 0) < ($1.status?.raftAppliedIndex ?? 0) }?.endpoint
+    }
+
+    private static func refusal(_ text: String) -> ExitError { ExitError(ExitError.Status.interrupted, text) }
+}

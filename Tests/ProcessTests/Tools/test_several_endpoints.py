@@ -1,0 +1,58 @@
+"""Commands that are given a whole cluster work although it has a learner, or a member that is down."""
+
+import json
+import subprocess
+
+import pytest
+
+from etcdtest import paths
+from etcdtest.waiting import PATIENCE, until
+
+SETTINGS = {"heartbeat": 50, "election": 500, "flags": ["--strict-reconfig-check=false", "--bcrypt-cost=4"]}
+OFFICIAL = paths.ETCDCTLS["3.5.16"]
+
+
+def etcdctl(at, *arguments, program=paths.ETCDCTL, timeout="60s") -> subprocess.CompletedProcess:
+    words = [program, "--endpoints", ",".join(one.address for one in at), f"--command-timeout={timeout}", "--dial-timeout=60s", *arguments]
+    return subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE, env={})
+
+
+def succeeds(at, *arguments, **options) -> str:
+    """On a busy machine an election may come in between."""
+    def attempt():
+        done = etcdctl(at, *arguments, **options)
+        assert done.returncode == 0, done
+        return done.stdout + done.stderr
+    return until(attempt, " ".join(arguments))
+
+
+@pytest.mark.parametrize("kind", ["ours", "3.5.16"])
+def test_every_command_for_the_whole_cluster_includes_the_learner(clusters, kind):
+    cluster = clusters(kind, **SETTINGS)
+    voter, learner = cluster.any(), cluster.join("ours", learner=True)
+    for login in ([], ["--user=root:pw"]):
+        if login:
+            voter.call("UserAdd", name="root", password="pw")
+            voter.call("UserGrantRole", user="root", role="root")
+            voter.call("AuthEnable")
+        for program in (paths.ETCDCTL, OFFICIAL):
+            for command in ("defrag", "endpoint status", "endpoint health", "endpoint hashkv"):
+                printed = succeeds([learner], *login, *command.split(), "--cluster", program=program)
+                assert voter.address in printed and learner.address in printed, printed
+
+
+def test_a_snapshot_and_a_move_of_the_leader_pass_over_endpoints_that_are_of_no_use(clusters, tmp_path):
+    cluster = clusters("ours", "ours", "ours", **SETTINGS)
+    down, second, third = cluster.members
+    heir = third.id
+    down.stop()
+    revision = until(lambda: second.put(b"k", b"v"), "a write").header.revision
+    file = tmp_path / "saved.db"
+    succeeds(cluster.members, "snapshot", "save", str(file))
+    assert json.loads(etcdctl([], "snapshot", "status", str(file), "-w", "json").stdout)["revision"] >= revision
+    succeeds(cluster.members, "move-leader", f"{heir:x}")
+
+    third.stop()
+    advice = f"--endpoints={second.address}"
+    until(lambda: advice in etcdctl(cluster.members, "snapshot", "save", str(tmp_path / "other.db"), timeout="1s").stderr, "the advice")
+    assert [one.name for one in tmp_path.glob("*.db*")] == ["saved.db"]

@@ -43,9 +43,12 @@ def both_scraped(clusters):
     members = [clusters(kind, flags=["--metrics", "extensive"]).any() for kind in ("ours", "3.5.16")]
     for member in members:
         work(member)
-    # The last events and the replica's numbers arrive a moment later.
-    settled = [until(lambda: (text := scrape(member)) and values(text, "etcd_mvcc_delete_total") and text, "the numbers") for member in members]
-    yield settled
+    for member in members:
+        # The last event and the replica's numbers arrive a moment later.
+        assert [event.kv.key for event in next(member.watching).events] == [b"b"]
+        until(lambda member=member: sum(values(scrape(member), "etcd_debugging_mvcc_events_total").values()) == 6, "the numbers")
+    # A scrape is not atomic: the one that saw the last change may have read other metrics before it.
+    yield [scrape(member) for member in members]
     for member in members:
         member.watching.cancel()
 

@@ -155,7 +155,9 @@ def _doctor(world: World, timeout: float) -> tuple[set[str], str]:
     outcome = world.etcdctl(_asked(world), "doctor", "--write-out=json", "--observe=500ms", f"--ignore={ACCEPTED}", timeout=timeout)
     if outcome.status not in (0, 1) or not outcome.output.strip():
         return set(), str(outcome)
-    findings = {one["name"]: [member["name"] for member in one["members"]] for one in json.loads(outcome.output)["findings"]}
+    findings: dict[str, list[str]] = {}
+    for one in json.loads(outcome.output)["findings"]:
+        findings.setdefault(one["name"], []).extend(member["name"] for member in one["members"])
     # It calls a member that has never started by its id.
     names = {word: one.name for one, entry in world.listed.items() for word in (one.name, f"{entry.ID:x}", *[""] * (not entry.name))}
     named = {names.get(word) for words in findings.values() for word in words}

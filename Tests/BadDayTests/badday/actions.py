@@ -2,7 +2,7 @@
 
 import contextlib
 import dataclasses
-import signal
+import itertools
 import subprocess
 import time
 
@@ -15,7 +15,7 @@ from .record import Record
 from .rules import complete, serving
 from .session import Failed, failure
 from .verdict import Rule
-from .world import SMALL_QUOTA_BYTES, SPARE_AFTER_SECONDS
+from .world import SPARE_AFTER_SECONDS
 
 
 class AddLeftover(Operation):
@@ -188,40 +188,6 @@ class RestoreMember(Operation):
         machine.boot()
 
 
-class RaiseQuota(Operation):
-    """The database reaches its quota, which is then raised without a restart. The alarm has to go by itself."""
-
-    def begin(self) -> None:
-        world = self.world
-        world.look()
-        if world.has_majority:
-            self.fill(world.healthy_voters[0])
-        world.short_of_space += [machine.process for machine in world.machines if machine.running()]
-        world.set_quota(1 << 30)
-        for machine in world.machines:
-            # A member that is still starting may not have its handler yet.
-            if machine.running() and not machine.is_spoiled:
-                world.wait(lambda machine=machine: machine.log() or not machine.running(), f"{machine} logs")
-                machine.signal(signal.SIGHUP)
-
-    def fill(self, machine: Machine) -> None:
-        world, size = self.world, 256 << 10
-        with world.session(machine) as session:
-            errors = (failure(session.call, "Put", 5, key=b"ballast", value=bytes(size)) for _ in range(4 * SMALL_QUOTA_BYTES // size))
-            error = next((error for error in errors if error), None)
-            self.note(f"the database is filled: {error}")
-            if serving.NO_SPACE not in (error or ""):
-                return
-
-            def complaint(timeout: float) -> str | None:
-                with contextlib.suppress(Failed):
-                    if session.http("/health", timeout)[0] == 200 and failure(session.call, "Put", timeout, key=b"ballast", value=bytes(size)):
-                        return f"{machine} refuses writes, and /health is good"
-                return None
-
-            world.verdict.eventually(Rule.HONEST, "/health shows a full database", complaint)
-
-
 class ChangeUser(Operation):
     """A user gets another password, loses a role, or is deleted. What was taken away works nowhere afterwards, not even from a cache."""
 
@@ -237,10 +203,34 @@ class ChangeUser(Operation):
         world.insist("RoleGrantPermission", name=self.user, perm=authpb.Permission(permType=authpb.Permission.READ, key=b"secret"))
         world.insist("UserGrantRole", user=self.user, role=self.user)
         token = world.wait(self.log_in_and_read, f"{self.user} can read")
+        watches = self.watch(token) if self.change != "UserChangePassword" else {}
         fields = {"UserChangePassword": {"password": "new"}, "UserRevokeRole": {"role": self.user}}.get(self.change, {})
         world.insist(self.change, name=self.user, **fields, done="not granted" if self.change == "UserRevokeRole" else "not found")
         self.note(f"{self.change} of {self.user}")
         self.token = token
+        self.check_watches(watches)
+
+    def watch(self, token: str) -> dict:
+        """Watches of the user, at our healthy voters and through the proxies. A proxy may lead to the official etcd, which never ends one."""
+        world, watches = self.world, {}
+        for server in [one for one in world.healthy_voters if not one.is_official] + world.proxies * (not world.shape.official):
+            session = world.session(server)
+            with contextlib.suppress(Failed):
+                watches[session] = session.watch_as(token, b"secret", world.verdict.patience)
+        return watches
+
+    def check_watches(self, watches: dict) -> None:
+        """Each of them ends without the event of a write that follows the change."""
+        self.world.insist("Put", key=b"secret", value=b"new")
+        for session, responses in watches.items():
+            with session:
+                try:
+                    complaint = "it gets an event" if any(response.events for response in itertools.islice(responses, 1)) else None
+                except Failed as error:
+                    complaint = "it does not end" if "DEADLINE_EXCEEDED" in str(error) else None
+            if complaint:
+                evidence = f"at {session.server.label}, after {self.change}: {complaint}"
+                self.world.verdict.violate(Rule.COMPLETE, "a watch outlives its permission", evidence)
 
     def log_in_and_read(self) -> str:
         with self.world.session(self.world.healthy_voters[0]) as session:

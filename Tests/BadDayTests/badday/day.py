@@ -7,7 +7,7 @@ import traceback
 from . import repair
 from .clients import Clients
 from .operation import EFFECT_SECONDS, Operation
-from .rules import complete, honest, last_copy, serving
+from .rules import complete, honest, last_copy, recovering, serving
 from .table import TABLE, Plan
 from .verdict import Rule, Verdict
 from .world import World
@@ -70,6 +70,7 @@ class Day:
             # The other operation has not been seen alone, or beside a majority.
             if self.world.has_majority and not had_majority and any(machine.troubles for machine in self.world.machines):
                 self.check()
+        recovering.check(self.world, "both operations have ended")
 
     def check(self) -> None:
         for rule in (serving, complete, honest):

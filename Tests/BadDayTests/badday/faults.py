@@ -220,7 +220,6 @@ class FillDisk(Operation):
     def begin(self) -> None:
         self.machine = self.victim(ours=True)
         self.machine.afflict(self, Trouble.FULL)
-        self.world.short_of_space.append(self.machine.process)
         self.machine.fill_disk(bytes_left=self.dice.choice([0, 1 << 20]))
 
     def end(self) -> None:

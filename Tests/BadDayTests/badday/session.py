@@ -107,6 +107,18 @@ class Session:
         request = watch.WatchRequest(create_request={"key": b"\0", "range_end": b"\0", "start_revision": start_revision})
         return self._stream("/etcdserverpb.Watch/Watch", request, watch.WatchResponse, timeout)
 
+    def watch_as(self, token: str, key: bytes, timeout: float) -> Iterator[Any]:
+        """Returns when the watch is created, with the responses after that."""
+        def responses() -> Iterator[Any]:
+            with self._failures():
+                yield from call
+
+        method = self.client.channel.unary_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest.SerializeToString, watch.WatchResponse.FromString)
+        call = method(watch.WatchRequest(create_request={"key": key}), timeout=timeout, metadata=[("token", token)])
+        if (first := next(found := responses())).canceled:
+            raise Failed(first.cancel_reason)
+        return found
+
     def snapshot(self, timeout: float) -> bytes:
         parts = self._stream("/etcdserverpb.Maintenance/Snapshot", maintenance.SnapshotRequest(), maintenance.SnapshotResponse, timeout)
         return b"".join(part.blob for part in parts)

@@ -4,7 +4,7 @@ import dataclasses
 import itertools
 import random
 
-from . import actions, faults
+from . import actions, dead_ends, faults
 from .operation import Operation
 from .shape import Shape
 
@@ -31,7 +31,10 @@ TABLE: dict[str, tuple[type[Operation], dict[str, bool]]] = {
     "maintain-twice": (actions.MaintainTwice, {}),
     "restore": (actions.Restore, {"official": False}),
     "restore-member": (actions.RestoreMember, {"official": False}),
-    "raise-quota": (actions.RaiseQuota, {"official": False, "small_quota": True}),
+    "raise-quota": (dead_ends.RaiseQuota, {"official": False, "small_quota": True}),
+    "compact-like-kubernetes": (dead_ends.CompactLikeKubernetes, {"official": False, "small_quota": True}),
+    "mistype-member": (dead_ends.MistypeMember, {}),
+    "maintain-cluster": (dead_ends.MaintainCluster, {}),
     "change-user": (actions.ChangeUser, {"logins": True}),
     "spare-steps-in": (actions.SpareStepsIn, {"official": False, "eager_spare": True}),
     "wrong-certificate": (actions.JoinWithWrongCertificate, {"tls": True}),

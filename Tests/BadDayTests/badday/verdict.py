@@ -1,4 +1,4 @@
-"""The four rules, the violations that a day has shown, and how long a rule waits before it gives up."""
+"""The five rules, the violations that a day has shown, and how long a rule waits before it gives up."""
 
 import dataclasses
 import enum
@@ -12,6 +12,7 @@ class Rule(enum.Enum):
     SERVING = "rule 2, a healthy majority keeps serving"
     LAST_COPY = "rule 3, no program deletes the last copy"
     HONEST = "rule 4, nothing broken is called healthy"
+    RECOVERING = "rule 5, writes succeed within 10 s when the cause is gone"
     # The test could not do what it had planned. That fails too, because the rules were not checked.
     SCRIPT = "the day did not go as planned"
 

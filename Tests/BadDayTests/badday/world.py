@@ -60,8 +60,6 @@ class World:
         # The member list as it was last seen: the entry of each machine that has one.
         self.listed: dict[Machine, Any] = {}
         self.cluster_id = self.restores = 0
-        # The processes that may have raised the alarm NOSPACE.
-        self.short_of_space: list[subprocess.Popen] = []
         self.proxies: list[Proxy] = []
         self.backups = directory / "backups"
         self.settings = directory / "settings"
@@ -254,11 +252,6 @@ class World:
         outcome = self.etcdctl(self.healthy_voters or self.founders, *words, timeout=3, program=program)
         self.verdict.note(f"{program.name} {' '.join(map(str, words))}: {outcome}")
         return outcome
-
-    def disarm_if_left_behind(self) -> None:
-        """The alarm NOSPACE ends by itself only while the process that has raised it runs (docs/recovery.md)."""
-        if any(process.poll() is not None for process in self.short_of_space):
-            self.command("alarm", "disarm")
 
     def admin(self, *words: object) -> Outcome:
         founders, joiners = (initial_cluster((one.name, one.peer_url) for one in some) for some in (self.founders, [self.fourth]))

@@ -57,6 +57,14 @@ def check_commands(world: World) -> None:
         world.verdict.eventually(Rule.SERVING, f"{program} reads all keys", complaint)
 
 
+def check_snapshot_of_several(world: World) -> None:
+    """`snapshot save` with all voters as endpoints may fail, but must not choose one that is cut off from a healthy majority."""
+    writes, path = world.record.writes(), world.directory / f"snapshot-{next(_numbers)}.db"
+    if world.has_majority and not world.shape.official and world.etcdctl(world.voters, "snapshot", "save", path).status == 0:
+        if evidence := lacking(writes, keys_in(world, path)):
+            world.verdict.violate(Rule.COMPLETE, "snapshot save has chosen a member that is behind", evidence)
+
+
 def check_hashes(world: World) -> None:
     """Of a cluster that is whole."""
     def complaint(timeout: float) -> str | None:

@@ -56,8 +56,6 @@ def _round(world: World, clients: list[Callable[[float], str | None]], timeout: 
     outcomes = side_by_side(clients, timeout)
     if not (errors := [outcome for outcome in outcomes if outcome]):
         return None
-    if any(NO_SPACE in error for error in errors):
-        world.disarm_if_left_behind()
     # A spare may have stepped in meanwhile.
     check_exits(world)
     world.look()

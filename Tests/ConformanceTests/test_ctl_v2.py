@@ -176,7 +176,7 @@ def test_nobody_answers(sides):
 
 
 def test_a_member_is_announced_and_removed():
-    """On servers of its own: one member of two is no quorum."""
+    """On servers of its own: one official member of two is no quorum."""
     sides = [Side("official"), Side("ours")]
     try:
         for step in ("member add m2 http://127.0.0.1:1", "member list"):

@@ -16,6 +16,8 @@
         case truncateOnOldAppend
         /// Learners count for the quorum.
         case learnerInQuorum
+        /// Each of two voters decides alone, as only the first may while the second has not started.
+        case eitherOfTwoDecidesAlone
         /// Votes are granted to shorter logs.
         case voteForShorterLog
         /// A linearizable read is answered without a quorum.

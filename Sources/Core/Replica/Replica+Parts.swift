@@ -148,7 +148,7 @@ extension Replica {
         continuePromotions(into: &effects)
         promoteByItself()
         monitorVersions(into: &effects)
-        if !monitors.changes.isEmpty { monitors.changes.propose(to: &raft, waitingIn: proposals, now: now) }
+        if !monitors.changes.isEmpty { monitors.changes.propose(to: &raft, waitingIn: proposals, applied: positionOfProposals, now: now) }
     }
 
     private mutating func finishProposing(into effects: inout Effects) throws(DamagedDatabase) {

@@ -123,6 +123,7 @@ package struct Replica: ~Copyable {
         nextTick = now + configuration.tick
         random = RandomSource(seed: requestIDSeed)
         self.raft.report = MemberReport(priority: configuration.leaderPriority, spareAfter: configuration.spareAfter)
+        noteNewcomer()
         // An alarm that is there already may be of either kind. Where there is room, an operator has raised it.
         monitors.isAlarmByHand = self.state.fits(roomToDisarm)
     }

@@ -64,10 +64,13 @@ package struct ClusterHealth {
     }
 
     package var voters: [Member] { members.filter(\.votes) }
-    package var quorum: Int { voters.count / 2 + 1 }
+    package var quorum: Int { Self.quorum(of: voters.map(\.name), serves: hasQuorum) }
     package func voters(_ health: Health) -> Int { voters.count { $0.health == health } }
     /// How many of the healthy voters may fail, so that the rest is still a quorum.
     package var mayFail: Int { hasQuorum ? max(0, voters(.healthy) - quorum) : 0 }
+
+    /// A cluster that serves before its second voter has started, and so has a name, does that without it.
+    static func quorum(of names: [String], serves: Bool) -> Int { serves && names.count == 2 && names.contains("") ? 1 : names.count / 2 + 1 }
 
     package static let noQuorum = "no member that answers has a quorum"
 

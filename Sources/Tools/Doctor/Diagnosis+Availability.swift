@@ -18,9 +18,9 @@ extension Diagnosis {
         for member in answering { checkProgress(member) }
         failed.formUnion(down.map(\.id))
         let working = voters.count { !failed.contains($0.id) }
-        let quorum = voters.count / 2 + 1
+        let quorum = ClusterHealth.quorum(of: voters.map(\.listed.name), serves: true)
         let count = "\(working) of \(voters.count) voters work, and a quorum needs \(quorum): the next failure stops all writes"
-        let isLast = working <= quorum && voters.count > 1 && facts.listFailure == nil
+        let isLast = working <= quorum && quorum > 1 && facts.listFailure == nil
         for member in down where !(isLast && member.votes) { suspect(absence(.memberDown, .warning, [member], "")) }
         if isLast { reportNoTolerance(down.filter(\.votes), count) }
     }
@@ -115,6 +115,13 @@ extension Diagnosis {
 
     private func absence(_ name: Finding.Name, _ severity: Finding.Severity, _ members: [Member], _ lead: String) -> Finding {
         let evidence = members.map { "\($0.label) is down, and its peers have not heard it (\(silence(of: $0)))" }.joined(separator: "; ")
+        guard !members.allSatisfy(Self.hasNotStarted) else {
+            let urls: String = members.flatMap(\.listed.peerURLs).joined(separator: ", ")
+            let cure: String = "Start it at \(urls). If that address is wrong, correct it with member update, or take the addition back."
+            return Finding(
+                name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.map { "etcdctl member remove \(GoText.hex($0.id))" }
+            )
+        }
         let cure =
             "Start it with its data; if it runs, check whether it is frozen or cut off. If it cannot come back, remove it and add a new member "
             + "(docs/recovery.md, \"Replace a member\"). \(Advice.keepData)."

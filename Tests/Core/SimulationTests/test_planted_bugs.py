@@ -22,6 +22,7 @@ BUGS = {
     "commitOlderTerm": "crashes",
     "truncateOnOldAppend": "network",
     "learnerInQuorum": "membership",
+    "eitherOfTwoDecidesAlone": "network",
     "voteForShorterLog": "network",
     "readWithoutQuorum": "network",
     "followerReadWithoutQuorum": "network",

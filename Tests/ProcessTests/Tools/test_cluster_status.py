@@ -153,5 +153,12 @@ def test_formats_bad_input_and_authentication(clusters):
     assert "give --user" in printed("cluster", "status", code=1)
     assert "authentication failed" in printed("member", "can-stop", "m1", "--user=reader:wrong", code=1)
     assert printed("cluster", "status", "--user=reader:secret") == table
-    printed("member", "add", "absent", f"--peer-urls=http://127.0.0.1:{free_port()}", "--user=root:secret")
+    second = Member(only.cluster, "ours", "m2")
+    printed("member", "add", "m2", f"--peer-urls={second.peer_url}", "--user=root:secret")
+    assert "1 of 2 voters are healthy, and a quorum needs 1" in etcdctl([only], "cluster", "status", "--user=reader:secret", patient).stdout
+    second.initial_cluster, second.state = f"m1={only.peer_url},m2={second.peer_url}", "existing"
+    only.cluster.members.append(second)
+    second.spawn()
+    until(lambda: ", started, m2," in etcdctl([only], "member", "list", "--user=root:secret").stdout, "the second voter has started")
+    second.kill()
     until(lambda: "a login needs a quorum" in etcdctl([only], "cluster", "status", "--user=reader:secret", BRIEFLY).stderr, "the reason is given")

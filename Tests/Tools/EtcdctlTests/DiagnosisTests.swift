@@ -71,6 +71,14 @@ import Testing
         #expect(found(cluster(1)).isEmpty)
     }
 
+    @Test func aSecondVoterThatHasNotStartedIsAWarningWhoseCureIsToTakeItBack() {
+        var facts = cluster(2)
+        facts.members[1] = DoctorFacts.Member(listed: .with { ($0.id, $0.peerURLs) = (2, ["http://m2:2830"]) })
+        #expect(found(facts) == ["member-down [2]"])
+        let finding = Diagnosis(facts).findings[0]
+        #expect(finding.severity == .warning && finding.cure.contains("http://m2:2830") && finding.commands == ["etcdctl member remove 2"])
+    }
+
     @Test func aLearnerThatRemembersALeaderProvesNoQuorum() {
         var facts = cluster()
         for id in UInt64(1)...3 { facts.members[Int(id) - 1].reads = [] }

@@ -4,8 +4,8 @@ import EtcdWire
 /// The JSON forms of a member: configuration-change contexts, rows of the bucket `members`, v2 attributes (formats.md §2.7,
 /// §4.2, §8). Each founding member writes these bytes by itself, and they must be equal: the order of the fields is part of the format.
 extension ClusterMember {
-    /// `{"id":N,"peerURLs":[…],"isLearner":true?,"name":"…"?,"clientURLs":[…]?,"endsOnV2":true?,"replaces":N?}`; etcd does not know the
-    /// last two.
+    /// `{"id":N,"peerURLs":[…],"isLearner":true?,"name":"…"?,"clientURLs":[…]?,"endsOnV2":true?,"replaces":N?,"isNewcomer":true?}`;
+    /// etcd does not know the last three.
     package var json: String {
         Self.object { json in
             json.field("id", always: id.rawValue)
@@ -15,6 +15,7 @@ extension ClusterMember {
             json.field("clientURLs", list: clientURLs)
             json.field("endsOnV2", bool: endsOnV2)
             if let replaces { json.field("replaces", always: replaces.rawValue) }
+            json.field("isNewcomer", bool: isNewcomer)
         }
     }
 
@@ -52,6 +53,7 @@ package struct MemberDescription: Sendable, Equatable {
     package var isPromotion = false
     package var endsOnV2 = false
     package var replaces: UInt64?
+    package var isNewcomer: Bool = false
 
     package init() {}
 
@@ -65,7 +67,7 @@ package struct MemberDescription: Sendable, Equatable {
     package init(reading reader: inout JSONReader) throws(JSONError) {
         try reader.open()
         var seen: UInt64 = 0
-        while let field = try reader.next("id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces", &seen) {
+        while let field = try reader.next("id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces,isNewcomer", &seen) {
             switch field {
             case 0: if let value = try reader.uint64() { id = value }
             case 1: try reader.read(list: &peerURLs)
@@ -74,7 +76,8 @@ package struct MemberDescription: Sendable, Equatable {
             case 4: if let value = try reader.bool() { isLearner = value }
             case 5: if let value = try reader.bool() { isPromotion = value }
             case 6: if let value = try reader.bool() { endsOnV2 = value }
-            default: replaces = try reader.uint64()
+            case 7: replaces = try reader.uint64()
+            default: if let value = try reader.bool() { isNewcomer = value }
             }
         }
     }
@@ -87,6 +90,7 @@ extension ClusterMember {
             clientURLs: description.clientURLs, isLearner: description.isLearner)
         endsOnV2 = description.endsOnV2
         replaces = description.replaces.map { MemberID($0) }
+        isNewcomer = description.isNewcomer
     }
 
     /// The member whose v2 attributes have this path (`/0/members/hex(id)/attributes`); nil for any other path.

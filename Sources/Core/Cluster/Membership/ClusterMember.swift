@@ -13,6 +13,8 @@ package struct ClusterMember: Equatable, Sendable {
     package var endsOnV2 = false
     /// The voter that was removed so that this member, a spare, takes its place.
     package var replaces: MemberID?
+    /// It was added to a single voter, and has not started since.
+    package var isNewcomer: Bool = false
 
     package init(id: MemberID, name: String, peerURLs: [String], clientURLs: [String] = [], isLearner: Bool = false) {
         self.id = id

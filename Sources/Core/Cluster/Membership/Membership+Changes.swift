@@ -39,6 +39,14 @@ extension Membership {
 
     /// Requires that `refusal(of:)` is nil for this change.
     package mutating func apply(_ change: LoggedChange) {
+        let (before, waiting): ([MemberID], MemberID?) = (voters.map(\.id), newcomer)
+        carryOut(change)
+        let after: [MemberID] = voters.map(\.id)
+        let isSecond: Bool = before.count == 1 && after.count == 2 && self[change.member]?.isStarted == false
+        setNewcomer(isSecond ? change.member : before == after ? waiting : nil)
+    }
+
+    private mutating func carryOut(_ change: LoggedChange) {
         switch change {
         case .addVoter(let id, let description), .addLearner(let id, let description):
             if description.isPromotion {

@@ -41,6 +41,11 @@ package struct Membership: Sendable, Equatable {
 
     package mutating func setReplaced(_ voter: MemberID?, by spare: MemberID) { members[spare]?.replaces = voter }
 
+    /// The second voter, if it was added to a single one and has not started. The first is a quorum without it.
+    package var newcomer: MemberID? { members.values.first(where: \.isNewcomer)?.id }
+
+    mutating func setNewcomer(_ newcomer: MemberID?) { for id in Array(members.keys) { members[id]?.isNewcomer = id == newcomer } }
+
     package mutating func update(_ id: MemberID, peerURLs: [String], isLearner: Bool) {
         members[id]?.peerURLs = peerURLs
         members[id]?.isLearner = isLearner
@@ -48,6 +53,7 @@ package struct Membership: Sendable, Equatable {
 
     /// Sets what a member announces about itself after its start.
     package mutating func setAttributes(_ id: MemberID, name: String, clientURLs: [String], endsOnV2: Bool) {
+        members[id]?.isNewcomer = false
         members[id]?.endsOnV2 = endsOnV2
         members[id]?.name = name
         members[id]?.clientURLs = clientURLs

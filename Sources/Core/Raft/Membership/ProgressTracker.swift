@@ -6,6 +6,8 @@ struct ProgressTracker: Sendable {
     /// Ascending by id. There are few members, so that a scan is faster than any table.
     private(set) var members: [Progress] = []
     private(set) var autoLeave = false
+    /// A voter that no majority includes (`RaftNode+Newcomer.swift`); zero if none.
+    var uncounted = MemberID.zero
     let inflightMax: Int
 
     /// One of the two majorities.
@@ -141,7 +143,7 @@ struct ProgressTracker: Sendable {
 
     private func isIn(_ half: Half, _ member: Progress) -> Bool {
         switch half {
-        case .incoming: member.isVoter
+        case .incoming: member.isVoter && member.id != uncounted
         case .outgoing: member.isOutgoing
         }
     }
@@ -180,13 +182,13 @@ struct ProgressTracker: Sendable {
         }
     #endif
 
-    /// True if `id` is the only voter.
+    /// True if `id` is the only voter that counts.
     func isAlone(_ id: MemberID) -> Bool {
         #if PLANTED_BUGS
             if PlantedBug.isActive(.readWithoutQuorum) { return true }
         #endif
         guard let position = position(of: id), members[position].isVoter else { return false }
-        return members.indices.allSatisfy { $0 == position || !members[$0].isElectable }
+        return members.indices.allSatisfy { $0 == position || !members[$0].isElectable || members[$0].id == uncounted }
     }
 
     /// Whether these two members alone are a majority.

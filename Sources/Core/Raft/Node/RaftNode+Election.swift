@@ -33,6 +33,7 @@ extension RaftNode {
         case .preElection: becomePreCandidate()
         case .election, .transfer: becomeCandidate()
         }
+        reviewNewcomer()
         membership.recordBallot(of: id, granted: true)
         switch membership.electionVerdict {
         case .won: electionWon()

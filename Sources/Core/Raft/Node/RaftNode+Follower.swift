@@ -193,6 +193,7 @@ extension RaftNode {
     private mutating func restore(_ snapshot: Snapshot) {
         log.restore(snapshot, before: retained?.suffix(after: snapshot.metadata.position) ?? [])
         retained = nil
+        newcomer = .zero
         membership = ProgressTracker(
             snapshot.metadata.confState, lastIndex: log.lastIndex, inflightMax: configuration.inflightMessagesMax)
         assert(log.committed == snapshot.metadata.index)

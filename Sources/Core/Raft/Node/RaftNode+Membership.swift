@@ -6,7 +6,7 @@ extension RaftNode {
     /// configuration. An error (the change contradicts the configuration) is the same on every member, and changes nothing.
     package mutating func applyConfigurationChange(_ change: ConfigurationChange) throws(RaftError) -> ConfState {
         try membership.apply(change, lastIndex: log.lastIndex)
-        heldByAll = .zero
+        (heldByAll, membership.uncounted) = (.zero, .zero)
         switch role {
         case .leader: leaderConfigurationChanged()
         case .follower, .preCandidate, .candidate: break

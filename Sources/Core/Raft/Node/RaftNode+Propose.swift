@@ -42,8 +42,9 @@ extension RaftNode {
     }
 
     /// Proposes a membership change: `data` is the encoded raftpb.ConfChange (`.configurationChange`) or ConfChangeV2. One at a
-    /// time (Raft thesis §4.1): the next is refused until this one is applied and a joint configuration is left.
-    package mutating func propose(configurationChange data: Bytes, kind: EntryKind) throws(RaftError) -> Proposed {
+    /// time (Raft thesis §4.1): the next is refused until this one is applied and a joint configuration is left. `fence`: a follower sends it as a fenced
+    /// proposal, which requires `leaderKeepsFences`.
+    package mutating func propose(configurationChange data: Bytes, kind: EntryKind, after fence: LogIndex? = nil) throws(RaftError) -> Proposed {
         let change = try ConfigurationChange(decoding: data, kind: kind)
         switch role {
         case .leader:
@@ -53,7 +54,7 @@ extension RaftNode {
             append(kind: kind, data: data)
             pendingChange = index
             return .appended(first: index, term: term)
-        case .follower, .preCandidate, .candidate: return try forward([Entry(term: .zero, index: .zero, kind: kind, data: data)])
+        case .follower, .preCandidate, .candidate: return try forward([Entry(term: .zero, index: .zero, kind: kind, data: data)], after: fence)
         }
     }
 
@@ -75,6 +76,9 @@ extension RaftNode {
         let isJoint = membership.isJoint
         if isJoint && !change.changes.isEmpty { throw .configurationIsJoint }
         if !isJoint && change.changes.isEmpty { throw .configurationIsNotJoint }
+        guard membership.uncounted == .zero || change.keepsInEveryQuorum(id) else {
+            throw .invalidConfigurationChange("member \(newcomer.hex) has not started")
+        }
     }
 
     /// `index`: makes it a fenced proposal.

@@ -43,6 +43,9 @@ package struct RaftNode: ~Copyable {
     /// Leader: no other membership change is accepted before this entry is applied. May be later than the last change.
     var pendingChange = LogIndex.zero
 
+    /// The second voter, until it has started (`RaftNode+Newcomer.swift`).
+    package internal(set) var newcomer = MemberID.zero
+
     /// Leader: its last entry without data.
     var lastFence = LogIndex.zero
     /// The last term whose leader, another member, has said that it keeps fences.
@@ -111,7 +114,7 @@ package struct RaftNode: ~Copyable {
     package var firstIndex: LogIndex { log.firstIndex }
     /// Its store is lost, and no snapshot has come yet.
     package var needsSnapshot: Bool { retained != nil }
-    /// No other member has a vote.
+    /// No other member has a vote that counts.
     package var isOnlyVoter: Bool { membership.isAlone(id) }
     package var confState: ConfState { membership.confState }
     package var hardState: HardState { HardState(term: term, vote: vote, commit: log.committed) }
@@ -201,6 +204,7 @@ package struct RaftNode: ~Copyable {
         reset(term: newTerm)
         role = .follower
         leader = newLeader
+        membership.uncounted = .zero
         assert(leader != id)
     }
 

@@ -1,14 +1,22 @@
 import EtcdBase
 import Raft
 
-/// Membership changes whose clients still wait. Each is proposed repeatedly until it is applied, since a leader silently drops a change while another
-/// one is in progress. Applying a change twice has no effect, and only the first time is answered.
+/// Membership changes whose clients still wait. Each is proposed again when it is lost, as it is if another change is in progress.
 ///
-/// Known fault: if the first copy to be applied is refused, one that the network has delayed may still succeed after the membership has changed.
-/// Seed 8000309 of the simulator ends with a learner whose addition was refused.
+/// A change must reach the log only once: a second copy could succeed after the client was told that the first was refused. So it is a fenced proposal,
+/// and is repeated only when a fence has overtaken it. A leader that keeps no fences gives no such proof, and gets a copy every second.
 struct ProposedChanges {
-    /// Oldest first. `id`: the request id under which the client waits.
-    private var changes: [(id: UInt64, data: Bytes, nextAttempt: Instant)] = []
+    private struct Change {
+        /// The request id under which the client waits.
+        var id: UInt64
+        var data: Bytes
+        var nextAttempt: Instant
+        /// A copy is under way. It is lost if a fence of a later term, or after this index, is applied first.
+        var bound: LogPosition?
+    }
+
+    /// Oldest first.
+    private var changes: [Change] = []
 
     private static let retry = Interval.seconds(1)
 
@@ -16,21 +24,46 @@ struct ProposedChanges {
 
     func nextDeadline(after now: Instant) -> Instant? { changes.map(\.nextAttempt).filter { $0 > now }.min() }
 
-    mutating func add(_ change: ConfigurationChange, now: Instant) { changes.append((change.id, change.encodedV1(), now)) }
-
-    /// What was proposed before a fence may be lost. It is repeated after a tick, or at once for a new leader.
-    mutating func noteFence(beginsTerm: Bool, now: Instant, tick: Interval) {
-        let next = beginsTerm ? now : now + tick
-        for position in changes.indices { changes[position].nextAttempt = min(next, changes[position].nextAttempt) }
+    mutating func add(_ change: ConfigurationChange, now: Instant) {
+        changes.append(Change(id: change.id, data: change.encodedV1(), nextAttempt: now))
     }
 
-    /// Gives Raft the changes that are due.
-    mutating func propose(to raft: inout RaftNode, waitingIn proposals: borrowing ProposalQueue, now: Instant) {
+    /// What the fence has overtaken is repeated after a tick, or at once for a new leader.
+    mutating func noteFence(_ fence: LogPosition, beginsTerm: Bool, now: Instant, tick: Interval) {
+        let next = beginsTerm ? now : now + tick
+        for position in changes.indices {
+            if let bound = changes[position].bound, fence.term <= bound.term, fence.index <= bound.index { continue }
+            changes[position].bound = nil
+            changes[position].nextAttempt = min(next, changes[position].nextAttempt)
+        }
+    }
+
+    /// A snapshot has taken the place of entries. It cannot be known whether the copies under way were among them, so their clients time out.
+    mutating func forgetUnderWay() { changes.removeAll { $0.bound != nil } }
+
+    /// Gives Raft the changes that are due. `applied`: the last entry that is applied here.
+    mutating func propose(to raft: inout RaftNode, waitingIn proposals: borrowing ProposalQueue, applied: LogPosition, now: Instant) {
         for position in changes.indices.reversed() where !proposals.isWaiting(changes[position].id) { changes.remove(at: position) }
+        // The fence with which the term begins would overtake them.
+        guard applied.term == raft.term else { return }
         for position in changes.indices where changes[position].nextAttempt <= now {
-            // Without a leader, or while another change is under way, the next turn tries again.
-            do throws(RaftError) { _ = try raft.propose(configurationChange: changes[position].data, kind: .configurationChange) } catch { return }
+            if changes[position].bound == nil {
+                // Without a leader, or while another change is under way, the next turn tries again.
+                do throws(RaftError) { changes[position].bound = try Self.propose(changes[position].data, to: &raft, after: applied) } catch {
+                    return
+                }
+            } else if !raft.isLeader {
+                raft.proposeFence(after: applied.index)
+            }
             changes[position].nextAttempt = now + Self.retry
+        }
+    }
+
+    private static func propose(_ data: Bytes, to raft: inout RaftNode, after applied: LogPosition) throws(RaftError) -> LogPosition? {
+        let isFenced: Bool = raft.leaderKeepsFences
+        switch try raft.propose(configurationChange: data, kind: .configurationChange, after: isFenced ? applied.index : nil) {
+        case .appended(let index, let term): return LogPosition(index: index, term: term)
+        case .forwarded: return isFenced ? applied : nil
         }
     }
 }

@@ -44,6 +44,17 @@ extension Replica {
         }
     }
 
+    /// Tells Raft of a second voter that has not started. During a replay the membership is ahead of Raft's configuration.
+    mutating func noteNewcomer() {
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.eitherOfTwoDecidesAlone) {
+                return raft.setNewcomer(raft.confState.voters.first { $0 != configuration.memberID } ?? .zero)
+            }
+        #endif
+        guard state.newcomer != .zero || raft.newcomer != .zero, state.applied >= state.consistentIndex else { return }
+        raft.setNewcomer(state.newcomer)
+    }
+
     /// Raft must see that the change is over, or the leader accepts no other.
     private mutating func applyNothing(id: UInt64, _ entry: Entry, into effects: inout Effects) {
         let nothing = ConfigurationChange(id: id, [.init(.updateMember, .zero)])

@@ -103,7 +103,9 @@ extension Replica {
         guard Membership.isInSync(learner: member.isLearner ? member.confirmedMatch : member.match, leader: leaderMatch) else {
             throw .learnerNotReady
         }
-        guard !configuration.strictReconfigurationCheck || state.membership.isReadyToPromote else { throw .notEnoughStartedMembers }
+        guard !configuration.strictReconfigurationCheck || state.membership.isReadyToPromote, state.newcomer == .zero else {
+            throw .notEnoughStartedMembers
+        }
     }
 
     private var leaderMatch: LogIndex { raft.memberStatus(of: configuration.memberID)?.match ?? .zero }

@@ -15,7 +15,8 @@ extension Replica {
         holdLostProposals(into: &effects)
         refuseTrackedCalls(into: &effects)
         trackedCalls.answerInquiries(callWindow, now: now, effects.responses)
-        monitors.changes.noteFence(beginsTerm: beginsTerm, now: now, tick: configuration.tick)
+        monitors.changes.noteFence(
+            LogPosition(index: fences.last, term: state.appliedTerm), beginsTerm: beginsTerm, now: now, tick: configuration.tick)
         proposeToRaft(into: &effects)
     }
 
@@ -30,10 +31,12 @@ extension Replica {
 
     mutating func proposeToRaft(into effects: inout Effects) {
         if proposals.hasTracked, !callWindow.isOpen { refuseTrackedCalls(into: &effects) }
-        // While a snapshot is on its way into the state, the entries before it will never be applied here.
-        let term = isInstalling || snapshots.receiving.hasArrived ? .zero : state.appliedTerm
-        proposals.propose(
-            to: &raft, applied: LogPosition(index: state.applied, term: term), now: now, holdingUntil: now + configuration.requestTimeout)
+        proposals.propose(to: &raft, applied: positionOfProposals, now: now, holdingUntil: now + configuration.requestTimeout)
+    }
+
+    /// The last applied entry. It has no term while a snapshot is on its way into the state, since the entries before that will never be applied here.
+    var positionOfProposals: LogPosition {
+        LogPosition(index: state.applied, term: isInstalling || snapshots.receiving.hasArrived ? .zero : state.appliedTerm)
     }
 
     /// A message to or from `member` may be lost.
@@ -52,6 +55,7 @@ extension Replica {
     /// A snapshot has taken the place of entries.
     mutating func forgetFences(into effects: inout Effects) {
         proposals.forgetInFlight()
+        monitors.changes.forgetUnderWay()
         fences.forget(through: state.applied)
         leaseLeadership.noteEnd(of: .zero, now: now)
         trackedCalls.forget(through: state.applied)

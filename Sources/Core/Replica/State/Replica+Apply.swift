@@ -36,6 +36,7 @@ extension Replica {
         endApplied(through: output.lastToApply, into: &effects)
         state.storePosition()
         raft.applied(through: state.applied)
+        noteNewcomer()
     }
 
     private mutating func applyRequest(_ entry: Entry, into effects: inout Effects) {

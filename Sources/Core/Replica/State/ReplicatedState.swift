@@ -30,9 +30,13 @@ struct ReplicatedState: ~Copyable {
     /// The database has rows of an earlier v2 store.
     private let hasOutdatedV2: Bool
     private(set) var alarms: Alarms
-    private(set) var membership: Membership { didSet { isLearner = membership[configuration.memberID]?.isLearner ?? false } }
+    private(set) var membership: Membership {
+        didSet { (isLearner, newcomer) = (membership[configuration.memberID]?.isLearner ?? false, membership.newcomer ?? .zero) }
+    }
     /// Whether this member is one. Each batch of requests asks.
     private(set) var isLearner: Bool
+    /// That of the membership, or zero. Each batch of entries asks.
+    private(set) var newcomer: MemberID
     /// Rises with every change of `membership`, so that its readers need not compare.
     private(set) var membershipVersion: UInt64 = 0
 
@@ -93,6 +97,7 @@ struct ReplicatedState: ~Copyable {
         tokens = SimpleTokens(lifetime: configuration.tokenLifetime)
         self.membership = membership
         isLearner = membership[configuration.memberID]?.isLearner ?? false
+        newcomer = membership.newcomer ?? .zero
         applied = snapshot?.index ?? .zero
         appliedTerm = snapshot?.term ?? .zero
         self.consistentIndex = consistentIndex
@@ -211,8 +216,10 @@ struct ReplicatedState: ~Copyable {
             return
         }
         assert(refusal(of: change, at: index) == nil)
+        let waiting: MemberID = newcomer
         membership.apply(change)
         membershipVersion += 1
+        if waiting != newcomer { storeMember(waiting) }
         let id = change.member
         v2.note(change, membership[id])
         keepV2()

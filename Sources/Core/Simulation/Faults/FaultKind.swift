@@ -5,7 +5,7 @@ package enum FaultKind: Int, CaseIterable, Sendable {
     case kill, powerLoss, crashAtSite, pause, clockJump, clockDrift
     case slowDisk, stalledDisk, fullDisk, lowDisk, failedSync, bitFlip
     case memberAdded, memberPromoted, memberRemoved, memberReplaced, leaderMoved
-    case intrusion, mismatchedRestore, portClosed, spareUsed
+    case intrusion, mismatchedRestore, portClosed, spareUsed, secondVoterMissing
 
     package var name: String { "\(self)" }
 }

@@ -55,7 +55,7 @@ extension World {
         case .memberAdded, .memberPromoted, .memberRemoved, .memberReplaced, .leaderMoved: return operate(kind)
         case .intrusion: return intrude()
         case .messageDropped, .messageDuplicated, .messageDelayed, .snapshotTransferFailed, .callFailed, .crashAtSite, .mismatchedRestore,
-            .portClosed, .spareUsed:
+            .portClosed, .spareUsed, .secondVoterMissing:
             return false
         }
     }

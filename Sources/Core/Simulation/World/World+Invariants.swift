@@ -79,7 +79,7 @@ extension World {
         func has(_ other: Node) -> Bool { other.durable.base >= entry.index || other.durable[entry.index] == entry.term }
         guard has(node) else { return violate(.durability, "\(node.name) applies entry \(entry.index), which is not on its disk") }
         // While members change, the voters differ from entry to entry.
-        guard entry.index.rawValue > committed.lastChange.rawValue + 100 else { return }
+        guard entry.index.rawValue > committed.lastChange.rawValue + 100, !awaitsSecondVoter else { return }
         let voters = node.status.members.filter { !$0.isLearner }
         let holders = voters.count { voter in slots[voter.id].map { has(nodes[$0]) } ?? false }
         guard holders * 2 > voters.count || voters.isEmpty else {

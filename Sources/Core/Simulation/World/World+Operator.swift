@@ -19,7 +19,14 @@ extension World {
     func membersChanged(_ members: [ClusterMember], at index: LogIndex) {
         guard !members.isEmpty, index >= operations.membership.index else { return }
         if profile.kind == .spares { checkSpares(from: operations.membership.members, to: members) }
+        if awaitsSecondVoter { committed.lastChange = max(committed.lastChange, index) }
         operations.membership = (index, members)
+    }
+
+    /// One of two voters has not started, so that the other may be a quorum.
+    var awaitsSecondVoter: Bool {
+        let voters: [ClusterMember] = operations.membership.members.filter { !$0.isLearner }
+        return voters.count == 2 && voters.contains { !$0.isStarted }
     }
 
     /// The machines of voting members, running or not.
@@ -94,7 +101,7 @@ extension World {
         operations.isBusy = true
         let node = addNode()
         node.condition = .removed
-        let isLearner = operatorDice.happens(2, in: 3) || profile.kind == .spares
+        let isLearner = operatorDice.happens(voters.count == 1 ? 1 : 2, in: 3) || profile.kind == .spares
         let request = Etcdserverpb.MemberAddRequest.with {
             $0.peerURLs = [node.peerURL]
             $0.isLearner = isLearner
@@ -134,8 +141,22 @@ extension World {
         node.remotes = list.members.filter { $0.id != id.rawValue }.map {
             ClusterMember(id: MemberID($0.id), name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs, isLearner: $0.isLearner)
         }
-        node.condition = .down
-        node.start()
+        guard faultsActive, awaitsSecondVoter, list.members.contains(where: { $0.id == id.rawValue && !$0.isLearner }) else {
+            node.condition = .down
+            return node.start()
+        }
+        joinSingleVoter(node)
+    }
+
+    /// The second voter starts late, or its address was mistyped and its addition is taken back. The first serves alone meanwhile.
+    private func joinSingleVoter(_ node: Node) {
+        coverage.count(.secondVoterMissing)
+        node.condition = .out("it has not started")
+        at(.milliseconds(operatorDice.skewed(1...20_000).asInt64)) { [unowned self] in
+            guard operatorDice.happens(1, in: 2) else { return replaceLater(node) }
+            node.condition = .down
+            node.start()
+        }
     }
 
     private func promote(_ node: Node, asking slot: Int) {

@@ -92,10 +92,14 @@ package enum Socket {
         }
     }
 
-    /// Sends a last text to a client that is about to be disconnected. What it has sent is read and dropped, because the system
-    /// takes the text back when a socket is closed with unread bytes.
+    /// Sends a last text to a client that is about to be disconnected.
     package static func sayGoodbye(_ descriptor: Int32, _ text: String) {
         _ = write(descriptor, Bytes(text).span)
+        dropInput(descriptor)
+    }
+
+    /// Reads and drops what has arrived, because the system takes back what was sent last when a socket is closed with unread bytes.
+    static func dropInput(_ descriptor: Int32) {
         var dropped = [UInt8](repeating: 0, count: 16 << 10)
         for _ in 0..<16 {
             guard case .bytes = unsafe dropped.withUnsafeMutableBytes({ unsafe read(descriptor, into: $0) }) else { return }

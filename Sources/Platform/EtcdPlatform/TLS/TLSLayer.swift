@@ -199,7 +199,11 @@ package final class TLSLayer: ByteStreamLayer {
         let result = unsafe SSL_do_handshake(session)
         loop.didLongWork(Clock.now - begun)
         guard result == 1 else {
-            guard let event = awaitedEvent(result) else { return false }
+            guard let event = awaitedEvent(result) else {
+                // So that the other side gets the alert. OpenSSL 3.5 does not read ahead during a handshake, and leaves bytes behind.
+                Socket.dropInput(descriptor)
+                return false
+            }
             readWaitsFor = event
             writeWaitsFor = event
             return false

@@ -12,6 +12,7 @@ import deb
 import imagefiles
 import libraries
 import prefix
+import signature
 import spdx
 from checkout import ROOT, Release, output
 
@@ -28,6 +29,7 @@ def main() -> None:
         sys.exit(f"{target} is not an empty folder: remove it, or name another")
     # A bad one is reported before anything is written.
     deb.maintainer()
+    signer = signature.key()
     release, linked = Release.of_checkout(), libraries.linked()
     if output("git", "--no-optional-locks", "status", "--porcelain"):
         print(f"dist: the checkout has changes, so these files can't be made again from commit {release.commit[:12]}", file=sys.stderr)
@@ -44,6 +46,8 @@ def main() -> None:
             PACKERS[name](release, legal, work / name, target)
     files = sorted(target.iterdir())
     prefix.write(target / "SHA256SUMS", "".join(f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.name}\n" for path in files))
+    if signer:
+        signature.sign(target / "SHA256SUMS", signer)
     for path in sorted(target.iterdir()):
         print(f"dist: {arguments.folder / path.name}, {path.stat().st_size // 1024 + 1} KiB")
 

@@ -60,5 +60,5 @@ def add_help(folder: pathlib.Path, version: str, zsh_folder: str = "site-functio
 
 def add_documents(folder: pathlib.Path) -> None:
     """With the names that they have in the checkout, so that their links to each other work."""
-    for name in ("README.md", "CHANGELOG.md", "COMPATIBILITY.md", "docs", "Configs"):
+    for name in ("README.md", "CHANGELOG.md", "COMPATIBILITY.md", "SECURITY.md", "docs", "Configs"):
         copy(ROOT / name, folder / name)

@@ -6,7 +6,7 @@ extension EtcdFlags {
         .init(
             "cert-file", .string, "", "TLS for clients",
             "Certificate of the addresses for clients and metrics, followed by its intermediate certificates (PEM)."),
-        .init("key-file", .string, "", "TLS for clients", "Private key of cert-file, without a password."),
+        .init("key-file", .string, "", "TLS for clients", "Private key of cert-file."),
         .init(
             "trusted-ca-file", .string, "", "TLS for clients", "Authorities that sign clients' certificates; if given, every client needs one."),
         .init(
@@ -23,7 +23,7 @@ extension EtcdFlags {
         .init(
             "peer-cert-file", .string, "", "TLS between members",
             "This member's certificate towards other members, followed by its intermediate certificates (PEM)."),
-        .init("peer-key-file", .string, "", "TLS between members", "Private key of peer-cert-file, without a password."),
+        .init("peer-key-file", .string, "", "TLS between members", "Private key of peer-cert-file."),
         .init(
             "peer-trusted-ca-file", .string, "", "TLS between members",
             "Authorities that sign members' certificates; if given, every member that connects needs one."),
@@ -39,8 +39,16 @@ extension EtcdFlags {
             "Do not compare a connecting member's address with the hosts in its certificate."),
         .init("peer-auto-tls", .bool, "false", "TLS between members", "Make a certificate at the first start; other members cannot verify it."),
         .init("self-signed-cert-validity", .uint, "1", "TLS, both", "Years for which a certificate of auto-tls and peer-auto-tls is valid."),
+        .init(
+            "key-passphrase-file", .string, "", "TLS, both",
+            "File with the passphrases of encrypted private keys, one on each line, also for auth-token; ours alone."),
         .init("cipher-suites", .strings, "", "TLS, both", "Cipher suites for TLS 1.2 by their names in the RFCs; empty: the secure ones."),
         .init("tls-min-version", .string, "TLS1.2", "TLS, both", "Lowest version to speak: TLS1.2 or TLS1.3."),
         .init("tls-max-version", .string, "", "TLS, both", "Highest version to speak; empty means the highest there is."),
     ]
+}
+
+extension EtcdConfiguration {
+    /// Empty if there is none.
+    package var keyPassphraseFile: String { settings?.text("key-passphrase-file") ?? "" }
 }

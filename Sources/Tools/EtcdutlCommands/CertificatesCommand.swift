@@ -11,6 +11,7 @@ enum CertificatesCommand {
             One that ends within \(CertificateAuthority.renewalDays) days, lacks a host or does not fit its key is replaced.
             Members read it again without a restart.
             The authority's key is needed for further certificates only. Keep it where the members cannot read it.
+            If \(KeyPassphrase.variable) names a file, new keys are encrypted with its first line.
             """,
         examples: """
             etcdutl certificates --dir certificates --hosts etcd.example.com --clients root m1 m2 m3

@@ -83,6 +83,8 @@ import Testing
         (.es256, Fixtures.p256Traditional, ""), (.rs256, Fixtures.rsaPrivate.replacing("\n", with: "\r\n"), ""),
         (.rs256, Fixtures.rsaPrivate.replacing("\n", with: " \t\n") + " ", Fixtures.rsaPublic.replacing("\n", with: " \r\n")),
         (.rs256, "\u{FEFF}" + Fixtures.rsaPrivate, ""),
+        (.rs256, String(Fixtures.rsaPrivate.map { $0 == "\n" ? "\r" : $0 }), ""),
+        (.rs256, Fixtures.rsaPublic + "\n" + Fixtures.rsaPrivate, Fixtures.rsaPrivate + "\n" + Fixtures.rsaPublic),
     ])
     func `keys are read in all their forms`(method: JSONWebTokenMethod, privateKey: String, publicKey: String) throws {
         let tokens = try JSONWebTokens(
@@ -97,11 +99,18 @@ import Testing
         (.rs256, Fixtures.p256Private, "", "the private key for tokens cannot be used: RS256 needs an RSA key"),
         (.es384, Fixtures.p256Private, "", "the private key for tokens cannot be used: ES384 needs an EC key with the curve secp384r1"),
         (.edDSA, "", Fixtures.rsaPublic, "the public key for tokens cannot be used: EdDSA needs an Ed25519 key"),
-        (.rs256, Fixtures.rsaEncrypted, "", "the private key for tokens cannot be used: it is encrypted; decrypt it with `openssl pkey`"),
+        (
+            .rs256, Fixtures.rsaEncrypted, "",
+            "the private key for tokens cannot be used: it is encrypted: write its passphrase into a file, and name that file in ETCD_KEY_PASSPHRASE_FILE"
+        ),
+        (
+            .rs256, Fixtures.rsaPublic, "",
+            "the private key for tokens cannot be used: the block \"PUBLIC KEY\" is no private key, and the file has none"
+        ),
         (.rs256, "nothing", "", "the private key for tokens cannot be used: the file has no PEM block with a key"),
         (
             .rs256, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----", "",
-            "the private key for tokens cannot be used: the block \"PRIVATE KEY\" is damaged or encrypted"
+            "the private key for tokens cannot be used: the block \"PRIVATE KEY\" is damaged"
         ),
         (
             .es256, Fixtures.p256Private, Fixtures.p384Public,

@@ -1,7 +1,7 @@
 import CEtcdOpenSSL
 import EtcdBase
 
-/// Signs the certificates of a cluster's members and clients.
+/// Signs the certificates of a cluster's members and clients. The keys that it makes are encrypted if there is a `KeyPassphrase`.
 package struct CertificateAuthority {
     let certificate: OpenSSLObject
     let key: OpenSSLObject
@@ -41,7 +41,7 @@ package struct CertificateAuthority {
                     extensions: [
                         (NID_basic_constraints, "critical,CA:TRUE"), (NID_key_usage, "critical,keyCertSign,cRLSign"),
                         (NID_subject_key_identifier, "hash"),
-                    ]))
+                    ]), passphrase: try KeyPassphrase.first())
         }
         OpenSSL.start()
         let (certificate, key) = try identity.read()
@@ -67,7 +67,7 @@ package struct CertificateAuthority {
                     (NID_basic_constraints, "critical,CA:FALSE"), (NID_key_usage, "critical,digitalSignature"),
                     (NID_ext_key_usage, hosts.isEmpty ? "clientAuth" : "serverAuth,clientAuth"),
                     (NID_subject_key_identifier, "hash"), (NID_authority_key_identifier, "keyid:always"),
-                ]), issuer: self)
+                ]), issuer: self, passphrase: try KeyPassphrase.first())
         return reason
     }
 

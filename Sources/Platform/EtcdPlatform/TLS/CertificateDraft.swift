@@ -58,6 +58,12 @@ struct CertificateDraft {
         unsafe text { unsafe PEM_write_bio_PrivateKey_traditional($0, key.pointer, nil, nil, 0, nil, nil) }
     }
 
+    /// As PKCS #8, whose key derivation is the stronger one.
+    static func text(key: OpenSSLObject, passphrase: [UInt8]) -> Bytes? {
+        let characters = passphrase.map { CChar(truncatingIfNeeded: $0) }
+        return unsafe text { unsafe PEM_write_bio_PKCS8PrivateKey($0, key.pointer, EVP_aes_256_cbc(), characters, Int32(characters.count), nil, nil) }
+    }
+
     private static func text(_ write: (OpaquePointer) -> Int32) -> Bytes? {
         guard let bio = unsafe OpenSSLObject(BIO_new(BIO_s_mem()), { unsafe BIO_free_all($0) }), unsafe write(bio.pointer) == 1 else { return nil }
         return Bytes(bio.contents)
@@ -67,10 +73,10 @@ struct CertificateDraft {
 extension TLSSettings.Identity {
     /// Writes a new certificate and its key to the files. The key comes first, so that a reader between the two steps does not take the new
     /// certificate for whole.
-    func write(_ draft: CertificateDraft, issuer: CertificateAuthority? = nil) throws(TLSError) {
+    func write(_ draft: CertificateDraft, issuer: CertificateAuthority? = nil, passphrase: [UInt8]? = nil) throws(TLSError) {
         OpenSSL.start()
         guard let (certificate, key) = draft.make(issuer: issuer), let certificateText = CertificateDraft.text(certificate: certificate),
-            let keyText = CertificateDraft.text(key: key)
+            let keyText = passphrase.map({ CertificateDraft.text(key: key, passphrase: $0) }) ?? CertificateDraft.text(key: key)
         else { throw TLSError("the certificate \(certificateFile) could not be made: \(OpenSSL.text(OpenSSL.takeError()))") }
         do throws(FileError) {
             for file in [certificateFile, keyFile] { try Files.makeDirectories(Files.directory(of: file)) }

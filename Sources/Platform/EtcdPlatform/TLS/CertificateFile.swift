@@ -43,16 +43,16 @@ struct CertificateFile {
         }
     }
 
-    /// The first one, as PKCS #1, PKCS #8 or SEC 1. As in Go its contents say which, not its label.
+    /// The first one, as PKCS #1, PKCS #8 or SEC 1, perhaps encrypted. As in Go its contents say which, not its label.
     func privateKey() throws(TLSError) -> OpenSSLObject {
         guard let block = blocks.first(where: { $0.label.hasSuffix("PRIVATE KEY") }) else {
             throw TLSError("\(path) holds no private key in PEM format (\"-----BEGIN PRIVATE KEY-----\")")
         }
         if let key = OpenSSLObject.privateKey(block.contents) { return key }
-        guard block.hasHeaders || block.label.hasPrefix("ENCRYPTED") else {
-            throw TLSError("\(path) holds no private key that can be read: it is damaged, or neither PKCS #1, PKCS #8 nor SEC 1")
-        }
-        throw TLSError("\(path) holds no private key without a password; `openssl pkey -in \(path)` prints the key without it")
+        do throws(TLSError) {
+            if block.isEncrypted, let key = OpenSSLObject.privateKey(try block.decryptedKey()) { return key }
+        } catch { throw TLSError("the private key in \(path) is encrypted: \(error)") }
+        throw TLSError("\(path) holds no private key that can be read: it is damaged, or neither PKCS #1, PKCS #8 nor SEC 1")
     }
 
     /// All lists of a PEM file, or the one of a DER file.

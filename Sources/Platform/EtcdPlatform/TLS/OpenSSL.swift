@@ -8,6 +8,9 @@ package enum OpenSSL {
         _ = OPENSSL_init_crypto(UInt64(OPENSSL_INIT_NO_LOAD_CONFIG) | UInt64(OPENSSL_INIT_NO_ATEXIT), nil)
     }
 
+    /// Such as "3.5.1". From 3.5 on, handshakes agree on X25519MLKEM768 by default; no context sets groups of its own.
+    package static var version: String { unsafe String(cString: OpenSSL_version(OPENSSL_VERSION_STRING)) }
+
     /// The oldest error of this thread, which is the cause of those after it, as a code; 0 when there is none. Forgets them all.
     static func takeError() -> UInt {
         let code = ERR_get_error()

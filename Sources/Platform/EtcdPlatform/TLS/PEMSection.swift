@@ -3,17 +3,18 @@ import CEtcdOpenSSL
 /// What stands between `-----BEGIN …-----` and `-----END …-----` in a file (RFC 7468).
 package struct PEMSection {
     package let label: String
-    /// It has lines such as `Proc-Type: 4,ENCRYPTED` before its data.
-    private(set) var hasHeaders = false
+    /// Lines such as `Proc-Type: 4,ENCRYPTED` before its data.
+    private(set) var headers: [String] = []
+    var hasHeaders: Bool { !headers.isEmpty }
     package private(set) var contents: [UInt8] = []
 
     /// As Go reads them: any text may stand between blocks, lines have any length and may end with CRLF, blanks in the data are ignored,
-    /// and a damaged block is left out. A byte order mark before a block is ignored too.
+    /// and a damaged block is left out. Beyond Go, a byte order mark before a block is ignored, and lines may end with CR.
     package static func all(in file: [UInt8]) -> [PEMSection] {
         var blocks: [PEMSection] = []
         var open: PEMSection?
         var data: [UInt8] = []
-        for var line in file.split(separator: UInt8(ascii: "\n")) {
+        for var line in file.split(whereSeparator: { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }) {
             if line.starts(with: [0xEF, 0xBB, 0xBF]) { line = line.dropFirst(3) }
             while let last = line.last, isBlank(last) { line = line.dropLast() }
             if let label = label(of: line, after: "-----BEGIN ") {
@@ -25,7 +26,7 @@ package struct PEMSection {
                 block.contents = contents
                 blocks.append(block)
             } else if data.isEmpty, line.contains(UInt8(ascii: ":")) {
-                open?.hasHeaders = true
+                open?.headers.append(String(decoding: line.drop(while: isBlank), as: UTF8.self))
             } else if open != nil {
                 data += line
             }
@@ -33,7 +34,7 @@ package struct PEMSection {
         return blocks
     }
 
-    private static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 || byte == 0x0D }
+    private static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 }
 
     private static func label(of line: ArraySlice<UInt8>, after start: String) -> String? {
         guard line.first == UInt8(ascii: "-"), line.starts(with: start.utf8), line.suffix(5).elementsEqual("-----".utf8) else { return nil }

@@ -22,24 +22,29 @@ final class SignatureKey: @unchecked Sendable {
         unsafe self.init(method, owning: key)
     }
 
-    /// PKCS#8, PKCS#1 (RSA) or SEC 1 (EC).
+    /// PKCS#8, PKCS#1 (RSA) or SEC 1 (EC), perhaps encrypted.
     convenience init(_ method: JSONWebTokenMethod, privateKey file: [UInt8]) throws(JSONWebTokenError) {
-        guard let block = Self.firstKey(in: file) else { throw .badKey(.privateKey, reason: "the file has no PEM block with a key") }
-        guard block.label != "ENCRYPTED PRIVATE KEY" else {
-            throw .badKey(.privateKey, reason: "it is encrypted; decrypt it with `openssl pkey`")
+        guard let block = Self.firstKey(in: file, isPrivate: true) else { throw .badKey(.privateKey, reason: "the file has no PEM block with a key") }
+        let contents: [UInt8]
+        do throws(TLSError) { contents = block.isEncrypted ? try block.decryptedKey() : block.contents } catch {
+            throw .badKey(.privateKey, reason: "it is encrypted: \(error)")
         }
-        let key = unsafe block.contents.withUnsafeBufferPointer { content in
+        let key = unsafe contents.withUnsafeBufferPointer { content in
             var position = content.baseAddress
             return unsafe d2i_AutoPrivateKey(nil, &position, content.count)
         }
-        guard let key = unsafe key else { throw .badKey(.privateKey, reason: "the block \"\(block.label)\" is damaged or encrypted") }
+        guard let key = unsafe key else {
+            let isPrivate = block.label.hasSuffix("PRIVATE KEY")
+            throw .badKey(
+                .privateKey, reason: "the block \"\(block.label)\" " + (isPrivate ? "is damaged" : "is no private key, and the file has none"))
+        }
         unsafe self.init(method, owning: key)
         try check(.privateKey)
     }
 
     /// A public key of its own, or the one of a certificate.
     convenience init(_ method: JSONWebTokenMethod, publicKey file: [UInt8]) throws(JSONWebTokenError) {
-        guard let block = Self.firstKey(in: file) else { throw .badKey(.publicKey, reason: "the file has no PEM block with a key") }
+        guard let block = Self.firstKey(in: file, isPrivate: false) else { throw .badKey(.publicKey, reason: "the file has no PEM block with a key") }
         let key = unsafe block.contents.withUnsafeBufferPointer { content in
             var position = content.baseAddress
             switch block.label {
@@ -57,8 +62,10 @@ final class SignatureKey: @unchecked Sendable {
     }
 
     /// Passes over blocks that are neither a key nor a certificate, such as the parameters that OpenSSL writes before an EC key.
-    private static func firstKey(in file: [UInt8]) -> PEMSection? {
-        PEMSection.all(in: file).first { $0.label.hasSuffix("KEY") || $0.label == "CERTIFICATE" }
+    /// In a file with both kinds, it takes the one that is asked for.
+    private static func firstKey(in file: [UInt8], isPrivate: Bool) -> PEMSection? {
+        let keys = PEMSection.all(in: file).filter { $0.label.hasSuffix("KEY") || $0.label == "CERTIFICATE" }
+        return keys.first { $0.label.hasSuffix("PRIVATE KEY") == isPrivate } ?? keys.first
     }
 
     private func check(_ kind: JSONWebTokenError.PublicOrPrivate) throws(JSONWebTokenError) {

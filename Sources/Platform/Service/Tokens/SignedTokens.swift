@@ -93,6 +93,11 @@ package final class SignedTokens: Sendable {
         } catch {
             throw StartError("--auth-token: a key cannot be read: \(error)")
         }
-        do throws(JSONWebTokenError) { return try JSONWebTokens(options: options) } catch { throw StartError("--auth-token: \(error)") }
+        do throws(JSONWebTokenError) { return try JSONWebTokens(options: options) } catch {
+            guard case .badKey(let kind, _) = error, let file = kind == .privateKey ? settings.privateKeyFile : settings.publicKeyFile else {
+                throw StartError("--auth-token: \(error)")
+            }
+            throw StartError("--auth-token: \(file): \(error)")
+        }
     }
 }

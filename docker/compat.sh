@@ -54,5 +54,7 @@ script() {
     chmod 755 "opt/bitnami/scripts/etcd/$1.sh"
 }
 script entrypoint 'exec "$@"'
-script run 'exec etcd "$@"'
-script healthcheck 'exec etcd healthcheck'
+# The member does the set-up when it is called by this path.
+script setup 'exit 0'
+script run 'exec /usr/local/bin/etcd "$@"'
+script healthcheck 'exec etcd healthcheck --quorum'

@@ -35,6 +35,7 @@
 #include <zlib.h>
 
 #include "crc32c.h"
+#include "listing.h"
 #include "machine.h"
 
 /// Has the processor load what is at `address`, because it will soon be read. Any address is allowed.

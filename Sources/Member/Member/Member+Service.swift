@@ -29,6 +29,7 @@ extension Member {
         let kept = security.use(new)
         if different.contains("quota-backend-bytes") { setQuota(new) }
         let changeable = EtcdFlags.changeable.subtracting(kept)
+        list(changeable, from: settings)
         let changed = different.filter(changeable.contains)
         let later = settings.differences(from: started).filter { !changeable.contains($0) }
         // What is said here is written if either level allows it.
@@ -37,6 +38,14 @@ extension Member {
         if !later.isEmpty { logger.warn("these settings have changed too, and need a restart", ["flags": .strings(later)]) }
         if new.rootPassword != flags.rootPassword { logger.warn("ETCD_ROOT_PASSWORD has changed too, and is only read at a start") }
         logger.level = new.log.level
+    }
+
+    /// The TLS flags of a side are not in force if it has no TLS, or if their files cannot be used.
+    private func list(_ changeable: Set<String>, from settings: FlagSettings) {
+        var names = changeable
+        if security.clients?.isOutdated != false { names.subtract(EtcdFlags.clientTLS) }
+        if security.peers?.isOutdated != false { names.subtract(EtcdFlags.peerTLS) }
+        if let warning = OwnListing.update(names, from: settings) { logger.warn(warning) }
     }
 
     private func setQuota(_ new: EtcdConfiguration) {

@@ -10,6 +10,8 @@ import EtcdPlatform
 struct BitnamiSettings {
     /// What comes before absolute paths. Empty, except in tests.
     private let root: String
+    /// The user's own command has started the member. The bitnami image then skips its set-up, and so refuses nothing.
+    private let isOwnCommand: Bool
     /// The variable by which the container is known to be written for the bitnami image. Nil: etcd's own defaults apply.
     private var sign: String?
     /// The variables `ETCD_CFG_…`.
@@ -42,9 +44,13 @@ struct BitnamiSettings {
     private static let dataPath = "/bitnami/etcd/data"
     private var dataDirectory: String { root + Self.dataPath }
     private var configurationFile: String { root + "/opt/bitnami/etcd/conf/etcd.yaml" }
-    private var isCompatImage: Bool { Self.exists(root + "/opt/bitnami/etcd/bin/etcd") }
+    var isCompatImage: Bool { Self.exists(root + "/opt/bitnami/etcd/bin/etcd") }
 
-    init(root: String) { self.root = root }
+    /// The image's default command and its start script call the member by a path that the bitnami image lacks, so no command for that image has it.
+    init(root: String, program: String?) {
+        self.root = root
+        isOwnCommand = program != nil && program != "/usr/local/bin/etcd"
+    }
 
     /// For the log. Nil if nothing of this applies.
     var note: String? {
@@ -70,8 +76,10 @@ struct BitnamiSettings {
             variables[name] = String(decoding: try Variables.contents(of: path, namedBy: name + "_FILE"), as: UTF8.self)
             variables[name + "_FILE"] = nil
         }
-        guard Self.isYes(variables[Self.allowNone]) || hasPassword else {
-            throw UsageError("\(RootPassword.variable) is empty or not set: set it, or set \(Self.allowNone)=yes to serve everybody without a login")
+        if !Self.isYes(variables[Self.allowNone]), !hasPassword {
+            let fault = "\(RootPassword.variable) is empty or not set"
+            guard isOwnCommand else { throw UsageError("\(fault): set it, or set \(Self.allowNone)=yes to serve everybody without a login") }
+            settings.warn("\(fault), and the container has a command of its own: everybody is served until authentication is enabled")
         }
         takeOwnVariables(from: &variables, &settings)
         try completeInitialCluster(in: &variables)
@@ -126,7 +134,7 @@ struct BitnamiSettings {
         // With a configuration file etcd does not see the image's variables, so that it listens where the file says.
         for (flag, value) in Self.addresses where !hasFile && !settings.isSet(flag) { try useDefault(flag, value, &settings, flags) }
         if usesOwnDataDirectory(&settings) { try useDefault("data-dir", dataDirectory, &settings, flags) }
-        try checkSnapshot(settings)
+        try checkSnapshot(&settings)
     }
 
     private mutating func useDefault(_ flag: String, _ value: String, _ settings: inout FlagSettings, _ flags: FlagSet) throws(UsageError) {
@@ -168,9 +176,10 @@ struct BitnamiSettings {
         return mountPoints.contains { (path + "/").hasPrefix($0 + "/") }
     }
 
-    private func checkSnapshot(_ settings: FlagSettings) throws(UsageError) {
+    private func checkSnapshot(_ settings: inout FlagSettings) throws(UsageError) {
         let directory = Self.directory(settings)
         guard let snapshot, !Self.exists(directory + "/member") else { return }
+        guard !isOwnCommand else { return settings.warn("ETCD_START_FROM_SNAPSHOT has no effect: the container has a command of its own") }
         throw UsageError(
             "ETCD_START_FROM_SNAPSHOT is set, and \(directory) holds no member. The member does not restore a snapshot by itself: run "
                 + "`etcdutl snapshot restore \(snapshot) --data-dir \(directory)` once in this container, for a cluster with --name, "

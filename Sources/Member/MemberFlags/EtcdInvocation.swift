@@ -9,8 +9,9 @@ package enum EtcdInvocation: Sendable {
     case version
 
     /// `arguments` without the program's name. Throws the text to print, with the exit status. Tests have the files of a container below `root`.
-    package init(arguments: [String], environment: [(name: String, value: String)], root: String = "") throws(UsageError) {
-        var bitnami = BitnamiSettings(root: root)
+    /// `program` is the name by which it was called; nil: as by an image's default command.
+    package init(arguments: [String], environment: [(name: String, value: String)], program: String? = nil, root: String = "") throws(UsageError) {
+        var bitnami = BitnamiSettings(root: root, program: program)
         var rootPassword: RootPassword?
         var settings = try EtcdFlags.set.parse(arguments, environment: environment) { variables, settings throws(UsageError) in
             rootPassword = try RootPassword(variables)
@@ -33,6 +34,9 @@ package enum EtcdInvocation: Sendable {
             self = .serve(configuration, warnings: settings.warnings + configuration.warnings + EtcdInvocation.replacedValues(settings))
         }
     }
+
+    /// This process runs in the image etcd-swift:compat.
+    package static var isInCompatImage: Bool { BitnamiSettings(root: "", program: nil).isCompatImage }
 
     private static func replacedValues(_ settings: FlagSettings) -> [String] {
         let timeouts = ["raft-read-timeout", "raft-write-timeout"].filter { settings.duration($0) < .seconds(5) }

@@ -9,6 +9,7 @@ import Testing
     /// The files of the image etcd-swift:compat, below a temporary directory.
     private final class Container {
         let root = "/tmp/etcd-bitnami-\(Entropy.number())"
+        var program = "/usr/local/bin/etcd"
         var dataDirectory: String { root + "/bitnami/etcd/data" }
 
         init(_ files: [String: String] = [:]) throws {
@@ -21,7 +22,7 @@ import Testing
         deinit { try? Files.removeTree(root) }
 
         func start(_ variables: [String: String], _ arguments: String...) throws -> (flags: EtcdConfiguration, warnings: [String]) {
-            let invocation = try EtcdInvocation(arguments: arguments, environment: variables.map { ($0.key, $0.value) }, root: root)
+            let invocation = try EtcdInvocation(arguments: arguments, environment: variables.map { ($0.key, $0.value) }, program: program, root: root)
             guard case .serve(let flags, let warnings) = invocation else { throw UsageError("no member is started") }
             return (flags, warnings)
         }
@@ -82,6 +83,15 @@ import Testing
         let flags = try container.start(open(["ETCD_CFG_MAX_TXN_OPS": "7", "ETCD_CFG_CLIENT_AUTO_TLS": "true"])).flags
         #expect(flags.name == "from-file" && flags.maxTxnOperations == 7 && flags.settings?.bool("auto-tls") == true)
         #expect(flags.listenClientURLs.map(\.text) == ["http://localhost:2379"] && flags.dataDirectory == container.dataDirectory)
+    }
+
+    @Test(arguments: ["etcd", "/opt/bitnami/etcd/bin/etcd"])
+    func `a command of the user's own gets the defaults, and warnings in place of refusals`(program: String) throws {
+        let container = try Container()
+        container.program = program
+        let (flags, warnings) = try container.start(["ALLOW_NONE_AUTHENTICATION": "no", "ETCD_START_FROM_SNAPSHOT": "yes"])
+        #expect(flags.listenClientURLs.map(\.text) == ["http://0.0.0.0:2379"] && flags.dataDirectory == container.dataDirectory)
+        #expect(warnings.count { $0.contains("a command of its own") } == 2)
     }
 
     @Test func `host names stand for members`() throws {

@@ -172,6 +172,22 @@ def test_a_bitnami_file_without_a_password_has_to_allow_that(project):
     assert "ALLOW_NONE_AUTHENTICATION=yes" in project.refusal(environment={"ETCD_ROOT_PASSWORD": ""})
 
 
+def test_a_script_of_its_own_starts_the_member_and_the_health_check_needs_a_majority(project):
+    def member(name):
+        flags = f"--name {name} --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls http://{name}:2380"
+        return {
+            "command": ["sh", "-c", f"etcd {flags} & wait"],
+            "environment": {"ALLOW_NONE_AUTHENTICATION": "no", "ETCD_INITIAL_CLUSTER": "etcd=http://etcd:2380,other=http://other:2380"}}
+
+    script = "/opt/bitnami/scripts/etcd/healthcheck.sh"
+    project.up(etcd=member("etcd"), other=member("other"))
+    project.inside("etcd", script)
+    assert project.outside("put", "k", "v").returncode == 0
+    project.engine.docker("kill", "other")
+    assert project.engine.run("docker", "exec", "etcd", script).returncode == 1
+    project.inside("etcd", "etcd", "healthcheck")
+
+
 def test_a_file_for_the_official_image_keeps_its_defaults(project):
     project.up(etcd={"volumes": ["data:/var/lib/etcd"]})
     project.inside("etcd", "etcdctl", "put", "k", "v")

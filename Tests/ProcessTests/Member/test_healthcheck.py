@@ -36,6 +36,13 @@ def test_a_member_that_demands_a_certificate_is_alive():
         authority.close()
 
 
+def test_with_quorum_a_member_without_a_majority_fails(clusters):
+    first, second = clusters("ours", "ours").members
+    until(lambda: check("--quorum", "--endpoint", first.endpoint).returncode == 0, first.log_tail)
+    second.kill()
+    assert [check(*flags, "--endpoint", first.endpoint).returncode for flags in (["--quorum"], [])] == [1, 0]
+
+
 def test_a_bad_endpoint_is_a_usage_error():
     bad = check("--endpoint", "nonsense")
     assert bad.returncode == 2 and "nonsense" in bad.stderr, bad
@@ -59,3 +66,4 @@ def test_a_member_that_waits_for_its_cluster_is_alive(stopped):
     inside = ["nsenter", f"--target={member}", "--pid", "--mount", str(paths.OURS), "healthcheck"]
     waiting = subprocess.run(inside, capture_output=True, text=True, timeout=60)
     assert waiting.returncode == 0 and "is starting" in waiting.stdout, waiting
+    assert subprocess.run([*inside, "--quorum"], timeout=60).returncode == 1

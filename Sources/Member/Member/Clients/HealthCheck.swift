@@ -7,7 +7,7 @@ import Peer
 
 /// `etcd healthcheck`: whether a member is alive, for containers, whose images hold no other program to ask with.
 ///
-/// Liveness only (`/livez`), never quorum: an orchestrator that ends or hides members because they lack a leader would keep them
+/// Liveness only (`/livez`), unless `--quorum` asks for more: an orchestrator that ends or hides members because they lack a leader would keep them
 /// from ever finding one. A member that waits for its cluster, or reads its data, serves nobody yet and counts as alive for the same reason: some
 /// orchestrators give a name only to containers that are healthy. Without `--endpoint` the member is the one that runs as process 1, found by its own command line. An address for
 /// metrics without TLS is asked first. At one with TLS every certificate of the member is accepted, since nothing secret is sent, and its
@@ -15,11 +15,18 @@ import Peer
 enum HealthCheck {
     static let help = """
         Usage:
-          etcd healthcheck [--endpoint URL]
+          etcd healthcheck [--endpoint URL] [--quorum]
 
         Asks a member whether it is alive and exits with 0 if it is, with 1 if not. Without --endpoint it asks the member that
-        runs as process 1 of this container.
+        runs as process 1 of this container. With --quorum the member must also serve a linearizable read, and have no alarm.
         """
+
+    private static let flags = FlagSet(
+        program: "etcd healthcheck", environmentPrefix: nil,
+        [
+            FlagDefinition("endpoint", .urls, "", "General", "The member's client URL."),
+            FlagDefinition("quorum", .bool, "false", "General", "Fail unless the member serves."),
+        ])
 
     /// Returns the exit status.
     static func run(_ arguments: [String]) -> Int32 {
@@ -28,7 +35,8 @@ enum HealthCheck {
             return 0
         }
         do throws(UsageError) {
-            return ask(try target(arguments))
+            let settings = try flags.parse(arguments, environment: [])
+            return ask(try target(settings), needsQuorum: settings.bool("quorum"))
         } catch {
             StandardStreams.errorLine(error.message)
             return error.status
@@ -39,8 +47,10 @@ enum HealthCheck {
     struct Target: Equatable {
         var url: TransportURL
         var identity: TLSSettings.Identity?
-        /// It is a member, and the first process of this container.
+        var keyPassphraseFile: String?
+        /// It is a member, and a process of this container.
         var isMember = false
+        var process = 1
     }
 
     /// Whether a member has yet to start its replica. `tasks` is the kernel's folder with its threads.
@@ -50,21 +60,22 @@ enum HealthCheck {
         return !names.contains("replica\n")
     }
 
-    private static func ask(_ target: Target) -> Int32 {
+    private static func ask(_ target: Target, needsQuorum: Bool) -> Int32 {
         // Such a member takes connections and answers none: asking it would take longer than a health check may.
-        if target.isMember, isStarting(tasks: "/proc/1/task") {
+        if target.isMember, isStarting(tasks: "/proc/\(target.process)/task") {
             StandardStreams.outputLine("the member is starting; its log says what it waits for")
-            return 0
+            return needsQuorum ? 1 : 0
         }
+        if let file = target.keyPassphraseFile { KeyPassphrase.use(file: file) }
         let url = target.url
         var settings = TLSSettings()
         settings.verifiesPeer = false
         settings.identity = target.identity
         let credentials = TLSCredentials(.client, settings, purpose: "health check", logger: Logger(level: .error))
-        var request = HTTP1ClientRequest("GET", "/livez")
+        var request = HTTP1ClientRequest("GET", needsQuorum ? "/health" : "/livez")
         request.deadline = .seconds(4)
         switch PooledHTTPClient.sendNow(request, to: [url], dialer: .secure(credentials, application: nil), proxies: .direct) {
-        case .failure(let failure) where url.isTLS && failure.reason.hasSuffix("tls: certificate required"):
+        case .failure(let failure) where !needsQuorum && url.isTLS && failure.reason.hasSuffix("tls: certificate required"):
             StandardStreams.outputLine("\(url.text) is alive: it asks for a certificate")
             return 0
         case .failure(let failure):
@@ -76,28 +87,41 @@ enum HealthCheck {
                 StandardStreams.errorLine("\(url.text) is not well (HTTP status \(response.status)): \(text)")
                 return 1
             }
-            StandardStreams.outputLine("\(url.text) is alive")
+            StandardStreams.outputLine("\(url.text) is \(needsQuorum ? "healthy" : "alive")")
             return 0
         }
     }
 
-    private static func target(_ arguments: [String]) throws(UsageError) -> Target {
-        let flags = FlagSet(
-            program: "etcd healthcheck", environmentPrefix: nil,
-            [FlagDefinition("endpoint", .urls, "", "General", "The member's client URL.")])
-        let settings = try flags.parse(arguments, environment: [])
-        if let url = settings.urls("endpoint").first {
-            return Target(url: url, identity: url.isTLS ? (try? targetOfProcess1())?.identity : nil)
-        }
-        return try targetOfProcess1()
+    private static func target(_ settings: FlagSettings) throws(UsageError) -> Target {
+        guard let url = settings.urls("endpoint").first else { return try targetOfContainer() }
+        let member = url.isTLS ? try? targetOfContainer() : nil
+        return Target(url: url, identity: member?.identity, keyPassphraseFile: member?.keyPassphraseFile)
     }
 
-    private static func targetOfProcess1() throws(UsageError) -> Target {
-        guard let commandLine = try? Files.readStream("/proc/1/cmdline") else {
-            throw UsageError("the command line of process 1 cannot be read; name the member with --endpoint=http://127.0.0.1:2379")
+    /// That of process 1. The compat image has a shell, which may have started the member: there it is the first process that is one.
+    private static func targetOfContainer() throws(UsageError) -> Target {
+        do throws(UsageError) { return try target(ofProcess: 1) } catch {
+            let processes = EtcdInvocation.isInCompatImage ? ((try? Files.list("/proc")) ?? []).compactMap { Int($0) }.sorted() : []
+            for process in processes { if let found = try? target(ofProcess: process) { return found } }
+            throw error
         }
-        let words = commandLine.split(separator: 0, omittingEmptySubsequences: false).map { String(decoding: $0, as: UTF8.self) }
-        return try target(ofProcess: words.last == "" ? words.dropLast() : words[...], environment: ProcessEnvironment.all)
+    }
+
+    private static func target(ofProcess process: Int) throws(UsageError) -> Target {
+        func words(_ file: String) -> [String]? {
+            let bytes = try? Files.readStream("/proc/\(process)/\(file)")
+            return bytes?.split(separator: 0, omittingEmptySubsequences: false).map { String(decoding: $0, as: UTF8.self) }
+        }
+        guard let commandLine = words("cmdline") else {
+            throw UsageError("the command line of process \(process) cannot be read; name the member with --endpoint=http://127.0.0.1:2379")
+        }
+        // That of another user cannot be read. The container gives this process the same variables.
+        let environment = words("environ")?.compactMap { line -> (name: String, value: String)? in
+            line.firstIndex(of: "=").map { (String(line[..<$0]), String(line[$0...].dropFirst())) }
+        }
+        var found = try target(ofProcess: commandLine[...], environment: environment ?? ProcessEnvironment.all)
+        found.process = process
+        return found
     }
 
     /// Where the member that was started by `words` listens for clients, as seen from its own machine.
@@ -108,11 +132,14 @@ enum HealthCheck {
             throw UsageError(
                 "process 1 is \"\(words.first ?? "")\", not etcd; name the member with --endpoint=http://127.0.0.1:2379")
         }
-        guard case .serve(let flags, _) = try EtcdInvocation(arguments: Array(words.dropFirst()), environment: environment) else {
+        let arguments = ListedSettings.arguments(ofListed: words.dropFirst(), environment: environment)
+        guard case .serve(let flags, _) = try EtcdInvocation(arguments: arguments, environment: environment, program: program) else {
             throw UsageError("process 1 serves no clients; name a member with --endpoint=http://127.0.0.1:2379")
         }
         let security = flags.clientSecurity
-        return Target(url: local(url(of: flags)), identity: security.clientIdentity ?? security.identity, isMember: flags.proxy == nil)
+        return Target(
+            url: local(url(of: flags)), identity: security.clientIdentity ?? security.identity,
+            keyPassphraseFile: flags.keyPassphraseFile.isEmpty ? nil : flags.keyPassphraseFile, isMember: flags.proxy == nil)
     }
 
     /// An address that answers plain HTTP, preferably one without TLS, where no certificate can be missing or wrong.

@@ -29,7 +29,7 @@ package enum EtcdProgram {
         if arguments.first == "healthcheck" { exit(HealthCheck.run(Array(arguments.dropFirst()))) }
         let invocation: EtcdInvocation
         do throws(UsageError) {
-            invocation = try EtcdInvocation(arguments: arguments, environment: ProcessEnvironment.all)
+            invocation = try read(arguments)
         } catch {
             StandardStreams.errorLine(error.message)
             exit(error.status)
@@ -42,8 +42,16 @@ package enum EtcdProgram {
                 printing: "etcd Version: \(Release.etcdVersion)\nServer: \(Release.name) \(Release.version)\nOS/Arch: \(Release.platform)\n"
                     + "Git SHA: \(Release.commit)")
         case .serve(let flags, let warnings):
-            exit(serve(flags, warnings, arguments, proxy))
+            let unlisted = flags.settings.flatMap(OwnListing.begin)
+            exit(serve(flags, warnings + (unlisted.map { [$0] } ?? []), arguments, proxy))
         }
+    }
+
+    /// Reads the settings, and their files as they are now.
+    private static func read(_ arguments: [String]) throws(UsageError) -> EtcdInvocation {
+        let invocation = try EtcdInvocation(arguments: arguments, environment: ProcessEnvironment.all, program: Swift.CommandLine.arguments.first)
+        if case .serve(let flags, _) = invocation { KeyPassphrase.use(file: flags.keyPassphraseFile) }
+        return invocation
     }
 
     private static func end(printing text: String) -> Never {
@@ -75,7 +83,7 @@ package enum EtcdProgram {
             "starting etcd",
             [
                 "etcd-version": .string(Release.etcdVersion.description), "server": .string("\(Release.name) \(Release.version)"),
-                "name": .string(flags.name), "data-dir": .string(flags.dataDirectory),
+                "openssl": .string(OpenSSL.version), "name": .string(flags.name), "data-dir": .string(flags.dataDirectory),
                 "listen-client-urls": .strings(flags.listenClientURLs.map(\.text)),
                 "advertise-client-urls": .strings(flags.advertiseClientURLs.map(\.text)),
                 "initial-cluster": .string(flags.initialClusterText),
@@ -84,7 +92,7 @@ package enum EtcdProgram {
         do throws(StartError) {
             try RestoreWatch.begin(flags.dataDirectory, logger)
             let member = try Member(flags, logger: logger) { () throws(UsageError) in
-                guard case .serve(let flags, _) = try EtcdInvocation(arguments: arguments, environment: ProcessEnvironment.all) else { return flags }
+                guard case .serve(let flags, _) = try read(arguments) else { return flags }
                 return flags
             }
             return member.run()

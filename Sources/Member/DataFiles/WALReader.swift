@@ -78,10 +78,11 @@ package struct WALReader {
     }
 
     private mutating func recover(_ snapshots: SnapFiles) throws(WALFileError) -> Recovered {
-        let candidates = try asLogWork { () throws(FileError) in try snapshots.names() }
+        let recorded = try adoptRecorded(into: snapshots)
+        let candidates = try asLogWork { () throws(FileError) in Set(try snapshots.names() + (recorded.map { [$0.name] } ?? [])).sorted() }
         var unconfirmed: [SnapName] = []
         for name in candidates.reversed() {
-            guard let snapshot = try load(name, from: snapshots) else { continue }
+            guard let snapshot = try recorded?.name == name ? recorded : load(name, from: snapshots) else { continue }
             do throws(WALFileError) {
                 let log = try read(from: WALSnapshot(index: snapshot.index, term: snapshot.term))
                 if let recorded = log.snapshot.configuration, !Self.haveSameMembers(recorded, snapshot.configuration) {
@@ -98,6 +99,16 @@ package struct WALReader {
         let log = try read(from: WALSnapshot())
         try remove(unconfirmed, from: snapshots)
         return recovered(log, nil, unconfirmed)
+    }
+
+    /// The snapshot of a Go member without `.snap` files. It gets its file here, before the Go member's database is put aside.
+    private func adoptRecorded(into snapshots: SnapFiles) throws(WALFileError) -> RaftSnapshot? {
+        try asLogWork { () throws(FileError) -> RaftSnapshot? in
+            let segments = names.map { "\(directory)/\($0)" }
+            guard let snapshot = try RecordedSnapshot.lackingFile(in: snapshots, segments: segments, limits: limits) else { return nil }
+            if use != .inspection { try snapshots.save(snapshot) }
+            return snapshot
+        }
     }
 
     private static func haveSameMembers(_ one: ConfigurationState, _ other: ConfigurationState) -> Bool {

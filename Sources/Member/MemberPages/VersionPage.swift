@@ -16,7 +16,8 @@ extension ReplicaStatus {
     package var versionJSON: Bytes {
         var json = JSONWriter(.go)
         json.open()
-        json.field("etcdserver", always: Release.etcd)
+        let reported = Version(Release.etcd).map { ClusterVersions.reported(own: $0, cluster: clusterVersion, limit: maxClusterVersion) }
+        json.field("etcdserver", always: reported?.description ?? Release.etcd)
         json.field("etcdcluster", always: clusterVersion?.description ?? "not_decided")
         json.field("storage", always: storageVersion?.description ?? "unknown")
         json.field("server", always: Release.name)

@@ -60,6 +60,7 @@ enum MigrateCommand {
             guard isForced else { throw ToolError(problem) }
             Logger.tool.warn("going on because of --force", ["problem": .string(problem)])
         }
+        try completeSnapFile(backend, member)
         let snap = member.directory.snap
         let building = "\(snap)/tmp-migrate.db"
         let writer = backend.makeWriter()
@@ -78,6 +79,14 @@ enum MigrateCommand {
                 "data-dir": .string(member.directory.path), "target-version": .string("\(target.major).\(target.minor)"),
                 "cluster-version": .string(version.description), "db-size-bytes": .int(export.byteCount),
             ])
+    }
+
+    /// A snapshot that comes from a member of 3.8 has no text of the v2 store, and releases up to 3.6 do not start without one.
+    private static func completeSnapFile(_ backend: borrowing Backend, _ member: borrowing StoppedMember) throws {
+        let files = member.directory.snapshots
+        guard let newest = try files.names().last, case .success(var snapshot) = try files.load(newest), snapshot.data.isEmpty else { return }
+        snapshot.data = try RaftSnapshot(at: snapshot.index, term: snapshot.term, describing: backend).data
+        try files.save(snapshot)
     }
 
     /// A Go member has its v2 keys from the newest `.snap` file and the log. Ours may be in the database alone.

@@ -174,7 +174,7 @@ private final class CopyOutput: BoltOutput {
 
 extension RaftSnapshot {
     /// What stands in for a `.snap` file at a database's position: its members, and its v2 store without the keys.
-    init(at index: LogIndex, term: Term, describing backend: borrowing Backend) throws {
+    package init(at index: LogIndex, term: Term, describing backend: borrowing Backend) throws {
         let membership = try Membership(clusterID: .zero, from: backend)
         var v2 = try V2Store(from: backend)
         if !v2.isStored { v2.describe(membership) }

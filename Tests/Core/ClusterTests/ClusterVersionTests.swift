@@ -41,7 +41,19 @@ private func report(_ minor: Int, max: Int? = nil) -> VersionReport {
         #expect(ClusterVersions.startRefusal(own: Version(3, 6), cluster: nil) == nil)
         #expect(ClusterVersions.startRefusal(own: Version(3, 6, 2), cluster: Version(3, 6)) == nil)
         #expect(ClusterVersions.startRefusal(own: Version(3, 6), cluster: Version(3, 7)) == nil, "the data of 3.7 holds nothing new")
-        #expect(ClusterVersions.startRefusal(own: Version(3, 6), cluster: Version(3, 8))?.contains("invalid downgrade") == true)
+        #expect(ClusterVersions.startRefusal(own: Version(3, 6), cluster: Version(3, 8)) == nil, "nor does that of 3.8")
+        #expect(ClusterVersions.startRefusal(own: Version(3, 6), cluster: Version(3, 9))?.contains("invalid downgrade") == true)
+    }
+
+    @Test func `a member is of 3.7 only if its cluster is, or if it is told to be`() {
+        func reported(cluster: Int?, limit: Int? = nil) -> Version {
+            ClusterVersions.reported(own: Version(3, 6, 2), cluster: cluster.map { Version(3, $0) }, limit: limit.map { Version(3, $0) })
+        }
+        for cluster in [nil, 0, 5, 6] {
+            for limit in [nil, 5, 6] { #expect(reported(cluster: cluster, limit: limit) == Version(3, 6, 2)) }
+            #expect(reported(cluster: cluster, limit: 7) == Version(3, 7))
+        }
+        for limit in [nil, 5, 6, 7] { #expect([7, 8].allSatisfy { reported(cluster: $0, limit: limit) == Version(3, 7) }) }
     }
 
     @Test func `a cluster with members of 3.4 uses entries that they can read`() {

@@ -47,6 +47,14 @@ private func says(_ text: String) -> PeerAnswer { .body(Bytes("{\"etcdserver\":\
         #expect(cluster[1].status.clusterVersion == Version(3, 5))
     }
 
+    @Test func `a cluster stays below 3.7 beside members of 3.7`() throws {
+        let cluster = try TestCluster()
+        cluster.answering = { call in call.question == .peerVersion ? says("3.7.1") : nil }
+        cluster.elect()
+        cluster.advance(.seconds(10))
+        #expect(cluster.members.allSatisfy { $0.status.clusterVersion == Version(3, 6) })
+    }
+
     @Test func `in a cluster of 3.4 a member announces itself by a request that 3.4 knows`() throws {
         let cluster = try TestCluster()
         cluster.answering = { call in call.question == .peerVersion ? says("3.4.34") : nil }

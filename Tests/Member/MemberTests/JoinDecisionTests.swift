@@ -74,8 +74,12 @@ import Testing
         #expect(try decide(other).error.contains("PeerURLs: no match found for existing member (1e, [http://10.0.0.9:2380])"))
     }
 
-    @Test(arguments: ["3.7.0", "2.9.0", "not_decided"]) func `the cluster's version must be one that this release speaks`(_ version: String) throws {
+    @Test(arguments: ["3.8.0", "2.9.0", "not_decided"]) func `the cluster's version must be one that this release speaks`(_ version: String) throws {
         #expect(try decide(Self.answers(cluster: version)).error.contains("incompatible with current running cluster"))
+    }
+
+    @Test(arguments: ["3.5.0", "3.6.0", "3.7.0"]) func `a member joins clusters up to 3.7`(_ version: String) throws {
+        #expect(try decide(Self.answers(cluster: version)).place != nil)
     }
 
     @Test func `while a downgrade is on, only the release that it leads to may join`() throws {

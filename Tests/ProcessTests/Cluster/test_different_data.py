@@ -304,15 +304,26 @@ def versioned(member, tmp_path):
 
 
 @pytest.mark.parametrize("program", [paths.OUR_UTL, paths.ETCDUTL], ids=["our directory", "a Go member's directory"])
-def test_a_member_starts_on_the_data_of_3_7_and_lowers_the_version(member, versioned, tmp_path, program):
+def test_a_member_starts_on_the_data_of_3_7_and_keeps_the_version(member, versioned, tmp_path, program):
     utl.restore(program, with_version(versioned, b"3.7.0", tmp_path / "3.7"), member)
     assert get(member.start()) == b"kept"
-    until(lambda: '"etcdcluster":"3.6.0"' in http(member.endpoint + "/version")[2], "the cluster's version")
+    put(member, b"later")
+    assert '"etcdserver":"3.7.0","etcdcluster":"3.7.0"' in http(member.endpoint + "/version")[2]
+
+
+def test_a_member_starts_on_a_restore_of_3_8_which_has_no_snap_file_and_lowers_the_version(member, versioned, tmp_path):
+    utl.restore(paths.ETCDUTL, with_version(versioned, b"3.8.0", tmp_path / "3.8"), member)
+    (file,) = member.data.glob("member/snap/*.snap")
+    file.unlink()
+    assert get(member.start()) == b"kept"
+    until(lambda: '"etcdcluster":"3.7.0"' in http(member.endpoint + "/version")[2], "the cluster's version")
+    member.stop()
+    assert get(member.start()) == b"kept"
 
 
 def test_a_snapshot_of_a_release_that_is_not_known_is_not_restored(member, versioned, tmp_path):
-    said = utl.restore(paths.OUR_UTL, with_version(versioned, b"3.8.0", tmp_path / "3.8"), member, code=1).stderr
-    assert "version 3.8.0" in said
+    said = utl.restore(paths.OUR_UTL, with_version(versioned, b"3.9.0", tmp_path / "3.9"), member, code=1).stderr
+    assert "version 3.9.0" in said
     assert not (member.data / "member").exists()
 
 

@@ -6,9 +6,17 @@ package enum ClusterVersions {
     /// The version until all founding members have answered.
     package static let minimum = Version(3, 0)
 
-    /// Release 3.7 has the stored formats and the log entries of 3.6 (etcd's `schemaChanges` lists nothing for it). So a member of 3.6 can go on from
-    /// its data, and lowers the cluster's version when no member of 3.7 is left.
-    package static func newestServed(by own: Version) -> Version { own.minorRelease == Version(3, 6) ? Version(3, 7) : own.minorRelease }
+    /// Release 3.7 has the stored formats and the log entries of 3.6 (formats.md §10), and we have its calls.
+    package static func newestJoined(by own: Version) -> Version { own.minorRelease == Version(3, 6) ? Version(3, 7) : own.minorRelease }
+
+    /// The database of 3.8 is that of 3.7. So a member can go on from it, and lowers the cluster's version when no member of 3.8 is left.
+    package static func newestServed(by own: Version) -> Version { own.minorRelease == Version(3, 6) ? Version(3, 8) : own.minorRelease }
+
+    /// The release that a member tells peers and clients. It is above `own` only if the cluster is there already, or `limit` asks for it: a leader,
+    /// ours or a Go member, raises the cluster to the lowest release that it is told, and earlier releases could then not come back.
+    package static func reported(own: Version, cluster: Version?, limit: Version?) -> Version {
+        max(own, min(newestJoined(by: own), max(cluster ?? own, limit ?? own).minorRelease))
+    }
 
     package enum Decision: Sendable, Equatable {
         case keep

@@ -34,6 +34,10 @@ struct VersionMonitor {
 
 /// The leader decides the cluster's version, and sets it through the log.
 extension Replica {
+    var reportedVersion: Version {
+        ClusterVersions.reported(own: configuration.version, cluster: state.membership.version, limit: configuration.maxClusterVersion)
+    }
+
     /// Part of every turn.
     mutating func monitorVersions(into effects: inout Effects) {
         guard raft.isLeader, state.appliedTerm == raft.term else { return }
@@ -54,7 +58,7 @@ extension Replica {
     private mutating func beginVersionRound(into effects: inout Effects) {
         precondition(raft.isLeader)
         let others = state.membership.sorted.map(\.id).filter { $0 != configuration.memberID }
-        let own = VersionReport(server: configuration.version, cluster: state.membership.version, maxCluster: configuration.maxClusterVersion)
+        let own = VersionReport(server: reportedVersion, cluster: state.membership.version, maxCluster: configuration.maxClusterVersion)
         let number = monitors.versions.nextNumber
         monitors.versions.nextNumber += 1
         monitors.versions.round = .init(

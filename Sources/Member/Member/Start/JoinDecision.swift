@@ -127,7 +127,7 @@ struct JoinDecision<Peers: RemotePeers> {
     private func allowedVersions(isDowngrading: Bool) -> ClosedRange<Version> {
         let own = version.minorRelease
         let above = Version(own.major, own.minor + 1)
-        return isDowngrading ? above...above : Version(3, 0)...own
+        return isDowngrading ? above...above : ClusterVersions.minimum...ClusterVersions.newestJoined(by: own)
     }
 
     private func versions(of member: ClusterMember, failures: inout [String]) -> RemoteVersion? {

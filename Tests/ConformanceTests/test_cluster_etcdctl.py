@@ -13,7 +13,7 @@ import pytest
 from etcdtest import paths
 from etcdtest.cluster import KIND, Cluster
 from etcdtest.clusterpair import ClusterPair
-from etcdtest.ctl import environment, flags
+from etcdtest.ctl import environment, flags, without_second_term
 from etcdtest.waiting import PATIENCE, until
 
 CTLS = sorted((name for name, program in paths.ETCDCTLS.items() if program.exists()), key=len, reverse=True)
@@ -56,7 +56,7 @@ def ctl(request):
 def masked(side, text: str) -> str:
     cluster = side.member("m1").call("Status").header.cluster_id
     text = text.replace(f"{cluster:x}", "<cluster>").replace(str(cluster), "<cluster>")
-    text = side.text(text)
+    text = without_second_term(side.text(text))
     # Of a log line only the error is compared: place, time and the order of attempts differ between runs.
     text = re.sub(r'^\{"level".*?"error":(".*?")\}$', r"<log> \1", text, flags=re.M)
     text = re.sub(r"(took (= )?)[\d.]+(ns|µs|ms|s)", r"\1<time>", text)

@@ -6,6 +6,7 @@ import pytest
 
 from etcdtest import paths
 from etcdtest.server import Server
+from etcdtest.utl import without_key_count
 from etcdtest.waiting import PATIENCE
 
 OFFICIAL = paths.ETCDCTLS["3.5.16"]
@@ -40,7 +41,7 @@ def test_output_status_and_directories_are_those_of_the_official_tool(snapshot, 
         arguments = [snapshot if word == "S" else word for word in words.split()]
         done = run(program, "snapshot", *arguments, cwd=folder, ETCDCTL_API="3", ETCDCTL_ENDPOINTS="127.0.0.1:1", ETCDCTL_CERT="none")
         made = sorted(path.name for path in folder.iterdir()) if done.returncode == 0 else None
-        results.append((done.returncode, done.stdout, done.stderr.splitlines()[0], made))
+        results.append((done.returncode, without_key_count(done.stdout), done.stderr.splitlines()[0], made))
     assert results[0] == results[1]
 
 

@@ -11,7 +11,7 @@ enum OutputFormat: String {
 /// tool, after the operation was done (pitfall 15).
 struct Output {
     let format: OutputFormat
-    /// Prints keys and values as \x66\x6f\x6f in the simple format, and ids as hexadecimal texts in JSON.
+    /// Prints keys and values as \x66\x6f\x6f in the simple format, and ids as hexadecimal texts in JSON and, from 3.6 on, in fields.
     let isHex: Bool
 
     func print<M: WireMessage>(
@@ -22,7 +22,7 @@ struct Output {
         case .simple: Terminal.print(simple())
         case .fields:
             guard let fields else { throw unsupported }
-            Terminal.print(fields())
+            printFields(fields(), ids)
         case .table:
             guard let table else { throw unsupported }
             Terminal.print(table().text)
@@ -36,11 +36,15 @@ struct Output {
     func print(simple: () -> String, fields: () -> String, table: () -> TextTable, json: () -> [UInt8]) throws(ExitError) {
         switch format {
         case .simple: Terminal.print(simple())
-        case .fields: Terminal.print(fields())
+        case .fields: printFields(fields(), .members)
         case .table: Terminal.print(table().text)
         case .json: printJSON(json(), .members)
         case .protobuf: throw unsupported
         }
+    }
+
+    private func printFields(_ text: String, _ ids: HexIdentifiers) {
+        Terminal.print(isHex && OutputVersion.current >= .v36 ? ids.rewrite(fields: text) : text)
     }
 
     private func printJSON(_ json: [UInt8], _ ids: HexIdentifiers) { Terminal.print((isHex ? ids.rewrite(json) : json) + [UInt8(ascii: "\n")]) }
@@ -61,7 +65,7 @@ struct Output {
     }
 
     static func table(_ titles: [String], _ rows: [[String]]) -> TextTable {
-        var table = TextTable(titles)
+        var table = TextTable(titles, style: OutputVersion.current.tableStyle)
         for row in rows { table.append(row) }
         return table
     }
@@ -79,13 +83,8 @@ struct Output {
 
     static func fields(_ header: Etcdserverpb.ResponseHeader?) -> String {
         let header = header ?? .init()
-        return """
-            "ClusterID" : \(header.clusterID)
-            "MemberID" : \(header.memberID)
-            "Revision" : \(header.revision)
-            "RaftTerm" : \(header.raftTerm)
-
-            """
+        let revision = header.revision > 0 || OutputVersion.current == .v35 ? "\"Revision\" : \(header.revision)\n" : ""
+        return "\"ClusterID\" : \(header.clusterID)\n\"MemberID\" : \(header.memberID)\n\(revision)\"RaftTerm\" : \(header.raftTerm)\n"
     }
 
     static func fields(_ prefix: String, _ pair: Mvccpb.KeyValue) -> String {

@@ -21,16 +21,17 @@ enum HashKVCommand {
     }
 
     private static func text(_ hash: FileHash, _ format: ReportFormat) -> String {
+        let digits = String(hash.hash, radix: OutputVersion.current >= .v36 ? 10 : 16)
         switch format {
         case .simple:
-            return "\(String(hash.hash, radix: 16)), \(hash.revision), \(hash.compactRevision)\n"
+            return "\(digits), \(hash.revision), \(hash.compactRevision)\n"
         case .json:
             return "{\"hash\":\(hash.hash),\"hashRevision\":\(hash.revision),\"compactRevision\":\(hash.compactRevision)}\n"
         case .fields:
             return "\"Hash\" : \(hash.hash)\n\"Hash revision\" : \(hash.revision)\n\"Compact revision\" : \(hash.compactRevision)\n"
         case .table:
-            var table = TextTable(["HASH", "HASH REVISION", "COMPACT REVISION"])
-            table.append([String(hash.hash, radix: 16), "\(hash.revision)", "\(hash.compactRevision)"])
+            var table = TextTable(["HASH", "HASH REVISION", "COMPACT REVISION"], style: OutputVersion.current.tableStyle)
+            table.append([digits, "\(hash.revision)", "\(hash.compactRevision)"])
             return table.text
         }
     }

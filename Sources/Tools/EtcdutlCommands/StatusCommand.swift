@@ -8,7 +8,7 @@ enum StatusCommand {
     static let command = Command(
         "status", arguments: "<filename>", "Show what a snapshot file holds",
         text: """
-            In simple format, the line has: hash, revision, number of entries, size.
+            In simple format, the line has: hash, revision, number of keys, size.
             The exit status is 1 for a file that a restore would refuse. JSON then has "restorable":false and the "error".
             """,
         examples: "etcdutl snapshot status backup.db -w table", flags: OpenedDatabase.flags
@@ -26,27 +26,33 @@ enum StatusCommand {
         }
     }
 
-    private static func read(_ path: String, name: String) throws(ToolError) -> BoltStatus {
+    private static func read(_ path: String, name: String) throws(ToolError) -> SnapshotSummary {
         try SnapshotCheck.checkContent(of: path, name: name)
-        do { return try BoltStatus(of: path) } catch { throw ToolError("\(error)") }
+        do { return try SnapshotSummary(of: path) } catch { throw ToolError("\(error)") }
     }
 
     /// Without a warning, the text is that of etcd's tool.
-    private static func text(_ status: BoltStatus, warning: String?, _ format: ReportFormat) -> String {
-        let hash = String(status.hash, radix: 16)
+    private static func text(_ summary: SnapshotSummary, warning: String?, _ format: ReportFormat) -> String {
+        let status = summary.status
+        let version = OutputVersion.current >= .v36 ? [summary.version] : []
+        let cells =
+            [String(status.hash, radix: 16), "\(status.revision)", "\(summary.keyCount)", GoText.size(UInt64(clamping: status.byteCount))] + version
         switch format {
         case .simple:
-            return "\(hash), \(status.revision), \(status.entries), \(GoText.size(UInt64(clamping: status.byteCount)))\n"
+            return cells.joined(separator: ", ") + "\n"
         case .json:
             var fields: ReportCell.Fields = [("hash", .number(Int64(status.hash))), ("revision", .number(status.revision))]
-            fields += [("totalKey", .count(status.entries)), ("totalSize", .number(status.byteCount))]
+            fields += [("totalKey", .count(summary.keyCount)), ("totalSize", .number(status.byteCount))]
+            if let version = version.first { fields.append(("version", .text(version))) }
             if let warning { fields.append(("warning", .text(warning))) }
             return String(decoding: ReportCell.object(fields).jsonText, as: UTF8.self) + "\n"
         case .fields:
-            return "\"Hash\" : \(status.hash)\n\"Revision\" : \(status.revision)\n\"Keys\" : \(status.entries)\n\"Size\" : \(status.byteCount)\n"
+            return "\"Hash\" : \(status.hash)\n\"Revision\" : \(status.revision)\n\"Keys\" : \(summary.keyCount)\n\"Size\" : \(status.byteCount)\n"
+                + version.map { "\"Version\" : \($0)\n" }.joined()
         case .table:
-            var table = TextTable(["HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE"])
-            table.append([hash, "\(status.revision)", "\(status.entries)", GoText.size(UInt64(clamping: status.byteCount))])
+            let titles = ["HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"].prefix(cells.count)
+            var table = TextTable(Array(titles), style: OutputVersion.current.tableStyle)
+            table.append(cells)
             return table.text
         }
     }

@@ -42,6 +42,11 @@ def _is_deaf(arguments) -> bool:
     return "move-leader" in arguments
 
 
+def without_second_term(text: str) -> str:
+    """`endpoint status -w fields` had the line of the term twice, which etcd has since corrected."""
+    return re.sub(r'("RaftIndex" : \S+\n)"RaftTerm" : \S+\n', r"\1", text)
+
+
 class Masks:
     """Replaces values that differ between runs. Revisions are counted from `base`, the store's revision when the test began."""
 
@@ -56,7 +61,7 @@ class Masks:
         text = "".join(self.line(line) for line in text.splitlines(keepends=True))
         for old, new in self.words:
             text = text.replace(old, new)
-        text = REVISION.sub(self._revision, text)
+        text = REVISION.sub(self._revision, without_second_term(text))
         text = re.sub(r'("?(?:raft_?[tT]erm|RaftTerm|raftIndex|RaftIndex|raftAppliedIndex|RaftAppliedIndex|dbSize|dbSizeInUse|DBSize)"? ?: ?)\d+',
                       r"\1<n>", text)
         text = re.sub(r'"version":"[^"]+"|"Version" : "[^"]+"', '"version":"<version>"', text)

@@ -1,5 +1,6 @@
 """Runs etcdutl, ours and the official one, and makes snapshots for it."""
 
+import re
 import subprocess
 
 import pytest
@@ -17,6 +18,11 @@ def run(program, *arguments, code=0, **options):
 
 def utl(*arguments, code=0, **options):
     return run(paths.OUR_UTL, *arguments, code=code, **options)
+
+
+def without_key_count(status: str) -> str:
+    """Masks the number of keys in the output of `snapshot status`. Releases up to 3.5 count the rows of all buckets instead."""
+    return re.sub(r'("totalKey":|"Keys" : |^\w+, \d+, |\n\| +\w+ \| +\d+ \|) *\d+', r"\1<keys>", status)
 
 
 def fill(client):

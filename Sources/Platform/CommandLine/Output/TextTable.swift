@@ -5,6 +5,8 @@ package struct TextTable {
     package enum Style: Sendable {
         /// As etcd's tools up to 3.6 print it: titles are centred, and all other cells are aligned to the right.
         case etcd
+        /// The same with Unicode's lines, as from 3.7 on.
+        case etcdBoxed
         /// Text is aligned to the left, where keys with one prefix can be compared. A very long cell pushes the rest of its row aside, instead
         /// of making all rows as long.
         case report
@@ -24,7 +26,7 @@ package struct TextTable {
 
     package init(_ titles: [String], style: Style = .etcd) {
         self.style = style
-        self.titles = titles.map { $0.uppercased() }.map { ($0, $0.unicodeScalars.count, style == .etcd ? .centre : .left) }
+        self.titles = titles.map { $0.uppercased() }.map { ($0, $0.unicodeScalars.count, style == .report ? .left : .centre) }
         widths = self.titles.map(\.width)
     }
 
@@ -35,8 +37,8 @@ package struct TextTable {
         precondition(row.count == titles.count)
         for (column, text) in row.enumerated() {
             let width = text.unicodeScalars.count
-            waiting.append((text, width, style == .etcd || isNumber(column) ? .right : .left))
-            if style == .etcd || width <= Self.reportWidthMax { widths[column] = max(widths[column], width) }
+            waiting.append((text, width, style != .report || isNumber(column) ? .right : .left))
+            if style != .report || width <= Self.reportWidthMax { widths[column] = max(widths[column], width) }
         }
     }
 
@@ -51,9 +53,9 @@ package struct TextTable {
     package mutating func flush(into out: inout ByteBuffer) {
         if widths != printedWidths {
             printedWidths = widths
-            out.append(rule)
+            out.append(rule("┌", "┬", "┐"))
             write(titles, into: &out)
-            out.append(rule)
+            if style != .etcdBoxed || !waiting.isEmpty { out.append(rule("├", "┼", "┤")) }
         }
         write(waiting, into: &out)
         waiting.removeAll(keepingCapacity: true)
@@ -62,21 +64,26 @@ package struct TextTable {
     package mutating func finish(into out: inout ByteBuffer) {
         let isEmpty = waiting.isEmpty && printedWidths == nil
         flush(into: &out)
-        if !isEmpty || style == .report { out.append(rule) }
+        if !isEmpty || style != .etcd { out.append(rule("└", "┴", "┘")) }
     }
 
-    private var rule: String { "+" + widths.map { String(repeating: "-", count: $0 + 2) + "+" }.joined() + "\n" }
+    /// The arguments are the corners of the boxed style.
+    private func rule(_ left: String, _ middle: String, _ right: String) -> String {
+        let (left, middle, right, line) = style == .etcdBoxed ? (left, middle, right, "─") : ("+", "+", "+", "-")
+        return left + widths.map { String(repeating: line, count: $0 + 2) }.joined(separator: middle) + right + "\n"
+    }
 
     private func write(_ cells: [Cell], into out: inout ByteBuffer) {
+        let (bar, end) = style == .etcdBoxed ? ("│", "│\n") : ("|", "|\n")
         for (index, cell) in cells.enumerated() {
             let column = index % widths.count
             let gap = max(0, widths[column] - cell.width)
             let before = cell.alignment == .right ? gap : cell.alignment == .centre ? gap / 2 : 0
-            out.append(UInt8(ascii: "|"))
+            out.append(bar)
             for _ in 0...before { out.append(UInt8(ascii: " ")) }
             out.append(cell.text)
             for _ in 0...(gap - before) { out.append(UInt8(ascii: " ")) }
-            if column == widths.count - 1 { out.append("|\n") }
+            if column == widths.count - 1 { out.append(end) }
         }
     }
 }

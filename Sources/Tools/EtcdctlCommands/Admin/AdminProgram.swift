@@ -7,6 +7,7 @@ import Glibc
 package enum AdminProgram {
     /// `arguments` without the program's name.
     package static func run(_ arguments: [String]) -> Never {
+        OutputVersion.check()
         OpenSSL.start()
         exit(make().run(arguments))
     }

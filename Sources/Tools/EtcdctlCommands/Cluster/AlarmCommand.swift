@@ -50,6 +50,7 @@ enum AlarmCommand {
     }
 
     private static func text(_ alarm: Etcdserverpb.AlarmMember) -> String {
-        (alarm.memberID == 0 ? "" : "memberID:\(alarm.memberID) ") + (alarm.alarm == .none ? "" : "alarm:\(alarm.alarm.description) ")
+        let text = (alarm.memberID == 0 ? "" : "memberID:\(alarm.memberID) ") + (alarm.alarm == .none ? "" : "alarm:\(alarm.alarm.description) ")
+        return OutputVersion.current >= .v37 ? String(text.dropLast()) : text
     }
 }

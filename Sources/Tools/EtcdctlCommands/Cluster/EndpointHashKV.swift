@@ -34,14 +34,18 @@ enum EndpointHashKV {
     }
 
     private static func print(_ rows: [Row], _ output: Output) throws(ExitError) {
+        let hasRevision = OutputVersion.current >= .v36
+        let cells = rows.map { [$0.endpoint, "\($0.response.hash)"] + (hasRevision ? ["\($0.response.hashRevision)"] : []) }
         try output.print(
-            simple: { rows.map { "\($0.endpoint), \($0.response.hash)\n" }.joined() },
+            simple: { cells.map { $0.joined(separator: ", ") + "\n" }.joined() },
             fields: {
                 rows.map {
-                    Output.fields($0.response.header) + "\"Endpoint\" : \(GoText.quote($0.endpoint))\n\"Hash\" : \($0.response.hash)\n\n"
+                    let revision = hasRevision ? "\"HashRevision\" : \($0.response.hashRevision)\n" : ""
+                    return Output.fields($0.response.header)
+                        + "\"Endpoint\" : \(GoText.quote($0.endpoint))\n\"Hash\" : \($0.response.hash)\n\(revision)\n"
                 }.joined()
             },
-            table: { Output.table(["endpoint", "hash"], rows.map { [$0.endpoint, "\($0.response.hash)"] }) },
+            table: { Output.table(["endpoint", "hash"] + (hasRevision ? ["hash revision"] : []), cells) },
             json: {
                 Output.jsonList(rows) { row, json in
                     json.field("Endpoint", always: row.endpoint)

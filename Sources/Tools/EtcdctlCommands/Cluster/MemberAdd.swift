@@ -25,7 +25,8 @@ enum MemberAdd {
             let urls = try MemberCommand.urls(context.text("peer-urls"))
             let response = try attempt { () throws(ClientError) in try client.memberAdd(urls, learner: context.bool("learner")) }
             let id = response.member?.id ?? 0
-            try context.output.print(response, simple: { MemberCommand.sentence(id, "added to", response.header) })
+            let added = response.member?.isLearner == true && OutputVersion.current >= .v36 ? "added as learner to" : "added to"
+            try context.output.print(response, simple: { MemberCommand.sentence(id, added, response.header) })
             guard context.output.format == .simple else { return }
             Terminal.print(environment(name, id, context.text("peer-urls"), response.members))
         }

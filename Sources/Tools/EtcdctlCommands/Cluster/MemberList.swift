@@ -20,7 +20,7 @@ enum MemberList {
                 response, simple: { Array(response.members.map { cells($0).joined(separator: ", ") + "\n" }.joined().utf8) },
                 fields: { Output.fields(response.header) + response.members.map(fields).joined() },
                 table: { Output.table(["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"], response.members.map(cells)) },
-                json: context.bool("hex") ? { hexJSON(response) } : nil)
+                json: context.bool("hex") && OutputVersion.current == .v35 ? { hexJSON(response) } : nil)
         }
     }
 
@@ -38,7 +38,7 @@ enum MemberList {
         return text + "\"IsLearner\" : \(member.isLearner)\n\n"
     }
 
-    /// With --hex, ids are hexadecimal texts, and the name of the field is "clientURLS".
+    /// With --hex, ids are hexadecimal texts, and in 3.5 the name of the field is "clientURLS".
     private static func hexJSON(_ response: Etcdserverpb.MemberListResponse) -> [UInt8] {
         Output.json { json in
             json.open()

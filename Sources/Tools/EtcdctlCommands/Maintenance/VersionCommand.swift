@@ -1,9 +1,19 @@
 import CommandLine
+import EtcdClientCore
+import EtcdWire
 
 enum VersionCommand {
+    private static let text = "It is the release of etcd whose output is in force: 3.5, or 3.6 or 3.7 if ETCDCTL_OUTPUT_VERSION says so."
+
     static var command: Command {
-        Command("version", "Print the version of this program and of its API") { _ throws(ExitError) in
-            Terminal.print("etcdctl version: \(Release.etcd)\nAPI version: \(Release.api)\n")
+        Command("version", "Print the version of this program and of its API", text: text) { _ throws(ExitError) in
+            Terminal.print(OutputVersion.current.versionText(of: "etcdctl"))
         }
+    }
+
+    /// The last line of `snapshot save` from 3.6 on. Members of 3.5 have no such version.
+    static func printStorageVersion(of endpoint: Endpoint, _ client: EtcdClient) {
+        guard let version = try? client.status(of: endpoint).message.storageVersion, !version.isEmpty else { return }
+        Terminal.print("Server version \(version)\n")
     }
 }

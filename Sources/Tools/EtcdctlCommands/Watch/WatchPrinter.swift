@@ -67,6 +67,7 @@ final class WatchPrinter: WatchReceiver {
             json.field("CompactRevision", always: response.compactRevision)
             json.field("Canceled", always: response.canceled)
             json.field("Created", always: response.created)
+            if OutputVersion.current >= .v37 { json.field("CancelReason", always: response.cancelReason) }
             json.close()
         }
     }

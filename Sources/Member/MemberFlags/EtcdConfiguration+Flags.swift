@@ -132,8 +132,8 @@ extension EtcdConfiguration {
     private mutating func setMaxClusterVersion(_ flags: FlagSettings) throws(UsageError) {
         let text = flags.text("max-cluster-version")
         guard !text.isEmpty else { return }
-        guard ["3.5", "3.6"].contains(text) else {
-            throw UsageError("\(flags.describe("max-cluster-version")): expected 3.5 or 3.6")
+        guard ["3.5", "3.6", "3.7"].contains(text) else {
+            throw UsageError("\(flags.describe("max-cluster-version")): expected 3.5, 3.6 or 3.7")
         }
         maxClusterVersion = text
     }

@@ -80,6 +80,7 @@ SCENARIOS = {
     "from etcd and back": [
         "m1,m2,m3$ ln -sf /srv/go/etcd /usr/local/bin/etcd", *CLUSTER, "upgrades.md#from-etcd", ALL_HAVE_THE_KEY,
         "m1$ ls /var/lib/etcd/m1/member/snap\nbbolt.before-takeover\nlmdb…", "upgrades.md#finish-the-move", "upgrades.md#to-a-newer-release",
+        "upgrades.md#scripts-that-read-etcdctls-output",
         "ops$ etcdctl put since takeover", "upgrades.md#back-to-etcd", "m1,m2,m3$ etcd --version | grep '^Go Version'", ALL_HAVE_THE_KEY,
         "ops$ etcdctl get since\nsince\ntakeover",
     ],

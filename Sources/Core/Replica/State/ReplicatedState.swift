@@ -98,11 +98,11 @@ struct ReplicatedState: ~Copyable {
         self.consistentIndex = consistentIndex
         let text = snapshot?.data ?? Bytes()
         var tree = V2Store()
-        do throws(JSONError) {
-            tree = try V2Store(snapshot: text.span)
+        if snapshot == nil || !text.isEmpty, let read = try? V2Store(snapshot: text.span) {
+            tree = read
             replayedMembership = Membership(clusterID: configuration.clusterID, v2Files: tree.files(below: "/0"))
-        } catch {
-            // A v2 store that cannot be read leaves replayed changes unvalidated, as 3.7 does.
+        } else {
+            // A snapshot of 3.8 has no v2 store. Without one that can be read, the database tells which replayed changes had an effect.
             replayedMembership = nil
             tree.describe(membership)
         }
@@ -197,6 +197,9 @@ struct ReplicatedState: ~Copyable {
         // Up to 3.5 the number is fixed, and members must agree.
         let isOld = membership.version.map { $0.minorRelease < Version(3, 6) } ?? false
         guard isReplayed(index) else { return membership.refusal(of: change, maxLearners: isOld ? 1 : configuration.maxLearners) }
+        if replayedMembership == nil, case .addVoter(let id, _) = change, membership[id] == nil, !membership.removed.contains(id) {
+            return .idNotFound
+        }
         // The number may have been another then. The database knows whether the learner was accepted.
         let refusal = replayedMembership?.refusal(of: change, maxLearners: .max)
         guard refusal == nil, case .addLearner(let id, let description) = change, !description.isPromotion else { return refusal }

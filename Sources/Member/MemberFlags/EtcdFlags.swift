@@ -71,7 +71,8 @@ package enum EtcdFlags {
             "As the leader, hand over when the log's disk is much slower than those of the other voters for some seconds; ours alone."),
         .init(
             "max-cluster-version", .string, "", "Cluster",
-            "Keep the cluster at this version, such as 3.5, so that members of that release may join; ours alone. Give it to all members."),
+            "Version up to which the cluster rises: 3.5, 3.6 (as without it) or 3.7. Older Go members cannot join then; ours alone. Give it to all members."
+        ),
         .init("downgrade-check-time", .duration, "5s", "Cluster", "How often the leader looks whether a downgrade is complete."),
         .init(
             "feature-gates", .strings, "", "Cluster",

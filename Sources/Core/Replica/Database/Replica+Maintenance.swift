@@ -68,7 +68,7 @@ extension Replica {
     func statusCall(_ request: Request, _ responses: ResponseBuilder) {
         var response = Etcdserverpb.StatusResponse()
         response.header = state.header(stamp)
-        response.version = configuration.version.description
+        response.version = reportedVersion.description
         response.dbSize = state.store.backend.sizeBytes
         response.dbSizeInUse = state.store.backend.sizeInUseBytes
         response.dbSizeQuota = configuration.quotaBytes
@@ -158,7 +158,8 @@ extension Replica {
         switch (result, kind) {
         case (.failed(let reason), _):
             responses.fail(waiter.ticket, waiter.method, .other(reason))
-        case (.snapshot(let file), _):
+        case (.snapshot(var file), _):
+            file.version = reportedVersion.description
             responses.send(file, to: waiter.ticket)
         case (.compacted, _), (.installed, _):
             break

@@ -144,7 +144,7 @@ final class CommandContext {
     private func readEnvironment() throws(ExitError) {
         let shared = EtcdctlProgram.globalFlags.map(\.name) + inherited
         let known = Dictionary(shared.map { (CommandContext.variable($0), $0) }, uniquingKeysWith: { first, _ in first })
-        let ignored = Set(variables + [EtcdctlProgram.versionVariable])
+        let ignored = Set(variables + [EtcdctlProgram.versionVariable, OutputVersion.variable])
         for (variable, value) in ProcessEnvironment.all where variable.hasPrefix("ETCDCTL_") && !ignored.contains(variable) {
             if let flag = known[variable], invocation.isGiven(flag) {
                 logger.fatal(

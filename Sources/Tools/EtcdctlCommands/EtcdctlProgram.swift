@@ -10,6 +10,7 @@ package enum EtcdctlProgram {
 
     /// `arguments` without the program's name.
     package static func run(_ arguments: [String]) -> Never {
+        OutputVersion.check()
         OpenSSL.start()
         switch ProcessEnvironment.all.last(where: { $0.name == versionVariable })?.value ?? "" {
         case "", "3": exit(make().run(arguments))
@@ -26,6 +27,7 @@ package enum EtcdctlProgram {
                 "etcdctl", "Read, write and administer an etcd cluster",
                 text: """
                     A variable can take the place of each global flag: ETCDCTL_ENDPOINTS that of --endpoints, and so on. Both at once are refused.
+                    ETCDCTL_OUTPUT_VERSION=3.6 or 3.7 selects the output of that release of etcd. Without it, the output is that of 3.5.
                     """,
                 examples: """
                     etcdctl --endpoints=10.0.0.1:2379,10.0.0.2:2379 get color
@@ -37,7 +39,7 @@ package enum EtcdctlProgram {
                     GetCommand.command, LeaseCommand.command, LockCommand.command, MakeMirrorCommand.command, MemberCommand.command,
                     MoveLeaderCommand.command, OptionsCommand.command, PutCommand.command, RoleCommand.command, SnapshotCommand.command,
                     TxnCommand.command, UserCommand.command, VersionCommand.command, WatchCommand.command,
-                ] + additions.map(\.yieldingAbbreviations)), style: .sections(version: Release.etcd, apiVersion: Release.api))
+                ] + additions.map(\.yieldingAbbreviations)), style: OutputVersion.current.helpStyle)
     }
 
     private static var additions: [Command] {

@@ -11,6 +11,7 @@ import Offline
 package enum EtcdutlProgram {
     /// `arguments` without the program's name.
     package static func run(_ arguments: [String]) -> Never {
+        OutputVersion.check()
         Glibc.exit(make().run(ArgumentAdvice.withPathMarked(arguments, for: root)))
     }
 
@@ -34,7 +35,7 @@ package enum EtcdutlProgram {
         subcommands: [RestoreCommand.command, SalvageCommand.command, StatusCommand.command])
 
     private static let version = Command("version", "Print the version of this program and of its API") { _ in
-        StandardStreams.output("etcdutl version: \(Release.etcd)\nAPI version: \(Release.api)\n")
+        StandardStreams.output(OutputVersion.current.versionText(of: "etcdutl"))
         return 0
     }
 

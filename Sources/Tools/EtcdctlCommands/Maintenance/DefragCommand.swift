@@ -37,7 +37,8 @@ enum DefragCommand {
     private static func defragment(_ endpoint: Endpoint, _ client: EtcdClient) -> Bool {
         let progress = DefragProgress(endpoint, client)
         defer { progress.cancel() }
-        let limit = client.deadline
+        let (begun, limit) = (Clock.now, client.deadline)
+        var took: String { OutputVersion.current >= .v36 ? ". took \((Clock.now - begun).text)" : "" }
         do throws(ClientError) { try client.defragment(endpoint) } catch {
             // The member knows the deadline too, and may be the first to end the call.
             if error.mayHaveRun, error.isTimeout || Clock.now >= limit {
@@ -45,11 +46,11 @@ enum DefragCommand {
                     "Stopped waiting for etcd member[\(endpoint)] (\(error)): the defragmentation goes on in the member, whose log tells its end. "
                         + "Without --command-timeout and ETCDCTL_COMMAND_TIMEOUT this command waits for it\n")
             } else {
-                Terminal.error("Failed to defragment etcd member[\(endpoint)] (\(error))\n")
+                Terminal.error("Failed to defragment etcd member[\(endpoint)]\(took.isEmpty ? "" : took + ".") (\(error))\n")
             }
             return false
         }
-        Terminal.print("Finished defragmenting etcd member[\(endpoint)]\n")
+        Terminal.print("Finished defragmenting etcd member[\(endpoint)]\(took)\n")
         return true
     }
 }

@@ -34,6 +34,7 @@ enum SnapshotSave {
             }
             context.logger.info("saved", ["path": .string(name)])
             if !context.printsData { Terminal.print("Snapshot saved at \(name)\n") }
+            if !context.printsData, OutputVersion.current >= .v36 { VersionCommand.printStorageVersion(of: context.endpoints[0], client) }
         }
     }
 

@@ -125,6 +125,7 @@ package struct Replica: ~Copyable {
         nextTick = now + configuration.tick
         random = RandomSource(seed: requestIDSeed)
         self.raft.report = MemberReport(priority: configuration.leaderPriority, spareAfter: configuration.spareAfter)
+        noteNewcomer()
     }
 
     /// What happens to the replica.

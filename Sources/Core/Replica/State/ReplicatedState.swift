@@ -30,9 +30,13 @@ struct ReplicatedState: ~Copyable {
     /// The database has rows of an earlier v2 store.
     private let hasOutdatedV2: Bool
     private(set) var alarms: Alarms
-    private(set) var membership: Membership { didSet { isLearner = membership[configuration.memberID]?.isLearner ?? false } }
+    private(set) var membership: Membership {
+        didSet { (isLearner, newcomer) = (membership[configuration.memberID]?.isLearner ?? false, membership.newcomer ?? .zero) }
+    }
     /// Whether this member is one. Each batch of requests asks.
     private(set) var isLearner: Bool
+    /// That of the membership, or zero. Each batch of entries asks.
+    private(set) var newcomer: MemberID
     /// Rises with every change of `membership`, so that its readers need not compare.
     private(set) var membershipVersion: UInt64 = 0
 
@@ -94,16 +98,17 @@ struct ReplicatedState: ~Copyable {
         tokens = SimpleTokens(lifetime: configuration.tokenLifetime)
         self.membership = membership
         isLearner = membership[configuration.memberID]?.isLearner ?? false
+        newcomer = membership.newcomer ?? .zero
         applied = snapshot?.index ?? .zero
         appliedTerm = snapshot?.term ?? .zero
         self.consistentIndex = consistentIndex
         let text = snapshot?.data ?? Bytes()
         var tree = V2Store()
-        do throws(JSONError) {
-            tree = try V2Store(snapshot: text.span)
+        if snapshot == nil || !text.isEmpty, let read = try? V2Store(snapshot: text.span) {
+            tree = read
             replayedMembership = Membership(clusterID: configuration.clusterID, v2Files: tree.files(below: "/0"))
-        } catch {
-            // A v2 store that cannot be read leaves replayed changes unvalidated, as 3.7 does.
+        } else {
+            // A snapshot of 3.8 has no v2 store. Without one that can be read, the database tells which replayed changes had an effect.
             replayedMembership = nil
             tree.describe(membership)
         }
@@ -198,6 +203,9 @@ struct ReplicatedState: ~Copyable {
         // Up to 3.5 the number is fixed, and members must agree.
         let isOld = membership.version.map { $0.minorRelease < Version(3, 6) } ?? false
         guard isReplayed(index) else { return membership.refusal(of: change, maxLearners: isOld ? 1 : configuration.maxLearners) }
+        if replayedMembership == nil, case .addVoter(let id, _) = change, membership[id] == nil, !membership.removed.contains(id) {
+            return .idNotFound
+        }
         // The number may have been another then. The database knows whether the learner was accepted.
         let refusal = replayedMembership?.refusal(of: change, maxLearners: .max)
         guard refusal == nil, case .addLearner(let id, let description) = change, !description.isPromotion else { return refusal }
@@ -212,8 +220,10 @@ struct ReplicatedState: ~Copyable {
             return
         }
         assert(refusal(of: change, at: index) == nil)
+        let waiting: MemberID = newcomer
         membership.apply(change)
         membershipVersion += 1
+        if waiting != newcomer { storeMember(waiting) }
         let id = change.member
         v2.note(change, membership[id])
         keepV2()

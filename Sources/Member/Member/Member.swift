@@ -137,12 +137,13 @@ package final class Member {
         clientGroup.register(in: metrics.registry, listener: "clients", clientLimits)
         scraperGroup.register(in: metrics.registry, listener: "metrics", scraperLimits)
         let control = control
-        let gateway = GatewaySettings(
+        var gateway = GatewaySettings(
             isEnabled: flags.enableGRPCGateway, corsOrigins: flags.corsOrigins, hostWhitelist: flags.hostWhitelist,
             bodyLimitV2: flags.enableV2 ? KeysRequest.bodyLimit : nil,
             pageAccessV2: PageAccessV2(namesAllOrigins: flags.namesAllOrigins, isV2Requested: flags.isV2Open),
             sites: flags.refusesForeignSites
                 ? SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames) : nil)
+        gateway.logsInByCertificate = flags.logsInJSONByCertificate
         let pages = MemberRoutes(metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil)
         var clients: [ClientLoop] = []
         // Each turn of a loop asks all its servers whether there is something to do: none is made without a listener.

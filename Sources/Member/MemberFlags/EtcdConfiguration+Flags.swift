@@ -19,7 +19,7 @@ extension EtcdConfiguration {
         setStorage(flags)
         try setLimits(flags)
         try setAutoCompaction(flags)
-        setService(flags)
+        try setService(flags)
         log = try Log(flags)
         tracing = try Tracing(flags)
         try setSecurity(flags)
@@ -182,8 +182,12 @@ extension EtcdConfiguration {
     /// Zero and, as in etcd, negative mean the built-in value.
     private static func nonZero(_ value: Interval, or builtIn: Interval) -> Interval { value <= .zero ? builtIn : value }
 
-    private mutating func setService(_ flags: FlagSettings) {
+    private mutating func setService(_ flags: FlagSettings) throws(UsageError) {
         enableGRPCGateway = flags.bool("enable-grpc-gateway")
+        logsInJSONByCertificate = flags.bool("json-cert-auth")
+        guard !logsInJSONByCertificate || flags.bool("client-cert-auth") else {
+            throw UsageError("\(flags.describe("json-cert-auth")) needs --client-cert-auth: without it no certificate names a user")
+        }
         enableV2 = flags.bool("enable-v2")
         isV2Open = enableV2 && flags.isSet("enable-v2")
         corsOrigins = EtcdConfiguration.unlessAll(flags.list("cors"))

@@ -151,6 +151,7 @@ package struct EtcdConfiguration: Sendable {
     package var tracing: Tracing?
 
     package var enableGRPCGateway = true
+    package var logsInJSONByCertificate = false
     /// Empty: all origins.
     package var corsOrigins: [String] = []
     /// `--cors` is given and has `*`, which is more than the default: pages of all origins may also write by the v2 API.

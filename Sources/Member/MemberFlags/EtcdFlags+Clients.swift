@@ -16,6 +16,9 @@ extension EtcdFlags {
         .init("watch-progress-notify-interval", .duration, "0s", "Clients", "Time between progress notifications (0: 10m)."),
         .init("enable-grpc-gateway", .bool, "true", "Clients", "Serve JSON over HTTP under /v3/, beside gRPC."),
         .init(
+            "json-cert-auth", .bool, "false", "Clients",
+            "With client-cert-auth, a certificate's common name is also the user of JSON requests, except those of other sites' pages; ours alone."),
+        .init(
             "enable-v2", .bool, "true", "Clients",
             "Serve the v2 API under /v2/. Given explicitly, it stays open when authentication is enabled for v3 alone."),
         .init(

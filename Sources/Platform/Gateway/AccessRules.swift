@@ -97,6 +97,18 @@ struct AccessRules {
         return Failure.answer(7, "\(RequestSource.name(ofPage: origin)) may not write by the v2 API: name the page's origin in --cors")
     }
 
+    /// Whether the owner of the connection has sent the request for itself. A browser shows its certificate for the requests of any page, also of
+    /// those that `--cors` names, and a reverse proxy shows its own for all of its clients (CVE-2018-16886).
+    static func isOwnRequest(_ head: borrowing RequestHead) -> Bool {
+        for name in ["x-forwarded-for", "forwarded", "via"] where head.text(of: name) != nil { return false }
+        let source: RequestSource = RequestSource(head)
+        guard source.origin == nil, source.site == nil else {
+            return !source.isForeign && !RequestSource.isForeign(source.origin, to: source.host, site: source.site)
+        }
+        // Old browsers post a form without naming its page.
+        return head.text(of: "user-agent")?.hasPrefix("Mozilla/") != true || !isSentUnasked(head.text(of: "content-type"))
+    }
+
     /// The content types of Fetch's "CORS-safelisted request-header". A request without a content type is treated the same.
     private static func isSentUnasked(_ contentType: String?) -> Bool {
         let type = (contentType ?? "").prefix { $0 != ";" }.filter { $0 != " " && $0 != "\t" }.lowercased()

@@ -15,6 +15,8 @@ package struct GatewaySettings: Sendable {
     package var pageAccessV2: PageAccessV2
     /// Pages and host names that these do not name reach no path. Nil: only the settings above count, as in etcd.
     package var sites: SiteRules?
+    /// The common name of a client's certificate is the user of its JSON requests.
+    package var logsInByCertificate = false
 
     package init(
         isEnabled: Bool = true, corsOrigins: [String] = [], hostWhitelist: [String] = [], bodyLimitV2: BodyLimit? = nil,
@@ -47,12 +49,14 @@ package enum PageAccessV2: Sendable {
 package final class Gateway: RequestGate {
     private let rules: AccessRules
     private let isEnabled: Bool
+    private let logsInByCertificate: Bool
     private let routes = RouteTable()
     private let bodyLimitV2: BodyLimit?
 
     package init(_ settings: GatewaySettings = GatewaySettings()) {
         rules = AccessRules(settings)
         isEnabled = settings.isEnabled
+        logsInByCertificate = settings.logsInByCertificate
         bodyLimitV2 = settings.bodyLimitV2
     }
 
@@ -73,7 +77,9 @@ package final class Gateway: RequestGate {
             guard head.methodText.equals("POST") else { return Admission(fields: fields, answer: Failure.answer(12, "Method Not Allowed")) }
         }
         if let refusal = rules.refusal(ofPage: head) { return Admission(fields: fields, answer: refusal) }
-        return Admission(fields: fields, translation: calls.translation(bytesAreText: Gateway.wantsText(head.target)))
+        var admission: Admission = Admission(fields: fields, translation: calls.translation(bytesAreText: Gateway.wantsText(head.target)))
+        admission.isOfCertificateOwner = logsInByCertificate && AccessRules.isOwnRequest(head)
+        return admission
     }
 
     /// For a gate that has its own paths and rules, and also when JSON requests are not served. `name`: what would follow `/v3/`.

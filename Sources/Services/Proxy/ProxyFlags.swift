@@ -77,6 +77,7 @@ enum ProxyFlags {
         CommandFlag(
             "auth-token", nil, .string, "",
             "key with which clients are signed in as the users whom their certificates name, as at members: jwt,priv-key=…"),
+        CommandFlag("json-cert-auth", nil, .bool, "false", "with --auth-token, also sign in JSON clients by certificate, except other sites' pages"),
         CommandFlag("namespace", nil, .string, "", "prefix that all keys of the clients get in the cluster"),
         CommandFlag("resolver-prefix", nil, .string, "", "prefix of the keys under which proxies register, so that clients find them"),
         CommandFlag("resolver-ttl", nil, .int, "0", "seconds after which the registration of a proxy that is gone ends"),

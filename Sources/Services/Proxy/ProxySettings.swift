@@ -65,7 +65,12 @@ struct ProxySettings: Sendable {
         if flags.bool("debug") { logLevel = .debug }
         try setLimits(flags)
         switch mode {
-        case .grpc: relay = try RelaySettings(flags)
+        case .grpc:
+            relay = try RelaySettings(flags)
+            gateway.logsInByCertificate = flags.bool("json-cert-auth")
+            guard !gateway.logsInByCertificate || relay.clientTokens != nil else {
+                throw UsageError("--json-cert-auth needs --auth-token: without it the proxy cannot sign in the user whom a certificate names")
+            }
         case .http:
             relay.isReadOnly = flags.bool("readonly")
             relay.sharesWork = false

@@ -38,6 +38,7 @@ extension HTTPServer {
             return
         }
         stream.translation = translation
+        stream.isVouchedFor = admission.isOfCertificateOwner
         if let timeout { setDeadline(stream, timeout) }
     }
 

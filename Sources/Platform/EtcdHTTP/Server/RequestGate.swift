@@ -18,6 +18,8 @@ package struct Admission {
     package var translation: (any CallTranslation)?
     /// Nil: `HTTPLimits.bodyBytesMax` holds.
     package var bodyLimit: BodyLimit?
+    /// The name in the connection's certificate is the user of the translated call.
+    package var isOfCertificateOwner = false
     /// The gate cannot decide yet. This gets a function, which the gate calls in a later event and within seconds; then it is asked again.
     package var wait: ((_ askAgain: @escaping () -> Void) -> Void)?
 

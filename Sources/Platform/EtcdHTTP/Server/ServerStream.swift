@@ -85,6 +85,8 @@ final class ServerStream {
     // Of plain requests.
     /// It was one when its head was complete: what follows may be set.
     var wasPlain = false
+    /// `Admission.isOfCertificateOwner`.
+    var isVouchedFor = false
     /// A plain request whose body its service takes in pieces.
     var isBodyStreamed = false
     /// The `RequestGate` has not decided yet, so no service may get it.
@@ -126,8 +128,8 @@ final class ServerStream {
         }
     }
     /// The name in the connection's certificate is the user of this call. It is not that of a plain request, which a web page can make a browser
-    /// send, or of a call that a JSON gateway makes for a client of its own (CVE-2018-16886).
-    var isOfCertificateOwner: Bool { !wasPlain && !head.isFromGateway }
+    /// send, unless the gate vouches for it. It is never that of a call that a JSON gateway makes for a client of its own (CVE-2018-16886).
+    var isOfCertificateOwner: Bool { (!wasPlain || isVouchedFor) && !head.isFromGateway }
     /// Failures have a gRPC status.
     var isCall: Bool { kind == .unary || kind == .streaming || translation != nil || (kind == .refused && head.isGRPC) }
 
@@ -163,6 +165,7 @@ final class ServerStream {
 
     private func recyclePlain() {
         wasPlain = false
+        isVouchedFor = false
         isBodyStreamed = false
         awaitsGate = false
         fields = nil

@@ -111,7 +111,8 @@ struct SnapshotSource {
         case .authFailed?: return BackupFailure(.login, "the cluster refuses user \"\(user)\" (\(error)); check --user and --password")
         case .userEmpty?, .permissionDenied?:
             let who = user.isEmpty ? "a client without --user" : "user \"\(user)\""
-            return BackupFailure(.login, "the cluster gives \(who) no snapshot (\(error)); a backup needs a user with the role root")
+            let need = "a backup needs a user with the role root, or with a role that may read the key __etcd/right/snapshot"
+            return BackupFailure(.login, "the cluster gives \(who) no snapshot (\(error)); \(need)")
         default:
             let problem = error.code == GRPCCode.deadlineExceeded ? "does not answer" : "is of no use for a backup (\(error))"
             return BackupFailure(.cluster, "\(endpoint) \(problem); check --endpoints, and whether the cluster has a leader")

@@ -126,16 +126,17 @@ struct SingleMember: ~Copyable {
     @discardableResult
     mutating func send(
         _ method: RequestMethod, _ message: some WireMessage, token: String = "", user: String = "", authRevision: UInt64 = 0,
-        ticket: UInt64? = nil
+        passwordMark: UInt64 = 0, ticket: UInt64? = nil
     ) -> UInt64 {
         let ticket = ticket ?? nextTicket
         nextTicket = max(nextTicket, ticket)
         var block = ByteBuffer()
         block.append(token)
         block.append(user)
-        let caller = Caller(
+        var caller = Caller(
             token: ByteRange(offset: 0, count: token.utf8.count), user: ByteRange(offset: token.utf8.count, count: user.utf8.count),
             authRevision: authRevision)
+        caller.passwordMark = passwordMark
         let start = block.count
         message.encode(into: &block)
         let request = Request(
@@ -251,7 +252,7 @@ extension PasswordWork {
         switch task {
         case .hash(let password): .hashed(password)
         case .compare(let password, let hash): password == hash ? .matches(tokenPrefix: "token\(id)") : .differs
-        case .sign(let user, let revision): .signed(token: "\(String(decoding: user, as: UTF8.self))@\(revision)")
+        case .sign(let user, let revision, let mark): .signed(token: "\(String(decoding: user, as: UTF8.self))@\(revision)@\(mark)")
         }
     }
 }

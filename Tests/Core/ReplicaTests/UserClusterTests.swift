@@ -93,6 +93,29 @@ extension TestCluster {
         }
     }
 
+    @Test(arguments: [false, true]) func `a snapshot ends the watches that have lost their permission in it, and no others`(isRevoked: Bool) throws {
+        var configuration = ReplicaConfiguration()
+        (configuration.snapshotCount, configuration.catchUpEntries) = (10, 5)
+        let cluster = try TestCluster(3, configuration)
+        let leader = cluster.elect()
+        let late = cluster.followers[0]
+        try cluster.addUsers(leader)
+        let (root, alice) = (try cluster.logIn(leader, "root"), try cluster.logIn(late, "alice"))
+        let request = Etcdserverpb.WatchRequest.with { $0.requestUnion = .createRequest(.with { $0.key = Array("a".utf8) }) }
+        let stream = late.send(.watch, request, token: alice, now: cluster.now)
+        cluster.settle()
+        cluster.cutOff = [late.id]
+        let deletion = Etcdserverpb.AuthRoleDeleteRequest.with { $0.role = "alice" }
+        if isRevoked { #expect(cluster.refusal(leader, .roleDelete, deletion, token: root) == nil) }
+        #expect(cluster.refusal(leader, .roleAdd, Etcdserverpb.AuthRoleAddRequest.with { $0.name = "other" }, token: root) == nil)
+        for _ in 0..<30 { _ = cluster.refusal(leader, .put, put("a", "1"), token: root) }
+        cluster.cutOff = []
+        #expect(cluster.wait { late.replica?.counters.snapshotsInstalled == 1 })
+        cluster.advance(.seconds(1))
+        let responses = try late.stream(stream, Etcdserverpb.WatchResponse.self)
+        #expect(responses.flatMap(\.events).count == (isRevoked ? 0 : 30) && responses.last?.canceled == isRevoked)
+    }
+
     /// Members that got users by a snapshot decided differently from those that had applied the log.
     @Test func `etcd 14571: a member that got a snapshot has the users, and decides like the others`() throws {
         var configuration = ReplicaConfiguration()

@@ -129,8 +129,9 @@ private let userEmpty = GRPCError.userEmpty.text
         member.isPrompt = false
         member.send(.userRevokeRole, Etcdserverpb.AuthUserRevokeRoleRequest.with { ($0.name, $0.role) = ("alice", "reader") }, token: root)
         let late = member.send(.put, write("a"), token: alice)
+        member.isPrompt = true
         member.sync()
-        #expect(member.failure(late)?.text == GRPCError.authOldRevision.text)
+        #expect(member.failure(late)?.text == denied)
         #expect(member.refusal(.range, read("a"), token: alice) == denied)
     }
 
@@ -190,7 +191,7 @@ private let userEmpty = GRPCError.userEmpty.text
             (.alarm, Etcdserverpb.AlarmRequest.with { $0.action = .deactivate }), (.memberAdd, Etcdserverpb.MemberAddRequest()),
             (.memberRemove, Etcdserverpb.MemberRemoveRequest()), (.memberUpdate, Etcdserverpb.MemberUpdateRequest()),
             (.memberPromote, Etcdserverpb.MemberPromoteRequest()), (.authEnable, Etcdserverpb.AuthEnableRequest()),
-            (.authDisable, Etcdserverpb.AuthDisableRequest()), (.authStatus, Etcdserverpb.AuthStatusRequest()),
+            (.authDisable, Etcdserverpb.AuthDisableRequest()),
             (.userAdd, Etcdserverpb.AuthUserAddRequest()), (.userList, Etcdserverpb.AuthUserListRequest()),
             (.userDelete, Etcdserverpb.AuthUserDeleteRequest()), (.userChangePassword, Etcdserverpb.AuthUserChangePasswordRequest()),
             (.userGrantRole, Etcdserverpb.AuthUserGrantRoleRequest()), (.userRevokeRole, Etcdserverpb.AuthUserRevokeRoleRequest()),

@@ -133,6 +133,26 @@ struct UserCheckTests {
         }
     }
 
+    @Test("A watch gets no event that was written after its permission was revoked, and is cancelled only then")
+    func revokedWatches() {
+        for isRevoked in [false, true] {
+            for isCancelled in [false, true] {
+                var story = Story.withUsers()
+                if isRevoked { story.revoke() }
+                let write = story.ask(.put(Story.put("a", "000000000001")))
+                story.commit {
+                    $0.header = .with { ($0.username, $0.authRevision) = ("root", 100) }
+                    $0.put = Story.put("a", "000000000001")
+                }
+                story.answer(write, Story.put(at: 2))
+                var response = PB.WatchResponse.with { ($0.header, $0.canceled) = (Story.header(2), isCancelled) }
+                if !isCancelled { response.events = [.with { $0.kv = .with { $0.modRevision = 2 } }] }
+                story.witness.judgeWatching(.with { $0.key = [0x61] }, by: ClientIdentity(name: "alice"), 0, response, at: story.now)
+                #expect(story.violations == (isRevoked == isCancelled ? [] : [.permission]), "\(isRevoked) \(isCancelled)")
+            }
+        }
+    }
+
     @Test("A member may forget a login when it starts, after the login's time, or by an entry that ends it")
     func logins() throws {
         enum Reason: CaseIterable { case none, start, age, password }

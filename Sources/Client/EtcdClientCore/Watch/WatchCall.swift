@@ -214,6 +214,8 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         if response.watchID == -1, !response.canceled { return announceProgress(response) }
         guard let watcher = byID[response.watchID] else { return }
         if response.canceled {
+            // Authentication was enabled, or the login has ended. With another one the watches go on where they were.
+            if canMend(response.cancelReason) { return reopenWithNewToken() }
             finish(watcher, response)
         } else {
             deliver(response, to: watcher)
@@ -222,11 +224,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
 
     private func created(_ response: Etcdserverpb.WatchResponse) {
         guard isCreating, !pending.isEmpty else { return }
-        if response.canceled, canMend(response.cancelReason) {
-            call?.cancel()
-            forgetStream()
-            return replaceToken()
-        }
+        if response.canceled, canMend(response.cancelReason) { return reopenWithNewToken() }
         let watcher = pending.removeFirst()
         isCreating = false
         leaderlessSince = nil
@@ -242,6 +240,12 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
             watcher.receiver.established()
         }
         createNext()
+    }
+
+    private func reopenWithNewToken() {
+        call?.cancel()
+        forgetStream()
+        replaceToken()
     }
 
     private func finish(_ watcher: Watcher, _ response: Etcdserverpb.WatchResponse) {

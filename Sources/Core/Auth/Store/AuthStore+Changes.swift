@@ -31,7 +31,7 @@ extension AuthStore {
         guard !name.isEmpty else { throw .refused(.userEmpty) }
         guard users.position(of: name) == nil else { throw .refused(.userAlreadyExist) }
         let row = Authpb.User.with { ($0.name, $0.password, $0.options) = (name, password, options ?? Authpb.UserAddOptions()) }
-        users.set(name, User(row: row))
+        users.set(name, User(row: row, since: revision + 1))
         writeUser(name, in: &backend)
         raiseRevision(in: &backend)
     }
@@ -52,7 +52,8 @@ extension AuthStore {
     /// `password`: its hash. A user who was added without a password does not get one.
     package mutating func changePassword(ofUser name: [UInt8], to password: [UInt8], in backend: inout Backend) throws(AuthError) {
         guard let position = users.position(of: name) else { throw .refused(.userNotFound) }
-        users[position].row.password = users[position].row.options?.noPassword == true ? [] : password
+        let (hash, next) = (users[position].row.options?.noPassword == true ? [] : password, revision + 1)
+        users[position].setPassword(hash, since: next)
         writeUser(name, in: &backend)
         raiseRevision(in: &backend)
     }

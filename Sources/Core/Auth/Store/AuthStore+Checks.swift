@@ -8,6 +8,8 @@ extension AuthStore {
         /// Everything: authentication is disabled, or the user has the role `root`.
         case unlimited
         case limited(user: Int)
+        /// As `limited`, and the user may also read what a snapshot would show, in the ways in which a backup does (`isReadOfBackup`).
+        case backup(user: Int)
         /// Nothing. A request that names no key is not refused by it.
         case none(GRPCError)
     }
@@ -21,11 +23,24 @@ extension AuthStore {
         return users[position].isAdmin ? .unlimited : .limited(user: position)
     }
 
+    /// The same with the user's rights. Not for applying an entry: Go members know no rights.
+    package func accessWithRights(_ user: RawSpan, authRevision: UInt64) -> KeyAccess {
+        let access = access(user, authRevision: authRevision)
+        guard case .limited(let position) = access, users[position].rights.contains(.snapshot) else { return access }
+        return .backup(user: position)
+    }
+
+    /// A backup asks for the least key to learn the revision, watches all keys, and compares them page by page.
+    private static func isReadOfBackup(_ key: RawSpan, _ rangeEnd: RawSpan) -> Bool {
+        rangeEnd.isEmpty ? key.byteCount == 1 && key.byte(at: 0) == 0 : rangeEnd.byteCount == 1 && rangeEnd.byte(at: 0) == 0
+    }
+
     /// `rangeEnd` as in a range request: empty for one key, `\0` for all from `key` on.
     package func checkRead(_ access: KeyAccess, _ key: RawSpan, _ rangeEnd: RawSpan) throws(AuthError) {
         switch access {
         case .unlimited: return
         case .limited(let user): if !users[user].readable.contains(key, rangeEnd) { throw .refused(.permissionDenied) }
+        case .backup(let user): if !Self.isReadOfBackup(key, rangeEnd) { try checkRead(.limited(user: user), key, rangeEnd) }
         case .none(let reason): throw .refused(reason)
         }
     }
@@ -34,7 +49,7 @@ extension AuthStore {
     package func readableKeys(_ access: KeyAccess) throws(AuthError) -> KeyIntervals? {
         switch access {
         case .unlimited: return nil
-        case .limited(let user): return users[user].readable
+        case .limited(let user), .backup(let user): return users[user].readable
         case .none(let reason): throw .refused(reason)
         }
     }
@@ -42,7 +57,7 @@ extension AuthStore {
     package func checkWrite(_ access: KeyAccess, _ key: RawSpan, _ rangeEnd: RawSpan) throws(AuthError) {
         switch access {
         case .unlimited: return
-        case .limited(let user): if !users[user].writable.contains(key, rangeEnd) { throw .refused(.permissionDenied) }
+        case .limited(let user), .backup(let user): if !users[user].writable.contains(key, rangeEnd) { throw .refused(.permissionDenied) }
         case .none(let reason): throw .refused(reason)
         }
     }
@@ -53,6 +68,12 @@ extension AuthStore {
         guard !user.isEmpty else { throw .refused(.userEmpty) }
         guard let position = users.position(of: user) else { throw .refused(.userNotFound) }
         guard users[position].isAdmin else { throw .refused(.permissionDenied) }
+    }
+
+    /// For work on the cluster that any of these rights allows.
+    package func checkAdmin(_ user: RawSpan, or rights: [ClusterRight]) throws(AuthError) {
+        if let position = users.position(of: user), users[position].rights.contains(where: { rights.contains($0) }) { return }
+        try checkAdmin(user)
     }
 
     package func isAdmin(_ user: RawSpan) -> Bool {

@@ -10,8 +10,8 @@ import Storage
 /// `auth`, `authUsers` and `authRoles`. Owned by the replica's thread.
 package struct AuthStore: Sendable {
     package internal(set) var isEnabled = false
-    /// Rises with every change of users, roles and permissions. A request names the revision at which its user was known, and is refused
-    /// if that is not the present one.
+    /// Rises with every change of users, roles and permissions. A log entry names the revision at which its user was known, and is refused
+    /// if that is an earlier one.
     package internal(set) var revision: UInt64 = 1
     var users = NamedRows<User>()
     var roles = NamedRows<Authpb.Role>()
@@ -23,6 +23,20 @@ package struct AuthStore: Sendable {
         /// What the user's roles permit together.
         var readable = KeyIntervals()
         var writable = KeyIntervals()
+        var rights: [ClusterRight] = []
+        /// The user has had the present password since this revision, or for longer. Members differ in it, so that no entry may depend on it.
+        private(set) var passwordSince: UInt64
+        private(set) var passwordMark: UInt64
+
+        init(row: Authpb.User, since revision: UInt64) {
+            self.row = row
+            passwordSince = revision
+            passwordMark = AuthStore.mark(of: row.password)
+        }
+
+        mutating func setPassword(_ hash: [UInt8], since revision: UInt64) {
+            (row.password, passwordSince, passwordMark) = (hash, revision, AuthStore.mark(of: hash))
+        }
     }
 
     static let rootName = Array("root".utf8)
@@ -40,7 +54,7 @@ package struct AuthStore: Sendable {
             revision = max(1, row.rawSpan.loadBigEndian64(at: 0))
         }
         for (name, row) in try Self.rows(of: .authRoles, in: backend, Authpb.Role.self) { roles.set(name, row) }
-        for (name, row) in try Self.rows(of: .authUsers, in: backend, Authpb.User.self) { users.set(name, User(row: row)) }
+        for (name, row) in try Self.rows(of: .authUsers, in: backend, Authpb.User.self) { users.set(name, User(row: row, since: revision)) }
         for position in users.indices { updatePermissions(ofUserAt: position) }
     }
 
@@ -77,6 +91,7 @@ package struct AuthStore: Sendable {
         // A role that does not exist permits nothing, except `root`, which needs no row.
         let granted = names.compactMap { name in roles.position(of: name).map { roles[$0].keyPermission } }.joined()
         users[position].isAdmin = names.contains(Self.rootName)
+        users[position].rights = granted.compactMap { ClusterRight($0) }
         users[position].readable = KeyIntervals(granted.filter { $0.permType == .read || $0.permType == .readwrite })
         users[position].writable = KeyIntervals(granted.filter { $0.permType == .write || $0.permType == .readwrite })
     }

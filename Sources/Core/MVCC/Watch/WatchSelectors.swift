@@ -70,6 +70,10 @@ struct WatchSelectors: ~Copyable {
     @_lifetime(borrow self)
     func key(_ selector: UInt32) -> RawSpan { arena.span(records[Int(selector)].key) }
 
+    /// Empty unless the kind is `range`.
+    @_lifetime(borrow self)
+    func end(_ selector: UInt32) -> RawSpan { arena.span(records[Int(selector)].end) }
+
     /// Returns the selector with these bounds for one more watcher, and makes it if it is new.
     mutating func acquire(_ key: RawSpan, end: RawSpan, kind: Kind) -> UInt32 {
         let selector = kind == .key ? acquireKey(key) : acquireRange(key, end, kind)

@@ -67,7 +67,7 @@ extension Replica {
         if request.method == .status, Self.isFromProxy(status: request, batch) { return }
         let caller = batch.caller(of: request)
         guard !request.method.isV2 else { return audit.begin(request, batch, user: nameV2(caller, batch.block)) }
-        let proved = try? user(caller, in: batch.block)
+        let proved = request.method == .watch ? try? watchUser(of: request, batch) : try? user(caller, in: batch.block)
         audit.begin(request, batch, user: proved?.name ?? Bytes(batch.block, caller.certificateName))
     }
 }

@@ -15,6 +15,8 @@ package struct Caller: Sendable, Equatable {
     package var user: ByteRange
     /// The revision of the users and roles at which that proof was accepted.
     package var authRevision: UInt64
+    /// `AuthStore.passwordMark` as a signed token names it. 0: not known.
+    package var passwordMark: UInt64 = 0
     /// The connection, as its loop numbers them. 0: not known.
     package var connection: UInt32
 

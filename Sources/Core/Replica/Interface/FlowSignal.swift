@@ -6,6 +6,8 @@ package struct FlowSignal: Sendable, Equatable {
         case partTaken
         /// The client of a unary call or a long answer has left.
         case answerDropped
+        /// A Watch stream was opened with a token, which may expire before its first request. `caller` is as in `Request`.
+        case watchOpened(caller: UInt16)
         /// So many bytes of a Watch stream's responses have been sent.
         case watchDrained(bytes: Int)
         case watchClosed

@@ -146,6 +146,9 @@ struct PrefixQuotas {
     /// The request that is being judged was proposed.
     mutating func reserve(for proposal: UInt64) { demands.reserve(for: proposal) }
 
+    /// A write was proposed again, before its reservation has ended.
+    mutating func reserve(for proposal: UInt64, asFor earlier: UInt64) { demands.reserve(for: proposal, asFor: earlier) }
+
     mutating func endJudgement() { demands.forget() }
 
     // MARK: Held writes

@@ -81,6 +81,16 @@ struct QuotaDemands {
         }
     }
 
+    mutating func reserve(for proposal: UInt64, asFor earlier: UInt64) {
+        for place in 0..<reservations.count {
+            let (id, account, amount) = reservations[place]
+            guard id <= earlier else { return }
+            guard id == earlier else { continue }
+            account.reserved += amount
+            reservations.append((proposal, account, amount))
+        }
+    }
+
     mutating func forget() {
         for account in demanded { account.demand = QuotaAccount.Demand() }
         demanded.removeAll(keepingCapacity: true)

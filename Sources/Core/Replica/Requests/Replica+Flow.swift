@@ -11,10 +11,14 @@ extension Replica {
             if proposals.waitingClients > 0 { fences.noteCancelled(ClientStream(loop: loop, ticket: ticket)) }
             early.drop(ticket, loop: loop)
             if longAnswers.end(ClientStream(loop: loop, ticket: ticket)) { responses.audit?.end(ticket, code: 1) }
+        case .watchOpened(let caller):
+            guard caller != 0 else { return }
+            watches.logins.note(WatchStreamID(loop: loop, rawValue: ticket), batch.callers[Int(caller) - 1], in: batch.block, &state, now: now)
         case .watchDrained(let bytes): watches.hub.drained(WatchStreamID(loop: loop, rawValue: ticket), bytes: bytes)
         case .watchClosed:
             early.drop(ticket, loop: loop)
             reads.dropPostponedWatches(ticket, loop: loop)
+            watches.logins.forget(WatchStreamID(loop: loop, rawValue: ticket))
             watches.hub.closeStream(WatchStreamID(loop: loop, rawValue: ticket))
         case .v2WatchClosed:
             early.drop(ticket, loop: loop)

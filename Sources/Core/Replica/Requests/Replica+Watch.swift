@@ -10,6 +10,7 @@ import Storage
 /// Watchers and what is on its way to them. The hub decides who gets which event.
 struct WatchDelivery: ~Copyable {
     var hub: WatchHub
+    var logins = WatchLogins()
     fileprivate var outputs = WatchOutputs()
     /// The last compaction that the hub knows of.
     fileprivate var compactRevision: Int64 = -1
@@ -36,6 +37,7 @@ extension Replica {
         let keptBefore = watches.hub.keptBytes(stream)
         switch message.requestUnion {
         case .createRequest(let create):
+            watches.logins.note(stream, batch.caller(of: request), in: batch.block, &state, now: now)
             if !watches.hub.isOpen(stream) {
                 let client = watchClient(request, batch)
                 watches.hub.open(stream, for: client)
@@ -78,7 +80,7 @@ extension Replica {
     private mutating func watchClient(_ request: Request, _ batch: RequestBatch) -> WatchClient {
         let caller = batch.caller(of: request)
         let address = Bytes(batch.block, caller.address).string
-        let user = (try? user(of: request, batch))?.name ?? Bytes(batch.block, caller.certificateName)
+        let user = (try? watchUser(of: request, batch))?.name ?? Bytes(batch.block, caller.certificateName)
         return WatchClient(host: address.lastIndex(of: ":").map { String(address[..<$0]) } ?? address, user: user.string)
     }
 
@@ -108,11 +110,24 @@ extension Replica {
 
     private static var listedClientsMax: Int { 1000 }
 
-    /// Why the client may not have this watch. Permissions are checked when a watch is created, and not again for its events, as in etcd.
+    /// The user of a request on a Watch stream. Nil if it has proved none, or while authentication is disabled.
+    mutating func watchUser(of request: Request, _ batch: RequestBatch) throws(CallError) -> AuthenticatedUser? {
+        guard state.auth.isEnabled else { return nil }
+        if let user = try watches.logins.user(of: WatchStreamID(loop: batch.loop, rawValue: request.ticket), state.auth) { return user }
+        return try user(of: request, batch)
+    }
+
+    /// Why the client may not have this watch.
     private mutating func watchRefusal(
         _ create: Etcdserverpb.WatchCreateRequest, _ request: Request, _ batch: RequestBatch
     ) throws(CallError) -> String? {
-        guard state.auth.isEnabled, create.startRevision >= 0 else { return nil }
+        guard create.startRevision >= 0 else { return nil }
+        guard state.auth.isEnabled else {
+            // This member may lag behind the one that has answered the login. It would cancel the watch as nobody's a moment later.
+            let token = batch.caller(of: request).token
+            if !token.isEmpty, !batch.hasWaited, state.isEarly(token: batch.block.span.subscripted(token)) { throw .earlyToken }
+            return nil
+        }
         let key = create.key.isEmpty ? [0] : create.key
         #if PLANTED_BUGS
             let end = PlantedBug.isActive(.watchRangeUnchecked) ? [] : create.rangeEnd
@@ -120,26 +135,50 @@ extension Replica {
             let end = create.rangeEnd
         #endif
         do throws(CallError) {
-            try state.checkRead(state.access(try user(of: request, batch)), Bytes(key).span, Bytes(end).span)
+            let user = try watchUser(of: request, batch)
+            try state.checkRead(state.access(user), Bytes(key).span, Bytes(end).span)
             return nil
         } catch {
-            switch error {
-            case .earlyToken where !batch.hasWaited: throw error
-            case .earlyToken, .grpc(.invalidAuthToken): return Self.watchRefusal("Unauthenticated", .invalidAuthToken)
-            case .grpc(.userEmpty), .grpc(.authOldRevision):
-                return Self.watchRefusal("InvalidArgument", error == .grpc(.userEmpty) ? .userEmpty : .authOldRevision)
-            default: return Self.watchRefusal("PermissionDenied", .permissionDenied)
-            }
+            if error == .earlyToken, !batch.hasWaited { throw error }
+            return Self.cancelReason(error)
         }
     }
 
     /// errors.tsv, "watch-cancel-reason".
-    private static func watchRefusal(_ code: String, _ error: GRPCError) -> String { "rpc error: code = \(code) desc = \(error.text)" }
+    private static func cancelReason(_ error: CallError) -> String {
+        let (code, reason): (String, GRPCError) =
+            switch error {
+            case .earlyToken, .grpc(.invalidAuthToken): ("Unauthenticated", .invalidAuthToken)
+            case .grpc(.userEmpty): ("InvalidArgument", .userEmpty)
+            default: ("PermissionDenied", .permissionDenied)
+            }
+        return "rpc error: code = \(code) desc = \(reason.text)"
+    }
+
+    /// Cancels the watches that could not be created any more. etcd checks permissions only when it creates a watch.
+    @inline(never)
+    private mutating func revokeWatches(into effects: inout Effects) {
+        let auth = state.auth
+        for stream in watches.logins.takeStreamsToCheck(auth) {
+            let access: AuthStore.KeyAccess
+            do throws(CallError) { access = state.access(try watches.logins.user(of: stream, auth)) } catch { access = .none(.invalidAuthToken) }
+            if case .unlimited = access { continue }
+            let keptBefore = watches.hub.keptBytes(stream)
+            watches.hub.revoke(stream, store: state.store, into: &watches.outputs) { key, rangeEnd in
+                do throws(AuthError) { try auth.checkRead(access, key, rangeEnd) } catch { return Self.cancelReason(CallError(error)) }
+                return nil
+            }
+            let difference = watches.hub.keptBytes(stream) - keptBefore
+            if difference != 0 { effects.responses[Int(stream.loop)].note(KeptBytes(ticket: stream.rawValue, difference: difference)) }
+        }
+    }
 
     /// Publishes what this turn applied, sends lagging watchers one more slice of history, and hands all events to the loops.
     mutating func deliverWatches(into effects: inout Effects) {
         deliverV2News(into: &effects)
         watches.hub.stamp = stamp
+        // Before any event: the turn may have applied a write after the change of users.
+        if watches.logins.isBehind(isEnabled: state.auth.isEnabled, revision: state.auth.revision) { revokeWatches(into: &effects) }
         if !state.changes.isEmpty {
             watches.hub.publish(state.changes, store: state.store, into: &watches.outputs)
             state.forgetChanges()

@@ -87,7 +87,10 @@ extension Replica {
         case .answeredAfterCompaction(let revision):
             responses.bytes.truncate(to: start)
             compactions.waiting.append((revision, waiter))
-        case .failed(let error): responses.fail(waiter.ticket, error)
+        case .failed(let error):
+            // A tracked call has one entry at most. Its proxy sends it anew.
+            if error == .grpc(.authOldRevision), call == nil, proposeAgain(overtaken: request, in: data, for: waiter) { return }
+            responses.fail(waiter.ticket, error)
         }
     }
 

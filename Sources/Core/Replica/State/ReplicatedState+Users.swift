@@ -11,10 +11,11 @@ import Storage
 extension ReplicatedState {
     // MARK: - Permissions
 
+    /// For what this member decides alone: reads, and whether to propose a write.
     func access(_ user: AuthenticatedUser?) -> AuthStore.KeyAccess {
         guard auth.isEnabled else { return .unlimited }
         let name = user?.name ?? Bytes()
-        return auth.access(name.span, authRevision: user?.authRevision ?? 0)
+        return auth.accessWithRights(name.span, authRevision: user?.authRevision ?? 0)
     }
 
     /// Administrators are exempt from checks of lease keys, even if users and roles have changed since the proposal.
@@ -32,9 +33,9 @@ extension ReplicatedState {
         if auth.isEnabled, user == nil { throw .grpc(.userEmpty) }
     }
 
-    func requireAdmin(_ user: AuthenticatedUser?) throws(CallError) {
+    func requireAdmin(_ user: AuthenticatedUser?, or rights: [ClusterRight] = []) throws(CallError) {
         let name = user?.name ?? Bytes()
-        do throws(AuthError) { try auth.checkAdmin(name.span) } catch { throw CallError(error) }
+        do throws(AuthError) { try auth.checkAdmin(name.span, or: rights) } catch { throw CallError(error) }
     }
 
     func checkRead(_ access: AuthStore.KeyAccess, _ key: RawSpan, _ rangeEnd: RawSpan) throws(CallError) {
@@ -82,6 +83,7 @@ extension ReplicatedState {
     /// Whether all keys of the lease may be read or written. A lease that does not exist has none.
     mutating func checkLeaseKeys(_ lease: LeaseID, _ kind: Authpb.Permission.Kind, _ access: AuthStore.KeyAccess) throws(CallError) {
         if case .unlimited = access { return }
+        if kind == .read, case .backup = access { return }
         if kind == .write, case .limited(let user) = access, leaseWriters.isKnown(user, auth.revision, lease) { return }
         var refusal: AuthError?
         lessor.forEachKey(of: lease) { key in
@@ -214,7 +216,7 @@ extension ReplicatedState {
     ) throws(CallError) {
         let (header, asker) = (header(stamp), user?.name ?? Bytes())
         // Authentication may have been enabled since the question was admitted.
-        if method != .userGet, method != .roleGet { try requireAdmin(user) }
+        if method == .userList || method == .roleList { try requireAdmin(user) }
         switch method {
         case .userGet:
             let name = Array(try decoded(Etcdserverpb.AuthUserGetRequest.self, message).name.utf8)

@@ -39,8 +39,16 @@ extension ReplicatedState {
         } catch {
             applied.error = error
         }
+        if let event = applied.event, mayRevokeV2Access(event) { v2.dismissWatchers() }
         keepV2()
         return applied
+    }
+
+    /// A v2 watch is checked only when it begins. After such a change of users or roles, its client has to ask again.
+    private func mayRevokeV2Access(_ event: V2Event) -> Bool {
+        guard event.node.key.starts(with: "/2/".utf8), event.action != .get else { return false }
+        let enabled = V2Path("/2/enabled")
+        return v2.file(enabled)?.value == Array("true".utf8) && (!event.isCreation || event.node.key.elementsEqual(enabled.text))
     }
 
     /// No member of 3.5 can be in a cluster of 3.6, and later Go members have no v2 API. The tree has the version as of the present entry, also

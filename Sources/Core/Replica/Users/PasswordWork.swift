@@ -8,7 +8,7 @@ package struct PasswordWork: Sendable {
         /// Whether this is the password that was stored as `hash`.
         case compare(password: [UInt8], hash: [UInt8])
         /// A signed token for the user, if the member gives out such tokens.
-        case sign(user: [UInt8], authRevision: UInt64)
+        case sign(user: [UInt8], authRevision: UInt64, passwordMark: UInt64)
     }
 
     package var id: UInt64

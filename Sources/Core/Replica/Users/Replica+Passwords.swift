@@ -123,7 +123,7 @@ extension Replica {
     /// ```
     ///   barrier ─▶ compare the password ─▶ propose the login ─▶ applied ─▶ answer with the token
     ///                      ▲                                       │
-    ///                      └───── users have changed meanwhile ────┘
+    ///                      └───── it has changed meanwhile ────────┘
     /// ```
     mutating func beginLogin(_ request: WaitingRequest, into effects: inout Effects) throws(CallError) {
         if awaitsAuthentication { return try holdLogin(request) }
@@ -151,7 +151,7 @@ extension Replica {
 
     private mutating func continueLogin(_ job: PasswordQueue.Job, _ prefix: String, into effects: inout Effects) throws(CallError) {
         guard job.deadline > now else { throw .timeout }
-        guard job.authRevision == state.auth.revision else { return try comparePassword(job, into: &effects) }
+        guard hasSamePassword(job) else { return try comparePassword(job, into: &effects) }
         let user = try credentials(job).name
         let login = Etcdserverpb.InternalAuthenticateRequest.with { ($0.name, $0.simpleToken) = (user, prefix) }
         let id = proposals.nextID
@@ -165,15 +165,23 @@ extension Replica {
     mutating func loginApplied(_ id: UInt64, _ waiter: WaitingClient, from start: Int, into effects: inout Effects) {
         let responses = effects.responses[Int(waiter.loop)]
         guard let job = passwords.applied(id) else { return responses.finishMessage(waiter.ticket, from: start) }
-        let isCurrent = job.authRevision == state.auth.revision
+        let isCurrent = hasSamePassword(job)
         guard !isCurrent || configuration.signsTokens else { return responses.finishMessage(waiter.ticket, from: start) }
         responses.bytes.truncate(to: start)
         do throws(CallError) {
             guard isCurrent else { return try comparePassword(job, into: &effects) }
-            passwords.start(.sign(user: Array(try credentials(job).name.utf8), authRevision: job.authRevision), for: job, into: &effects)
+            let user = Array(try credentials(job).name.utf8)
+            let mark = state.auth.passwordMark(of: user.rawSpan)
+            passwords.start(.sign(user: user, authRevision: state.auth.revision, passwordMark: mark), for: job, into: &effects)
         } catch {
             responses.fail(waiter.ticket, error)
         }
+    }
+
+    /// The user's password is still the one that was compared.
+    private func hasSamePassword(_ job: PasswordQueue.Job) -> Bool {
+        let name = Bytes((try? credentials(job))?.name ?? "")
+        return state.auth.holdsLogin(of: name.span, revision: job.authRevision)
     }
 
     private func credentials(_ job: PasswordQueue.Job) throws(CallError) -> Etcdserverpb.AuthenticateRequest {

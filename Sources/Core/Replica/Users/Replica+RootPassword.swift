@@ -37,6 +37,7 @@ extension Replica {
         case .status where Self.isFromProxy(status: request, batch): return
         // A watch is refused by a message of its stream.
         case .watch where state.auth.isEnabled: return
+        case .authStatus where state.auth.isEnabled: return
         default: if isAnonymous { throw .grpc(.userEmpty) }
         }
         // This member may only lag behind the one that has answered the login.

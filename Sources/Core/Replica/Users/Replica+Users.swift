@@ -33,7 +33,7 @@ extension Replica {
         reads.add(waiting)
     }
 
-    /// Calls that need a user, or an administrator, whatever keys they are about: as in etcd 3.6.
+    /// Calls that need a user, or an administrator, whatever keys they are about: as in etcd 3.7, and with `ClusterRight`.
     mutating func checkCaller(of request: Request, _ batch: RequestBatch) throws(CallError) {
         switch request.method {
         case .range, .rangeStream, .put, .deleteRange, .txn, .leaseKeepAlive, .leaseLeases, .watch, .memberList, .authenticate, .userGet, .roleGet,
@@ -41,7 +41,7 @@ extension Replica {
             .peerHashKV,
             .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
-        case .children, .search, .top: return
+        case .children, .search, .top, .authStatus: return
         case .status where Self.isFromProxy(status: request, batch): return
         case .leaseGrant, .leaseRevoke, .leaseTimeToLive, .status:
             try state.requireUser(try user(of: request, batch))
@@ -49,9 +49,14 @@ extension Replica {
             let message = try decoded(Etcdserverpb.AlarmRequest.self, batch.block.span.subscripted(request.range))
             let user = try user(of: request, batch)
             if message.action == .get { try state.requireUser(user) } else { try state.requireAdmin(user) }
-        case .compact, .defragment, .hash, .hashKV, .snapshot, .moveLeader, .memberAdd, .memberRemove, .memberUpdate, .memberPromote,
-            .downgrade, .authEnable, .authDisable, .authStatus, .userAdd, .userList, .userDelete, .userChangePassword, .userGrantRole,
-            .userRevokeRole, .roleAdd, .roleList, .roleDelete, .roleGrantPermission, .roleRevokePermission, .watchClients:
+        case .snapshot: try state.requireAdmin(try user(of: request, batch), or: [.snapshot])
+        case .compact, .defragment: try state.requireAdmin(try user(of: request, batch), or: [.maintain])
+        case .hash, .watchClients: try state.requireAdmin(try user(of: request, batch), or: [.monitor])
+        // A backup is verified by its hash.
+        case .hashKV: try state.requireAdmin(try user(of: request, batch), or: [.monitor, .snapshot])
+        case .moveLeader, .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .downgrade, .authEnable, .authDisable, .userAdd, .userList,
+            .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleList, .roleDelete, .roleGrantPermission,
+            .roleRevokePermission:
             try state.requireAdmin(try user(of: request, batch))
         }
     }
@@ -89,6 +94,8 @@ extension Replica {
             try admitChange(Messages.AuthRoleAddRequest.self, field: .authRoleAdd, request, batch)
         case .roleDelete: try admitChange(Messages.AuthRoleDeleteRequest.self, field: .authRoleDelete, request, batch)
         case .roleGrantPermission:
+            let grant = try decoded(Messages.AuthRoleGrantPermissionRequest.self, batch.block.span.subscripted(request.range))
+            if let mistake = grant.perm.flatMap({ ClusterRight.mistake(in: $0) }) { throw .invalid(mistake) }
             try admitChange(Messages.AuthRoleGrantPermissionRequest.self, field: .authRoleGrantPermission, request, batch)
         case .roleRevokePermission:
             try admitChange(Messages.AuthRoleRevokePermissionRequest.self, field: .authRoleRevokePermission, request, batch)
@@ -102,15 +109,23 @@ extension ReplicatedState {
     /// The user whom the client has proved to be. Requires that authentication is enabled.
     mutating func user(_ caller: Caller, in block: ByteBlock, now: Instant) throws(CallError) -> AuthenticatedUser? {
         assert(auth.isEnabled)
-        if !caller.user.isEmpty { return AuthenticatedUser(name: Bytes(block, caller.user), authRevision: caller.authRevision) }
         let revision = auth.revision
+        if !caller.user.isEmpty {
+            let name = Bytes(block, caller.user)
+            guard auth.holdsLogin(of: name.span, revision: caller.authRevision, passwordMark: caller.passwordMark) else {
+                throw .grpc(.invalidAuthToken)
+            }
+            return AuthenticatedUser(name: name, authRevision: max(revision, caller.authRevision))
+        }
         if !caller.token.isEmpty {
             let token = Bytes(block, caller.token)
             if let name = tokens.user(of: token, now: now) { return AuthenticatedUser(name: name, authRevision: revision) }
-            let isEarly = SimpleTokens.index(in: token.span).map { $0 >= applied } ?? false
-            throw isEarly ? .earlyToken : .grpc(.invalidAuthToken)
+            throw isEarly(token: token.span) ? .earlyToken : .grpc(.invalidAuthToken)
         }
         guard !caller.certificateName.isEmpty else { return nil }
         return AuthenticatedUser(name: Bytes(block, caller.certificateName), authRevision: revision)
     }
+
+    /// It may be of a login that this member has yet to apply.
+    func isEarly(token: RawSpan) -> Bool { SimpleTokens.index(in: token).map { $0 >= applied } ?? false }
 }

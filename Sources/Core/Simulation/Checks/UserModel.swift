@@ -13,6 +13,8 @@ package struct UserModel: Sendable, Equatable {
     package internal(set) var roles: [String: Authpb.Role] = [:]
     /// By user: the position of the last entry that ended the user's tokens.
     private var tokensEnded: [String: Int] = [:]
+    /// The same for changes of the password alone.
+    private var passwordChanged: [String: Int] = [:]
 
     /// What a user may do with keys.
     enum Rights {
@@ -66,6 +68,7 @@ package struct UserModel: Sendable, Equatable {
             guard users[passwd.name] != nil else { return .userNotFound }
             users[passwd.name]?.password = Self.password(passwd.hashedPassword)
             tokensEnded[passwd.name] = position
+            passwordChanged[passwd.name] = position
         } else if let grant = change.authUserGrantRole {
             guard let user = users[grant.user] else { return .userNotFound }
             guard grant.role == "root" || roles[grant.role] != nil else { return .roleNotFound }
@@ -134,6 +137,14 @@ package struct UserModel: Sendable, Equatable {
     func rights(of client: ClientIdentity) -> Rights {
         if isEnabled, hasEnded(client) { return .nothing(.invalidAuthToken) }
         return rights(of: client.name)
+    }
+
+    /// The client has logged in with a password that the user no longer has.
+    func hasOldPassword(_ client: ClientIdentity) -> Bool { client.login.map { $0 <= passwordChanged[client.name] ?? 0 } ?? false }
+
+    /// What a watch stream may do whose token a member has accepted. Only another password ends its login.
+    func rights(ofStream client: ClientIdentity) -> Rights {
+        isEnabled && hasOldPassword(client) ? .nothing(.invalidAuthToken) : rights(of: client.name)
     }
 }
 

@@ -27,16 +27,20 @@ extension Witness {
     }
 
     /// A member's answer to the request for a watch. It decides by the users that it has, which may be those of an earlier entry.
+    /// `isFirst`: the stream has had no watch before.
     package func judgeWatch(
-        _ request: Etcdserverpb.WatchCreateRequest, by user: ClientIdentity, _ slot: Int, _ response: Etcdserverpb.WatchResponse, at now: Instant
+        _ request: Etcdserverpb.WatchCreateRequest, by user: ClientIdentity, _ slot: Int, _ response: Etcdserverpb.WatchResponse,
+        isFirst: Bool = true,
+        at now: Instant
     ) {
         do throws(Wrong) {
             let revision = response.header?.revision ?? 0
             guard revision > 0, revision <= model.revision else { return }
-            if response.cancelReason.hasSuffix(GRPCError.invalidAuthToken.rawValue) { return try checkToken(user, slot, at: now) }
+            if isFirst, response.cancelReason.hasSuffix(GRPCError.invalidAuthToken.rawValue) { return try checkToken(user, slot, at: now) }
             let isRefused = response.canceled && response.compactRevision == 0
             let isExplained = users.contains(positions(at: revision)) {
-                ($0.rights(of: user).refusal(reading: request.key, request.rangeEnd) != nil) == isRefused
+                let rights = isFirst || isRefused ? $0.rights(of: user) : $0.rights(ofStream: user)
+                return (rights.refusal(reading: request.key, request.rangeEnd) != nil) == isRefused
             }
             if !isExplained { throw Wrong(.permission, isRefused ? "refused, with the right to it: \(response.cancelReason)" : "had no right to it") }
         } catch {
@@ -44,6 +48,31 @@ extension Witness {
             let answer = "answered by member \(slot) at revision \(response.header?.revision ?? 0)"
             report(Violation(error.rule, "watch of \(user.name) on \(range), \(answer): \(error.text)", at: now))
         }
+    }
+
+    /// A later response of a watch. Its user has had the right to each event at some time since it was written, and lacks the right if the member
+    /// cancels the watch.
+    package func judgeWatching(
+        _ request: Etcdserverpb.WatchCreateRequest, by user: ClientIdentity, _ slot: Int, _ response: Etcdserverpb.WatchResponse, at now: Instant
+    ) {
+        let isRevoked = response.canceled && response.compactRevision == 0
+        guard let revision = isRevoked ? response.header?.revision : response.events.last?.kv?.modRevision, revision > 0, revision <= model.revision
+        else { return }
+        let possible = positions(at: revision)
+        let isExplained = users.contains(isRevoked ? possible : possible.lowerBound...position) {
+            let rights = isRevoked ? $0.rights(of: user) : $0.rights(ofStream: user)
+            return (rights.refusal(reading: request.key, request.rangeEnd) != nil) == isRevoked
+        }
+        guard !isExplained else { return }
+        let text = isRevoked ? "cancelled at revision \(revision), with the right to it" : "had no right to the event of revision \(revision)"
+        let range = "\(readable(request.key))…\(readable(request.rangeEnd))"
+        report(Violation(.permission, "watch of \(user.name) on \(range) at member \(slot): \(text)", at: now))
+    }
+
+    /// A member may propose a write again that a change of users has overtaken, but not with a login that had ended by then.
+    func mayRepeat(_ operation: Operation) -> Bool {
+        guard let first = operation.position, case .failure(.authOldRevision)? = operation.reply else { return false }
+        return !users.version(at: first).hasOldPassword(operation.user)
     }
 
     func judgeLogin(_ operation: Operation, _ request: Etcdserverpb.AuthenticateRequest, succeeded: Bool) throws(Wrong) {

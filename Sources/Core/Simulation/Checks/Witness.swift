@@ -112,7 +112,7 @@ package final class Witness: WorldObserver {
             return
         }
         if case .leaseRevoke = reply, case .revoke(let id) = tag { try leases.ended(id, at: now) }
-        if operations[number].position != nil {
+        if operations[number].position != nil, !mayRepeat(operations[number]) {
             // Members may also end a lease on their own; then one of the two requests is refused.
             if case .revoke = tag { return }
             if case .compact = tag { return }

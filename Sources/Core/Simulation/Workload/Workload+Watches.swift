@@ -4,8 +4,8 @@ import Replica
 
 /// A client with one watch stream and a few watches on it. When the stream ends, it resumes them at another member.
 ///
-/// Permissions decide whether a user other than the administrator gets a watch. Such a client has one watch at a time, because a refusal does not
-/// say which watch it is about, and tries another one after it.
+/// Permissions decide whether a user other than the administrator gets a watch, and keeps it. Such a client has one watch at a time, because a refusal
+/// does not say which watch it is about, and tries another one after it.
 struct WatchStreamClient {
     /// When it takes the next step: connect, request progress, or end the stream.
     var due: Instant
@@ -90,8 +90,13 @@ extension Workload {
         if response.created, !response.canceled {
             do throws(Violation) { try witness.restarts.answered(response.header, at: now) } catch { witness.report(error) }
         }
-        if response.created, streams[place].user != .root {
-            witness.judgeWatch(streams[place].watches[0].request, by: streams[place].user, answer.slot, response, at: now)
+        if streams[place].user != .root {
+            let (request, user) = (streams[place].watches[0].request, streams[place].user)
+            if response.created {
+                witness.judgeWatch(request, by: user, answer.slot, response, isFirst: streams[place].lastID == 1, at: now)
+            } else {
+                witness.judgeWatching(request, by: user, answer.slot, response, at: now)
+            }
             if response.canceled, response.compactRevision == 0 {
                 streams[place].watches = []
                 return close(place, answer.slot, now)

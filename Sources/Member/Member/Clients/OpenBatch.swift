@@ -1,5 +1,6 @@
 import EtcdBase
 import Replica
+import Service
 
 /// What is known of a client, for requests that are made in its name later on.
 struct RemoteClient {
@@ -34,7 +35,7 @@ struct OpenBatch: ~Copyable {
     /// Adds a client and returns its number; 0 when nothing is known of it, or when there are too many. Empty texts are not known.
     /// `user`: whom a signed token names.
     mutating func addCaller(
-        address: Bytes, certificateName: String, token: RawSpan, user: (user: String, revision: UInt64)? = nil, connection: UInt64 = 0
+        address: Bytes, certificateName: String, token: RawSpan, user: JSONWebTokens.Subject? = nil, connection: UInt64 = 0
     ) -> UInt16 {
         guard !address.isEmpty || !certificateName.isEmpty || !token.isEmpty, callers.count < UInt16.max else { return 0 }
         var caller = Caller(
@@ -47,6 +48,7 @@ struct OpenBatch: ~Copyable {
         if let user {
             caller.user = ByteRange(offset: bytes.count, count: user.user.utf8.count)
             caller.authRevision = user.revision
+            caller.passwordMark = user.passwordMark
             bytes.append(user.user)
         }
         callers.append(caller)

@@ -98,10 +98,10 @@ final class PasswordService: Sendable {
             guard acceptsPasswords, PasswordHash.matches(password, hash) else { return .differs }
             verified.withLock { $0.remember(password, hash) }
             return .matches(tokenPrefix: tokenPrefix())
-        case .sign(let user, let revision):
+        case .sign(let user, let revision, let mark):
             guard let signedTokens else { return .failed("auth: this member signs no tokens") }
             do throws(JSONWebTokenError) {
-                return .signed(token: try signedTokens.sign(user: String(decoding: user, as: UTF8.self), revision: revision))
+                return .signed(token: try signedTokens.sign(user: String(decoding: user, as: UTF8.self), revision: revision, passwordMark: mark))
             } catch {
                 return .failed(error.description)
             }

@@ -51,7 +51,8 @@ package struct JSONWebTokens: Sendable {
     // MARK: Making tokens
 
     /// A token for a user who has signed in. `revision` is that of the users and roles, `now` is in seconds since 1970.
-    package func sign(user: String, revision: UInt64, now: Int64) throws(JSONWebTokenError) -> String {
+    /// `passwordMark` tells members whether the user still has the password of this login; 0: none. Go members ignore it.
+    package func sign(user: String, revision: UInt64, passwordMark: UInt64 = 0, now: Int64) throws(JSONWebTokenError) -> String {
         guard let signingKey else { throw .verifyOnly }
         let head = JSONWebTokens.json {
             $0.field("alg", always: method.rawValue)
@@ -59,6 +60,7 @@ package struct JSONWebTokens: Sendable {
         }
         let claims = JSONWebTokens.json {
             $0.field("exp", always: saturatingSum(now, lifetime.nanoseconds / 1_000_000_000))
+            if passwordMark != 0 { $0.field("etcd_password_mark", always: passwordMark) }
             $0.field("revision", always: revision)
             $0.field("username", always: user)
         }
@@ -86,19 +88,22 @@ package struct JSONWebTokens: Sendable {
 
     // MARK: Accepting tokens
 
+    package typealias Subject = (user: String, revision: UInt64, passwordMark: UInt64)
+
     /// What a token with a right signature says.
     package struct Claims: Sendable {
         fileprivate(set) var user = ""
         fileprivate(set) var revision: UInt64?
+        fileprivate(set) var passwordMark: UInt64 = 0
         /// In seconds since 1970; a token without it lasts for ever.
         fileprivate(set) var expiry = Double.infinity
         fileprivate(set) var notBefore = -Double.infinity
 
         /// Who the token names, and the revision of the users and roles that it was made for. Nil when it names nobody, or is not valid at
         /// this time, in seconds since 1970.
-        package func subject(now: Int64) -> (user: String, revision: UInt64)? {
+        package func subject(now: Int64) -> Subject? {
             guard let revision, !user.isEmpty, Double(now) < expiry, Double(now) >= notBefore else { return nil }
-            return (user, revision)
+            return (user, revision, passwordMark)
         }
     }
 
@@ -144,6 +149,7 @@ package struct JSONWebTokens: Sendable {
             switch member {
             case "username": claims.user = try json.string() ?? ""
             case "revision": claims.revision = try json.double().flatMap { UInt64(exactly: $0) }
+            case "etcd_password_mark": claims.passwordMark = try json.double().flatMap { UInt64(exactly: $0) } ?? 0
             case "exp": claims.expiry = try json.double() ?? .infinity
             case "nbf": claims.notBefore = try json.double() ?? -.infinity
             default: try json.skip()

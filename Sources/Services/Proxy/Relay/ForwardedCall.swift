@@ -28,7 +28,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
     private var call: GRPCClientCall?
     /// Under which the present attempt was sent, if its member tracks calls.
     private var tracked: TrackedCall?
-    /// False once a member could not read the request in that form.
+    /// False once a member could not read the request in that form, or a change of users has overtaken it.
     private var mayTrack = true
     private var inquiry: CallInquiry?
     /// Each fence can cost a tracked call one attempt at each member.
@@ -167,10 +167,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         // Without a connection it has waited in vain for one, as long as calls may.
         guard let connection else { return relay.failed(self, status) }
         if tracked != nil, let index = TrackedCall.index(inRefusal: status.code, status.message) { return sendAnew(after: index, on: connection) }
-        if tracked != nil, Self.isUnreadable(status) {
-            mayTrack = false
-            return start()
-        }
+        if tracked != nil, Self.isUnreadable(status) || status.message == GRPCError.authOldRevision.text { return sendUntracked() }
         guard mayRepeat(status, connection) else {
             guard let tracked, status.code == GRPCCode.unavailable, !CallInquiry.hasWaitedForCluster(status) else {
                 return relay.failed(self, status)
@@ -189,6 +186,12 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
     private static func isUnreadable(_ status: GRPCStatus) -> Bool {
         status.code == GRPCCode.internal && status.message.hasPrefix(GRPCRelay.unreadableText)
             || status.code == GRPCCode.permissionDenied && status.message.hasPrefix(GRPCRelay.readOnlyText)
+    }
+
+    /// The last attempt had no effect. A member itself repeats a write that a change of users overtakes, but only an untracked one.
+    private func sendUntracked() {
+        mayTrack = false
+        start()
     }
 
     /// It is certain that the last attempt was not run.
@@ -212,6 +215,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
             relay.metrics.recoveredCalls.add()
             switch outcome {
             case .answered(let response): relay.answered(self, response, trailers: [:])
+            case .failed(_, let text) where text == GRPCError.authOldRevision.text: sendUntracked()
             case .failed(let code, let text): relay.failed(self, GRPCStatus(code: code, message: text))
             case .notRun(let index): sendAnew(after: index, on: teller)
             case .unknown: preconditionFailure("a member that does not know is not the teller")

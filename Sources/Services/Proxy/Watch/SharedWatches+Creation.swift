@@ -44,11 +44,14 @@ extension SharedWatches {
             link.note(header)
             link.noteMember()
             link.rangesPerQuestion = min(2 * link.rangesPerQuestion, limits.rangesPerQuestionMax)
+            for (_, watchers) in question.parts { for watcher in watchers { watcher.client.hasProvedLogin = true } }
             resolve(question, refusal: nil)
         case .failure(let status) where Self.isRefusal(status):
             link.noteMember()
-            guard status.code != GRPCCode.unauthenticated, question.parts.count > 1 else {
-                return resolve(question, refusal: "rpc error: code = \(GRPCCode.name(status.code)) desc = \(status.message)")
+            let isForToken = status.code == GRPCCode.unauthenticated
+            guard !isForToken, question.parts.count > 1 else {
+                let refusal = "rpc error: code = \(GRPCCode.name(status.code)) desc = \(status.message)"
+                return resolve(question, refusal: refusal, sparesProved: isForToken && link.isOpen && link.isProven)
             }
             // One range may be forbidden or too long and the others not, or the member accepts fewer in one request.
             link.rangesPerQuestion = question.parts.count / 2
@@ -78,11 +81,13 @@ extension SharedWatches {
         }
     }
 
-    private mutating func resolve(_ question: WatchQuestion, refusal: String?) {
+    /// `sparesProved`: the token has expired, and the link's stream is still its user's. Clients that came while the token was valid go on as they
+    /// would at a member, which checks the permission when it gets their feed. Their present is the revision that came with the refusal.
+    private mutating func resolve(_ question: WatchQuestion, refusal: String?, sparesProved: Bool = false) {
         for (_, watchers) in question.parts {
             for watcher in watchers {
                 watcher.isAnswered = true
-                watcher.refusal = refusal ?? watcher.refusal
+                if !(sparesProved && watcher.client.hasProvedLogin) { watcher.refusal = refusal ?? watcher.refusal }
             }
         }
         for (_, watchers) in question.parts { for watcher in watchers { answerRequests(of: watcher.client) } }

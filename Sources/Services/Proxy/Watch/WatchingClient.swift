@@ -9,6 +9,8 @@ final class WatchingClient {
     /// It wants no stream without a leader.
     let needsLeader: Bool
     var isClosed = false
+    /// A member has accepted its token since it opened the stream.
+    var hasProvedLogin = false
     /// The id that the next watcher gets for which the client has chosen none.
     var nextWatchID: Int64 = 0
     var watchers: [Int64: SharedWatcher] = [:]

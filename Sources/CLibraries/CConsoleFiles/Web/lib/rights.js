@@ -12,7 +12,10 @@ import { userName } from "./session.js";
 /** @param {import("./api.js").Options} options @returns {Promise<{isEnabled: boolean, isAdmin: boolean}>} */
 export async function authStatus(options) {
   try {
-    return { isEnabled: Boolean((await post("v3/auth/status", {}, options)).enabled), isAdmin: true };
+    const isEnabled = Boolean((await post("v3/auth/status", {}, options)).enabled);
+    // Anybody gets the status, except from etcd before 3.7. Only an administrator gets the list.
+    if (isEnabled) await post("v3/auth/role/list", {}, options);
+    return { isEnabled, isAdmin: true };
   } catch (error) {
     if (error.code === Code.permissionDenied) return { isEnabled: true, isAdmin: false };
     throw error;

@@ -31,7 +31,7 @@ package final class SignedTokens: Sendable {
     private static let knownMax = 10_000
 
     /// The user and the revision that a valid token names.
-    package func verify(_ token: RawSpan) -> (user: String, revision: UInt64)? {
+    package func verify(_ token: RawSpan) -> JSONWebTokens.Subject? {
         let text = String(decoding: token.array, as: UTF8.self)
         let now = Clock.wallNanoseconds / 1_000_000_000
         let (known, tokens, generation) = state.withLock { state in
@@ -50,13 +50,13 @@ package final class SignedTokens: Sendable {
         return subject
     }
 
-    package func sign(user: String, revision: UInt64) throws(JSONWebTokenError) -> String {
+    package func sign(user: String, revision: UInt64, passwordMark: UInt64 = 0) throws(JSONWebTokenError) -> String {
         // Signing takes up to a millisecond. The client loops do not wait for it.
         let tokens = state.withLock { state in
             renew(&state)
             return state.tokens
         }
-        return try tokens.sign(user: user, revision: revision, now: Clock.wallNanoseconds / 1_000_000_000)
+        return try tokens.sign(user: user, revision: revision, passwordMark: passwordMark, now: Clock.wallNanoseconds / 1_000_000_000)
     }
 
     private func renew(_ state: inout State) {

@@ -91,6 +91,10 @@ DIFFERENCES = {
     "the list of healthy services": Expected("new in 3.6 or later", "UNIMPLEMENTED", [("", 1)]),
     "a token behind the word Bearer": Expected("accepted since 3.5.17 or later", "UNAUTHENTICATED", "OK"),
     "a name that is not UTF-8": Expected("refused since 3.7", "OK", "INTERNAL"),
+    "the status of authentication without the role root": Expected(
+        "anybody gets it since 3.7; here without a token, and as a user", ["INVALID_ARGUMENT", "PERMISSION_DENIED"], ["OK", "OK"]),
+    "a signed token after a change of other users": Expected(
+        "ours ends a token only when its own user is deleted or gets another password (etcd 13300)", "INVALID_ARGUMENT", "OK"),
     "an empty token": Expected("ours takes it for none", "UNAUTHENTICATED", "INVALID_ARGUMENT"),
     "a watch of all later keys with permission for one": Expected("refused since 3.5.33 (CVE-2026-73499)", False, True),
     "the permissions of role root": Expected(

@@ -23,7 +23,7 @@ struct BackupSettings: Sendable {
             CommandFlag("cacert", nil, .string, "", "authorities that may sign the certificates of --endpoints"),
             CommandFlag("cert", nil, .string, "", "certificate of this service as a client of --endpoints"),
             CommandFlag("key", nil, .string, "", "private key of --cert"),
-            CommandFlag("user", nil, .string, "", "sign in at --endpoints as this user, who needs the role root"),
+            CommandFlag("user", nil, .string, "", "sign in at --endpoints as this user, who needs the right to take snapshots"),
             CommandFlag("password", nil, .string, "", "password of --user"),
             CommandFlag("password-file", nil, .string, "", "file that holds the password of --user"),
             CommandFlag("interval", nil, .duration, "1h", "time from one backup to the next"),

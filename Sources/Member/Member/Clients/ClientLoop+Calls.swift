@@ -50,7 +50,9 @@ extension ClientLoop: GRPCService {
         if !metadata.tokenBytes.isEmpty { calls.tokens[stream] = Bytes(copying: metadata.tokenBytes) }
         switch method.kind {
         case .bidirectional(.keepAlive): calls.streams[stream] = .keepAlive(unanswered: 0, isEnding: false)
-        case .bidirectional(.watch): calls.streams[stream] = .watch(unreported: 0)
+        case .bidirectional(.watch):
+            calls.streams[stream] = .watch(unreported: 0)
+            if !metadata.tokenBytes.isEmpty { link.signal(stream, .watchOpened(caller: link.caller(stream, token: metadata.tokenBytes))) }
         case .serverStream(.leaders): calls.streams[stream] = .observe
         case .serverStream(.range): calls.streams[stream] = .range(isAsked: false)
         case .serverStream(.snapshot): calls.streams[stream] = .snapshot(nil)

@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 
+from differences import DIFFERENCES
 from etcdtest import paths
 from etcdtest.pair import Pair
 from etcdtest.server import Server
@@ -38,9 +39,9 @@ def test_a_signed_token_is_accepted_by_a_member_of_the_other_kind(tmp_path, meth
         assert all(token.count(".") == 2 for token in tokens.values())
         assert pair.call("Put", metadata=lambda side: [("token", tokens[side.label])], key=b"a", value=b"1").code == "OK"
         assert pair.call("Put", metadata=lambda side: [("token", tokens[side.label][:-10])], key=b"a", value=b"1").code == "UNAUTHENTICATED"
-        # A token is as old as the users and roles that it was made for.
         users.call("root", "UserAdd", name="alice", password="alice")
-        assert users.call("root", "Put", key=b"a", value=b"2").details == "etcdserver: revision of auth store is old"
+        expected = DIFFERENCES["a signed token after a change of other users"]
+        assert [a.code for a in users.answers("root", "Put", key=b"a", value=b"2")] == [expected.reference, expected.ours]
     finally:
         pair.close()
 

@@ -85,8 +85,12 @@ def test_every_call_with_authentication(users):
     for name, password in (("alice", "wrong"), ("alice", ""), ("no", "no"), ("", ""), ("none", ""), ("none", "x")):
         pair.call("Authenticate", name=name, password=password)
     users.log_in("alice")
+    call("root", "AuthStatus")
+    expected = DIFFERENCES["the status of authentication without the role root"]
+    codes = [[a.code for a in users.answers(user, "AuthStatus")] for user in (None, "alice")]
+    assert [list(side) for side in zip(*codes, strict=True)] == [expected.reference, expected.ours]
     calls = [
-        ("AuthEnable", {}), ("AuthStatus", {}), ("UserList", {}), ("RoleList", {}), ("UserAdd", {"name": "x", "password": "x"}),
+        ("AuthEnable", {}), ("UserList", {}), ("RoleList", {}), ("UserAdd", {"name": "x", "password": "x"}),
         ("UserGet", {"name": "alice"}), ("UserGet", {"name": "root"}), ("UserGet", {"name": ""}), ("UserGet", {"name": "no"}),
         ("RoleGet", {"role": "reader"}), ("RoleGet", {"role": "no"}), ("UserDelete", {"name": "root"}), ("UserDelete", {"name": "no"}),
         ("UserRevokeRole", {"name": "root", "role": "root"}), ("RoleDelete", {"role": "root"}), ("RoleAdd", {"name": "y"}),
@@ -166,7 +170,8 @@ def test_signed_tokens(tmp_path):
         assert got.code == "UNAUTHENTICATED"
         # The token names the revision of the users for which it was made.
         users.call("root", "RoleAdd", name="r")
-        assert users.call("root", "Range", key=b"a").details == "etcdserver: revision of auth store is old"
+        expected = DIFFERENCES["a signed token after a change of other users"]
+        assert [a.code for a in users.answers("root", "Range", key=b"a")] == [expected.reference, expected.ours]
         users.log_in("root")
         assert users.call("root", "Range", key=b"a").code == "OK"
     finally:

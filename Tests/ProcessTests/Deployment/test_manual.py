@@ -67,7 +67,8 @@ SCENARIOS = {
     "security": [
         *CLUSTER, "security.md#make-certificates", "security.md#tls-for-clients", "security.md#tls-between-members",
         "ops$ etcdctl member list | grep -c 'https://.*:2380, https://'\n3", "security.md#renew-certificates", "security.md#users-and-roles",
-        "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#audit-log",
+        "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#rights-below-root",
+        "security.md#audit-log",
     ],
     "usage": [*CLUSTER, "usage.md#which-prefix-takes-the-space", "usage.md#find-a-text", "usage.md#who-is-busiest", "usage.md#the-calls"],
     "discovery": [SETTINGS, "discovery.md#with-a-token", voters(3)],

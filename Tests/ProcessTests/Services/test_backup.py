@@ -230,7 +230,7 @@ def test_a_cluster_that_comes_late_gets_its_backup(stopped, tmp_path):
         until(lambda: service.metric("etcd_backup_verified_total"), service.log_tail)
 
 
-def test_only_root_gets_a_backup(member, client, tmp_path):
+def test_a_role_for_all_keys_gets_no_backup(member, client, tmp_path):
     for user in ("root", "eve"):
         client.call("UserAdd", name=user, password="secret")
     client.call("RoleAdd", name="root")

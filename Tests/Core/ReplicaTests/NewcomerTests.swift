@@ -15,7 +15,7 @@ import Testing
 
     private func serves(_ cluster: TestCluster, _ member: TestMember) -> Bool {
         cluster.refusal(member, .put, put("a", "1")) == nil
-            && cluster.refusal(member, .range, Etcdserverpb.RangeRequest.with { $0.key = Bytes("a") }) == nil
+            && cluster.refusal(member, .range, Etcdserverpb.RangeRequest.with { $0.key = Array("a".utf8) }) == nil
     }
 
     @Test(arguments: [UInt64(1), 100_000])

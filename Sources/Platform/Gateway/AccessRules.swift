@@ -100,7 +100,7 @@ struct AccessRules {
     /// Whether the owner of the connection has sent the request for itself. A browser shows its certificate for the requests of any page, also of
     /// those that `--cors` names, and a reverse proxy shows its own for all of its clients (CVE-2018-16886).
     static func isOwnRequest(_ head: borrowing RequestHead) -> Bool {
-        for name in ["x-forwarded-for", "forwarded", "via"] where head.text(of: name) != nil { return false }
+        guard head.text(of: "x-forwarded-for") == nil, head.text(of: "forwarded") == nil, head.text(of: "via") == nil else { return false }
         let source: RequestSource = RequestSource(head)
         guard source.origin == nil, source.site == nil else {
             return !source.isForeign && !RequestSource.isForeign(source.origin, to: source.host, site: source.site)

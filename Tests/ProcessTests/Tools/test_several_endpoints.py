@@ -36,8 +36,10 @@ def test_every_command_for_the_whole_cluster_includes_the_learner(clusters, kind
             voter.call("UserGrantRole", user="root", role="root")
             voter.call("AuthEnable")
         for program in (paths.ETCDCTL, OFFICIAL):
+            # This release of the official tool lists the members without its login (etcd #21516).
+            at, flags = ([learner, voter], []) if login and program == OFFICIAL else ([learner], ["--cluster"])
             for command in ("defrag", "endpoint status", "endpoint health", "endpoint hashkv"):
-                printed = succeeds([learner], *login, *command.split(), "--cluster", program=program)
+                printed = succeeds(at, *login, *command.split(), *flags, program=program)
                 assert voter.address in printed and learner.address in printed, printed
 
 

@@ -27,7 +27,8 @@ def succeeds(at, *arguments, **options) -> str:
 
 
 @pytest.mark.parametrize("kind", ["ours", "3.5.16"])
-def test_every_command_for_the_whole_cluster_includes_the_learner(clusters, kind):
+def test_every_command_for_the_whole_cluster_includes_the_learner(clusters, kind, tmp_path):
+    """etcd #21740."""
     cluster = clusters(kind, **SETTINGS)
     voter, learner = cluster.any(), cluster.join("ours", learner=True)
     for login in ([], ["--user=root:pw"]):
@@ -41,6 +42,7 @@ def test_every_command_for_the_whole_cluster_includes_the_learner(clusters, kind
             for command in ("defrag", "endpoint status", "endpoint health", "endpoint hashkv"):
                 printed = succeeds(at, *login, *command.split(), *flags, program=program)
                 assert voter.address in printed and learner.address in printed, printed
+    assert "check --user" in etcdctl([voter, learner], "snapshot", "save", str(tmp_path / "saved.db")).stderr
 
 
 def test_a_snapshot_and_a_move_of_the_leader_pass_over_endpoints_that_are_of_no_use(clusters, tmp_path):

@@ -11,7 +11,10 @@ enum EndpointPoll {
         var status: Etcdserverpb.StatusResponse?
         /// It has answered a linearizable read, so it has every write that was acknowledged before the poll.
         var isCurrent = false
+        /// Why there is no status.
         var failure: ClientError?
+        /// An official member may tell its status to a client whose read it refuses for want of a valid login.
+        var loginFailure: ClientError?
 
         var leads: Bool { status.map { $0.leader != 0 && $0.leader == $0.header?.memberID } ?? false }
     }
@@ -41,8 +44,12 @@ enum EndpointPoll {
                 channel.unary(.range, read.encoded(), deadline: deadline) { outcome in
                     open -= 1
                     // Permissions are checked behind the read barrier.
-                    if case .failure(let status) = outcome, status.code != GRPCCode.permissionDenied { return }
-                    answers[index].isCurrent = true
+                    guard case .failure(let status) = outcome, status.code != GRPCCode.permissionDenied else {
+                        return answers[index].isCurrent = true
+                    }
+                    if status.code == GRPCCode.invalidArgument || status.code == GRPCCode.unauthenticated {
+                        answers[index].loginFailure = ClientError(status: status)
+                    }
                 })
         }
         while open > 0, Clock.now < deadline {

@@ -17,13 +17,14 @@ enum SnapshotChoice {
             throw refusal("\(answered[0].endpoint) and \(other.endpoint) belong to different clusters; give the endpoints of one")
         }
         if let best = mostAdvanced(answered.filter(isHealthy)) { return best }
+        if let failure = answers.compactMap(\.loginFailure).first { throw refusal("\(failure); check --user and --password") }
         if let best = mostAdvanced(answered) {
             throw refusal(
                 "no endpoint is healthy and has a quorum, so a snapshot could lack acknowledged writes; "
                     + "to save the data of the most advanced one all the same, give only --endpoints=\(best)")
         }
         let reasons = answers.map { "\($0.endpoint): \($0.failure?.description ?? "context deadline exceeded")" }
-        throw refusal("no endpoint tells its status (\(reasons.joined(separator: "; "))); check --endpoints and --user, and that the members run")
+        throw refusal("no endpoint tells its status (\(reasons.joined(separator: "; "))); check --endpoints, and that the members run")
     }
 
     /// The first of equals.

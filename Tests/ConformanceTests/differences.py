@@ -58,6 +58,11 @@ DIFFERENCES = {
         ("UNAVAILABLE", "etcdserver: request timed out"), "OK"),
     "a learner's refusals": Expected(
         "FailedPrecondition since 3.6", "UNAVAILABLE", "FAILED_PRECONDITION"),
+    "what tools ask a learner": Expected("ours can be looked after like any member (etcd #18801, #21740)", "UNAVAILABLE", "OK"),
+    "a previous value that was compacted": Expected("etcd sends the event without it (etcd #10681)", "an event", "cancelled"),
+    "a flag that agrees with its variable": Expected("etcdctl refuses every flag whose variable is set", 1, 0),
+    "a harmless argument too many": Expected("etcdctl ignores it in silence", b"", b"Warning: "),
+    "a snapshot from several endpoints": Expected("etcdctl wants exactly one (etcd #11695)", 5, 0),
     "a bad value in the environment": Expected(
         "etcdctl ignores a variable that it can't parse and uses the default; ours reports an error", None,
         'Error: invalid value "maybe" for ETCDCTL_HEX: invalid argument "maybe" for "--hex" flag'),
@@ -91,6 +96,10 @@ DIFFERENCES = {
     "the list of healthy services": Expected("new in 3.6 or later", "UNIMPLEMENTED", [("", 1)]),
     "a token behind the word Bearer": Expected("accepted since 3.5.17 or later", "UNAUTHENTICATED", "OK"),
     "a name that is not UTF-8": Expected("refused since 3.7", "OK", "INTERNAL"),
+    "the status of authentication without the role root": Expected(
+        "anybody gets it since 3.7; here without a token, and as a user", ["INVALID_ARGUMENT", "PERMISSION_DENIED"], ["OK", "OK"]),
+    "a signed token after a change of other users": Expected(
+        "ours ends a token only when its own user is deleted or gets another password (etcd 13300)", "INVALID_ARGUMENT", "OK"),
     "an empty token": Expected("ours takes it for none", "UNAUTHENTICATED", "INVALID_ARGUMENT"),
     "a watch of all later keys with permission for one": Expected("refused since 3.5.33 (CVE-2026-73499)", False, True),
     "the permissions of role root": Expected(

@@ -19,7 +19,7 @@ extension EtcdConfiguration {
         setStorage(flags)
         try setLimits(flags)
         try setAutoCompaction(flags)
-        setService(flags)
+        try setService(flags)
         log = try Log(flags)
         tracing = try Tracing(flags)
         try setSecurity(flags)
@@ -132,8 +132,8 @@ extension EtcdConfiguration {
     private mutating func setMaxClusterVersion(_ flags: FlagSettings) throws(UsageError) {
         let text = flags.text("max-cluster-version")
         guard !text.isEmpty else { return }
-        guard ["3.5", "3.6"].contains(text) else {
-            throw UsageError("\(flags.describe("max-cluster-version")): expected 3.5 or 3.6")
+        guard ["3.5", "3.6", "3.7"].contains(text) else {
+            throw UsageError("\(flags.describe("max-cluster-version")): expected 3.5, 3.6 or 3.7")
         }
         maxClusterVersion = text
     }
@@ -170,6 +170,7 @@ extension EtcdConfiguration {
         backendBatchLimit = count("backend-batch-limit", flags, zeroMeans: 10_000)
         compactionBatchLimit = count("compaction-batch-limit", flags, zeroMeans: 1000)
         disarmsSpaceAlarm = flags.bool("auto-disarm-nospace")
+        defragmentsByItself = flags.bool("auto-defrag")
         maxLearners = count("max-learners", flags, zeroMeans: 0)
         // A request with its overhead in the log must fit into 32-bit lengths too.
         let bytes = flags.uint("max-request-bytes")
@@ -182,8 +183,12 @@ extension EtcdConfiguration {
     /// Zero and, as in etcd, negative mean the built-in value.
     private static func nonZero(_ value: Interval, or builtIn: Interval) -> Interval { value <= .zero ? builtIn : value }
 
-    private mutating func setService(_ flags: FlagSettings) {
+    private mutating func setService(_ flags: FlagSettings) throws(UsageError) {
         enableGRPCGateway = flags.bool("enable-grpc-gateway")
+        logsInJSONByCertificate = flags.bool("json-cert-auth")
+        guard !logsInJSONByCertificate || flags.bool("client-cert-auth") else {
+            throw UsageError("\(flags.describe("json-cert-auth")) needs --client-cert-auth: without it no certificate names a user")
+        }
         enableV2 = flags.bool("enable-v2")
         isV2Open = enableV2 && flags.isSet("enable-v2")
         corsOrigins = EtcdConfiguration.unlessAll(flags.list("cors"))

@@ -64,6 +64,7 @@ package struct EtcdConfiguration: Sendable {
     package var strictReconfigurationCheck = true
     package var maxLearners = 1
     package var disarmsSpaceAlarm = true
+    package var defragmentsByItself = true
     /// Nil: learners are promoted only on request.
     package var learnerAutoPromotion: Interval?
     package var servesAsLearner = false
@@ -151,6 +152,7 @@ package struct EtcdConfiguration: Sendable {
     package var tracing: Tracing?
 
     package var enableGRPCGateway = true
+    package var logsInJSONByCertificate = false
     /// Empty: all origins.
     package var corsOrigins: [String] = []
     /// `--cors` is given and has `*`, which is more than the default: pages of all origins may also write by the v2 API.

@@ -71,7 +71,8 @@ package enum EtcdFlags {
             "As the leader, hand over when the log's disk is much slower than those of the other voters for some seconds; ours alone."),
         .init(
             "max-cluster-version", .string, "", "Cluster",
-            "Keep the cluster at this version, such as 3.5, so that members of that release may join; ours alone. Give it to all members."),
+            "Version up to which the cluster rises: 3.5, 3.6 (as without it) or 3.7. Older Go members cannot join then; ours alone. Give it to all members."
+        ),
         .init("downgrade-check-time", .duration, "5s", "Cluster", "How often the leader looks whether a downgrade is complete."),
         .init(
             "feature-gates", .strings, "", "Cluster",
@@ -100,6 +101,9 @@ package enum EtcdFlags {
         .init(
             "auto-disarm-nospace", .bool, "true", "Database and history",
             "End the alarm NOSPACE when there is room again; ours alone."),
+        .init(
+            "auto-defrag", .bool, "true", "Database and history",
+            "Shrink the database file when most of it is free, one member at a time; ours alone."),
         .init("quota-backend-bytes", .int, "0", "Database and history", "Database size at which writes are refused (0: 2 GiB; negative: no limit)."),
         .init(
             "auto-compaction-mode", .string, "periodic", "Database and history",

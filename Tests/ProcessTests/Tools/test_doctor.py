@@ -104,7 +104,7 @@ def test_members_out_of_reach_are_not_dead_and_a_proxy_leads_to_them(clusters):
 
         proxy.start()
         until(lambda: all(one["members"][0]["name"] == "m4" for one in finds([proxy], {})["not_checked"] if "hashes" in one["checks"]), "hashes")
-        until(lambda: "is a learner" in etcdctl([learner], "doctor", "--command-timeout=500ms").stderr, "the reason is given")
+        finds([learner, m1], {})
         m3.kill()
         finds([proxy], {"no-tolerance": "m3"})
 
@@ -201,7 +201,8 @@ def test_history_fills_the_quota_and_the_commands_cure_it(clusters, kind):
     finds([only], {"low-space": "m1"})
     until(lambda: only.answer("Put", key=b"key", value=SECRET * 2000) and only.call("Alarm").alarms, "the alarm", pause=0)
     found = finds([only], {"no-space": "m1"}, seconds=15)["findings"]["no-space"]
-    assert "Old revisions" in found["cure"]
+    assert "Old revisions" in found["cure"] and "delete" not in found["cure"]
+    assert bool(re.search(r'history takes [\d.]+ MB \([\d.]+ MB of it in the key "key"\)', found["evidence"])) == (kind == "ours")
     cure([only], found)
     only.put(b"key", SECRET)
     finds([only], {})

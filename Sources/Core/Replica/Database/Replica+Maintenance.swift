@@ -17,6 +17,8 @@ struct JobTracking {
 
     var isHashing: Bool { waiters.values.contains { if case .hashKV = $0.kind { true } else { false } } }
 
+    var isDefragmenting: Bool { waiters.values.contains { if case .defragment = $0.kind { true } else { false } } }
+
     func isOfStore(_ job: UInt64) -> Bool { job >= firstOfStore }
 
     mutating func storeReplaced() { firstOfStore = next }
@@ -68,7 +70,7 @@ extension Replica {
     func statusCall(_ request: Request, _ responses: ResponseBuilder) {
         var response = Etcdserverpb.StatusResponse()
         response.header = state.header(stamp)
-        response.version = configuration.version.description
+        response.version = reportedVersion.description
         response.dbSize = state.store.backend.sizeBytes
         response.dbSizeInUse = state.store.backend.sizeInUseBytes
         response.dbSizeQuota = configuration.quotaBytes
@@ -153,12 +155,14 @@ extension Replica {
         case .defragmented, .compacted: state.store.backend.renew()
         case .hash, .snapshot, .installed, .failed: break
         }
+        if case .defragment = kind, waiter == nil { fileShrunk() }
         guard let waiter, waiter.ticket != 0 else { return }
         let responses = effects.responses[Int(waiter.loop)]
         switch (result, kind) {
         case (.failed(let reason), _):
             responses.fail(waiter.ticket, waiter.method, .other(reason))
-        case (.snapshot(let file), _):
+        case (.snapshot(var file), _):
+            file.version = reportedVersion.description
             responses.send(file, to: waiter.ticket)
         case (.compacted, _), (.installed, _):
             break

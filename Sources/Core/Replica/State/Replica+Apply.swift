@@ -36,6 +36,7 @@ extension Replica {
         endApplied(through: output.lastToApply, into: &effects)
         state.storePosition()
         raft.applied(through: state.applied)
+        noteNewcomer()
     }
 
     private mutating func applyRequest(_ entry: Entry, into effects: inout Effects) {
@@ -87,14 +88,17 @@ extension Replica {
         case .answeredAfterCompaction(let revision):
             responses.bytes.truncate(to: start)
             compactions.waiting.append((revision, waiter))
-        case .failed(let error): responses.fail(waiter.ticket, error)
+        case .failed(let error):
+            // A tracked call has one entry at most. Its proxy sends it anew.
+            if error == .grpc(.authOldRevision), call == nil, proposeAgain(overtaken: request, in: data, for: waiter) { return }
+            responses.fail(waiter.ticket, error)
         }
     }
 
     mutating func react(to notices: AppliedRequest.Notices) {
         guard !notices.isEmpty else { return }
         if notices.contains(.exceededQuota) { raiseAlarm(Alarms.noSpace) }
-        if notices.contains(.ownAlarmChanged) { ownAlarmChanged() }
+        if notices.contains(.alarmChanged) { monitors.alarmProposedUntil = now }
         if notices.contains(.announced) { leadership.isAnnounced = true }
         if notices.contains(.clusterVersionSet) { monitors.versions.proposedUntil = now }
     }

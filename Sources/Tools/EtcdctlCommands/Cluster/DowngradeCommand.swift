@@ -44,7 +44,9 @@ enum DowngradeCommand {
             version = target
         }
         let client = try context.client()
-        let response = try attempt { () throws(ClientError) in try client.downgrade(action, version) }
+        var response = try attempt { () throws(ClientError) in try client.downgrade(action, version) }
+        // Go members leave out the patch number from 3.6 on.
+        if OutputVersion.current >= .v36 { response.version = response.version.split(separator: ".").prefix(2).joined(separator: ".") }
         try context.output.print(
             response, simple: { Array("Downgrade \(name) success, cluster version \(response.version)\n".utf8) })
     }

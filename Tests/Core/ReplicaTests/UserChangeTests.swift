@@ -168,10 +168,12 @@ extension SingleMember {
         member.advance(.seconds(1))
         var restarted = try member.crash()
         let later = [refusal(&restarted, mark: claims[1]), refusal(&restarted, mark: 0)]
-        #expect(later == [nil, invalidToken])
+        #expect(later == [nil, GRPCError.authOldRevision.text])
         restarted.endLogins(end)
         let last = refusal(&restarted, mark: claims[1])
-        #expect(last == invalidToken)
+        #expect(last == GRPCError.authOldRevision.text)
+        let status = restarted.send(.authStatus, Messages.AuthStatusRequest(), user: "alice", authRevision: claims[0])
+        #expect(restarted.failure(status) == nil)
     }
 
     @Test func `the status of authentication needs no login`() throws {

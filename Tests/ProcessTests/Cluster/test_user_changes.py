@@ -47,7 +47,8 @@ def signed(tmp_path, ttl: str) -> str:
 def connect(stack: contextlib.ExitStack, through: str, members) -> Client:
     address = members[-1].address
     if through != "member":
-        address = stack.enter_context(Proxy(through, [member.address for member in members]).start()).address
+        proxy = Proxy(through, [member.address for member in members], "--endpoints-auto-sync-interval=0")
+        address = stack.enter_context(proxy.start()).address
     return stack.enter_context(contextlib.closing(Client(address)))
 
 
@@ -152,7 +153,7 @@ def test_a_signed_token_outlives_a_restart_and_not_its_password(tmp_path):
         client = connect(stack, "member", [member.start()])
         client.call("Put", key=b"a", metadata=app)
         client.call("UserChangePassword", name="app", password="app", metadata=root)
-        with pytest.raises(grpc.RpcError, match="invalid auth token"):
+        with pytest.raises(grpc.RpcError, match="revision of auth store is old"):
             client.call("Put", key=b"a", metadata=app)
 
 

@@ -67,7 +67,9 @@ extension Replica {
     mutating func answer(_ waiting: WaitingRequest, _ responses: ResponseBuilder) throws(CallError) {
         let request = waiting.request
         if request.method == .range || request.method == .txn { try checkOutstanding(responses) }
-        let user = try user(waiting.caller, in: waiting.block)
+        // Whoever signs tokens asks for the revision with one that is out of date.
+        let isAskingRevision = request.method == .authStatus && !waiting.caller.user.isEmpty && state.auth.isEnabled
+        let user = isAskingRevision ? nil : try user(waiting.caller, in: waiting.block)
         let message = waiting.block.span.subscripted(request.range)
         switch request.method {
         case .range, .rangeStream:

@@ -150,6 +150,7 @@ extension Replica {
             switch error {
             case .earlyToken, .grpc(.invalidAuthToken): ("Unauthenticated", .invalidAuthToken)
             case .grpc(.userEmpty): ("InvalidArgument", .userEmpty)
+            case .grpc(.authOldRevision): ("InvalidArgument", .authOldRevision)
             default: ("PermissionDenied", .permissionDenied)
             }
         return "rpc error: code = \(code) desc = \(reason.text)"

@@ -113,7 +113,7 @@ extension ReplicatedState {
         if !caller.user.isEmpty {
             let name = Bytes(block, caller.user)
             guard auth.holdsLogin(of: name.span, revision: caller.authRevision, passwordMark: caller.passwordMark) else {
-                throw .grpc(.invalidAuthToken)
+                throw .grpc(.authOldRevision)
             }
             return AuthenticatedUser(name: name, authRevision: max(revision, caller.authRevision))
         }

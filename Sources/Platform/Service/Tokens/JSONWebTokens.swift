@@ -50,6 +50,9 @@ package struct JSONWebTokens: Sendable {
 
     // MARK: Making tokens
 
+    /// The mark of a login by certificate, which no change of users ends. No password has it.
+    package static let certificateMark: UInt64 = 1 << 52
+
     /// A token for a user who has signed in. `revision` is that of the users and roles, `now` is in seconds since 1970.
     /// `passwordMark` tells members whether the user still has the password of this login; 0: none. Go members ignore it.
     package func sign(user: String, revision: UInt64, passwordMark: UInt64 = 0, now: Int64) throws(JSONWebTokenError) -> String {
@@ -103,7 +106,7 @@ package struct JSONWebTokens: Sendable {
         /// this time, in seconds since 1970.
         package func subject(now: Int64) -> Subject? {
             guard let revision, !user.isEmpty, Double(now) < expiry, Double(now) >= notBefore else { return nil }
-            return (user, revision, passwordMark)
+            return (user, passwordMark == JSONWebTokens.certificateMark ? .max : revision, passwordMark)
         }
     }
 

@@ -9,7 +9,7 @@ import Service
 /// The logins of clients that their certificates name (`--auth-token`).
 ///
 /// A member takes the name in a certificate for the user, but sees only the proxy's. So the proxy signs a token for that user, as members do
-/// after a login, with a key that the members trust. Such a token names the revision of the users and roles. Members say what it is, and
+/// after a login, with a key that the members trust. Such a token names the revision of the users and roles. Members say what it is. Go members
 /// refuse a token when it has changed: then the proxy asks for it again. Loop's thread.
 final class CertificateUsers: GRPCClientCallHandler {
     private let tokens: SignedTokens
@@ -36,7 +36,7 @@ final class CertificateUsers: GRPCClientCallHandler {
     /// Nil: the client has no login, and members say what it may not do.
     func token(of user: String) -> (text: String?, renewAt: Instant) {
         let now = Clock.now
-        do { return (try tokens.sign(user: user, revision: revision), now + renewalInterval) } catch {
+        do { return (try tokens.sign(user: user, revision: revision, passwordMark: JSONWebTokens.certificateMark), now + renewalInterval) } catch {
             if let leftOut = failures.admit(now: now) {
                 logger.error(
                     "failed to sign a token for the user whom a certificate names",

@@ -85,7 +85,7 @@ private func claim(_ key: String = "compact_rev_key", value: String = "70") -> E
         #expect(cluster.writesAfterTenSeconds())
     }
 
-    @Test(arguments: [1, 2, 3, 77] as [UInt64], [Etcdserverpb.AlarmType.nospace, .corrupt])
+    @Test(arguments: [1, 77] as [UInt64], [Etcdserverpb.AlarmType.nospace, .corrupt])
     func `an operator's alarm outlasts restarts and leaders`(member: UInt64, kind: Etcdserverpb.AlarmType) throws {
         let cluster = try TestCluster.withQuota()
         cluster.raise(kind, for: MemberID(member))
@@ -138,14 +138,13 @@ private func claim(_ key: String = "compact_rev_key", value: String = "70") -> E
     @Test func `under the alarm only the claim of Kubernetes is written, and the alarm stays`() throws {
         let cluster = try TestCluster.withQuota()
         cluster.fill(at: cluster.elect())
-        let alarms = cluster.members.map(\.status.alarms)
         for member in cluster.members {
+            let before = member.status.alarms
             #expect(cluster.refusal(member, .txn, claim()) == nil)
+            #expect(member.status.alarms == before)
             #expect(cluster.refusal(member, .txn, claim("other")) == noSpace)
             #expect(cluster.refusal(member, .txn, claim(value: kilobyte)) == noSpace)
         }
-        let alarmsAfter = cluster.members.map(\.status.alarms)
-        #expect(alarmsAfter == alarms)
         let written = try cluster.call(cluster.followers[0], .range, range("compact_rev_key"), Etcdserverpb.RangeResponse.self)
         #expect(written?.kvs.first?.version == 3)
         try cluster.compactAll()

@@ -35,10 +35,18 @@ extension Replica {
     private mutating func compactExpiredHistory() {
         guard let revision = state.expiredRevision, !isCompactionUnderWay, isCurrent, !state.alarms.isRaised(Alarms.corrupt) else { return }
         space.early.proposed(revision, dataBytes: state.store.backend.dataBytes, now: now)
+        space.early.putBytesBefore = state.counted.putBytes
         proposeCompaction(to: revision)
     }
 
-    var mayWaitForRoom: Bool { state.alarms.isEmpty && state.mayGainRoom && space.writes.mayWait(now: now) }
+    /// A write waits until this member has compacted for it. It waits for a further compaction only if other writes have taken the room meanwhile.
+    var mayWaitForRoom: Bool {
+        guard state.alarms.isEmpty, state.mayGainRoom else { return false }
+        guard let since = space.writes.retriedSince, let proposedAt = space.early.proposedAt, proposedAt >= since, !isCompactionUnderWay else {
+            return true
+        }
+        return state.fitsQuota(roomToDisarm - Int64(clamping: state.counted.putBytes - space.early.putBytesBefore))
+    }
 
     /// For a write that `checkQuota` has refused. True: it is admitted again after the compaction.
     mutating func waitsForRoom(_ request: Request, _ batch: RequestBatch) -> Bool {

@@ -19,12 +19,7 @@ struct WritesWithoutRoom {
     /// While a write is admitted again: since when it has waited.
     var retriedSince: Instant?
 
-    /// After so long a write waits for no further compaction. Other members' clients may give up new history all the time.
-    private static let roundsTime = Interval.seconds(2)
-
     var isEmpty: Bool { waiting.isEmpty }
-
-    func mayWait(now: Instant) -> Bool { retriedSince.map { now - $0 < Self.roundsTime } ?? true }
 
     /// False if too many wait.
     mutating func add(_ request: WaitingRequest, now: Instant) -> Bool {
@@ -51,7 +46,9 @@ struct EarlyCompaction {
     /// The least size of the data since the last one.
     private var leastBytes: Int64 = 0
     private var proposedRevision: Int64 = 0
-    private var proposedAt: Instant?
+    private(set) var proposedAt: Instant?
+    /// `OperationCounts.putBytes` at that time.
+    var putBytesBefore: UInt64 = 0
 
     private static let pause = Interval.seconds(1)
 

@@ -19,7 +19,9 @@ extension ReplicatedState {
 
     func fitsQuota(_ cost: Int64) -> Bool {
         let quota = configuration.quotaBytes
-        return quota <= 0 || (store.backend.dataBytes + cost < quota && fitsFile(cost))
+        // A burst of writes can take the file past a small quota's limit sooner than the member can shrink it.
+        let grace: Int64 = configuration.defragmentsByItself ? 64 << 20 : 0
+        return quota <= 0 || (store.backend.dataBytes + cost < quota && fitsFile(cost - grace))
     }
 
     /// Requires a quota.

@@ -20,7 +20,7 @@ extension Replica {
     /// Nanoseconds since 1970.
     var unixTime: Int64 { now.nanoseconds &+ monitors.unixOffset }
 
-    /// The driver's clock. Times to live of the v2 API end by it; nothing else does.
+    /// The driver's clock. Times to live of the v2 API end by it, and `AutoCompactor` stores its times by it.
     package mutating func setUnixTime(_ nanoseconds: Int64, at instant: Instant) {
         monitors.unixOffset = nanoseconds &- instant.nanoseconds
     }

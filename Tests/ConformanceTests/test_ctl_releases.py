@@ -1,4 +1,4 @@
-"""With ETCDCTL_OUTPUT_VERSION, our tools print what those of etcd 3.6 and 3.7 have printed (Tests/Contract/ctl-output-*.txt)."""
+"""With ETCDCTL_OUTPUT_VERSION, our tools print what those of etcd 3.6 and 3.7 have printed (recorded in Tests/Contract)."""
 
 import re
 import shlex

@@ -1,4 +1,4 @@
-"""Members for arm64 and for x86-64 in one cluster, and on each other's files. `make test-arm64` runs this, with arm64's programs as those under test."""
+"""Members for arm64 and for x86-64 in one cluster, and on the files of each other. `make test-arm64` runs this, with the programs for arm64."""
 
 import random
 import subprocess

@@ -231,7 +231,12 @@ package struct SnapshotRestore {
         trim(.members, &backend)
         trim(.membersRemoved, &backend)
         // The alarms stay, as with etcd's tool, so that all members begin alike. The new cluster ends those that have no cause in it.
-        backend.delete(.meta, key: Bytes(MetaKey.heldAlarms.bytes).span)
+        var hasAlarms: Bool = false
+        backend.scan(.alarm) { _, _ in
+            hasAlarms = true
+            return false
+        }
+        if hasAlarms { backend.put(.meta, key: MetaKey.heldAlarms.bytes, value: []) }
         for member in founders {
             backend.put(.members, key: Bytes(member.id.hex).span, value: Bytes(member.json).span)
             logger.info(

@@ -18,6 +18,8 @@ from etcdtest.utl import restore, run
 FORMATS = [1, 2]
 # The release that wrote format 1 had no etcd-backup.
 FORMATS_OF_BACKUPS = FORMATS[1:]
+# A restored cluster would end the stored alarm, which has no cause, before it is read.
+KEEP_ALARM = "--auto-disarm-nospace=false"
 
 
 def unpack(number: int, part: str, server) -> dict:
@@ -27,11 +29,10 @@ def unpack(number: int, part: str, server) -> dict:
     return json.loads((server.directory / "content.json").read_text())
 
 
-def check_whole(server, expected: dict) -> None:
+def check_whole(server, expected: dict, *flags: str) -> None:
     """The member has the content and takes a write, and has both after a kill and after a stop."""
     # Without the flag, the v2 API is closed while authentication is on. A short election timeout makes the starts quick.
-    # The stored alarm has no cause, and would end before it is read.
-    server.flags = ["--enable-v2", "--heartbeat-interval=10", "--election-timeout=100", "--auto-disarm-nospace=false"]
+    server.flags = ["--enable-v2", "--heartbeat-interval=10", "--election-timeout=100", *flags]
     with contextlib.closing(Administrator(server.start())) as root:
         check_content(root, expected)
         if "users" in expected:
@@ -69,7 +70,7 @@ def test_a_data_directory_opens_whole(stopped, number, part):
 def test_a_snapshot_is_restored_whole(stopped, number):
     expected = unpack(number, "snapshot", stopped)
     restore(paths.OUR_UTL, stopped.directory / "snapshot.db", stopped)
-    check_whole(stopped, expected)
+    check_whole(stopped, expected, KEEP_ALARM)
 
 
 @pytest.mark.parametrize("number", FORMATS_OF_BACKUPS)
@@ -80,7 +81,7 @@ def test_a_backup_is_listed_and_restored_whole(stopped, number):
     assert listed["revision"] == expected["keys"]["revision"]
     run(paths.BACKUP, "fetch", "--to", backups, fetched)
     restore(paths.OUR_UTL, fetched, stopped)
-    check_whole(stopped, expected)
+    check_whole(stopped, expected, KEEP_ALARM)
 
 
 def test_the_format_that_is_written_today_has_a_fixture(member):

@@ -65,5 +65,6 @@ extension Replica {
         monitors.autoPromotion = configuration.autoPromotionDelay.map { AutoPromotion(after: $0) }
         scheduleCorruptionChecks()
         recallRevisionTimes()
+        state.adoptAlarms(room: roomToDisarm)
     }
 }

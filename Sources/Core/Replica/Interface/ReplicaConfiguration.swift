@@ -23,6 +23,8 @@ package struct ReplicaConfiguration: Sendable {
     package var clientURLs: [String] = []
     /// With which data this member's cluster began; nil if that is not known.
     package var origin: Origin?
+    /// The database was a Go member's until this start.
+    package var takesOverFromEtcd: Bool = false
     /// The release whose behaviour and formats we implement.
     package var version = Version(3, 6, 0)
 

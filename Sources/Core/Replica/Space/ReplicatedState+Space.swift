@@ -46,8 +46,8 @@ extension ReplicatedState {
 
     // MARK: Who has raised an alarm
 
-    /// The raised alarms that wait for an operator: those whose entry has no `MemberNote.raisedByMember`. The database has a row for them, with the
-    /// member's id in 8 bytes and the kind in 4 for each, big-endian. So an alarm that came with the data of etcd or a restore is not among them.
+    /// The raised alarms that wait for an operator: those whose entry has no `MemberNote.raisedByMember`. While any alarm is raised, the database
+    /// has a row for them, with the member's id in 8 bytes and the kind in 4 for each, big-endian.
     var heldAlarms: [Alarms.Alarm] {
         guard !alarms.isEmpty, let row = store.backend.value(.meta, key: MetaKey.heldAlarms.bytes) else { return [] }
         let rows = stride(from: 0, to: row.count - 11, by: 12).map { Array(row[$0..<$0 + 12]) }
@@ -55,9 +55,20 @@ extension ReplicatedState {
     }
 
     mutating func setHeldAlarms(_ held: [Alarms.Alarm]) {
-        let (key, row) = (MetaKey.heldAlarms.bytes, held.flatMap(\.heldRow))
-        guard row != store.backend.value(.meta, key: key) ?? [] else { return }
-        if row.isEmpty { store.backend.delete(.meta, key: Bytes(key).span) } else { store.backend.put(.meta, key: key, value: row) }
+        let (key, row): ([UInt8], [UInt8]?) = (MetaKey.heldAlarms.bytes, alarms.isEmpty ? nil : held.flatMap(\.heldRow))
+        guard row != store.backend.value(.meta, key: key) else { return }
+        if let row { store.backend.put(.meta, key: key, value: row) } else { store.backend.delete(.meta, key: Bytes(key).span) }
+    }
+
+    /// At the start. An alarm that comes with etcd's data ends when it has no cause. Earlier releases stored no row, and left an alarm to the operator
+    /// unless space was short. Their alarms keep that meaning. `room`: what has to be free.
+    mutating func adoptAlarms(room: Int64) {
+        if configuration.takesOverFromEtcd {
+            setHeldAlarms([])
+        } else if store.backend.value(.meta, key: MetaKey.heldAlarms.bytes) == nil {
+            let hasRoom: Bool = fitsQuota(room)
+            setHeldAlarms(alarms.all().filter { hasRoom || $0.kind != Alarms.noSpace })
+        }
     }
 }
 

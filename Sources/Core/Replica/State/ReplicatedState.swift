@@ -174,6 +174,8 @@ struct ReplicatedState: ~Copyable {
         #endif
         self.tokens = tokens
         (self.counted, self.isDiskLow, membershipVersion) = (counted, isDiskLow, version + 1)
+        // A Go leader's database has no row for them.
+        setHeldAlarms(heldAlarms)
     }
 
     // MARK: - Position in the log

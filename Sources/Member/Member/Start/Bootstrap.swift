@@ -314,6 +314,7 @@ struct Bootstrap<Peers: RemotePeers> {
     ) throws -> Bootstrapped {
         var configuration = replicaConfiguration
         configuration.origin = origin
+        configuration.takesOverFromEtcd = try Files.kind(directory.goDatabase) == .file
         let recovered = try Replica.recover(
             configuration, from: found, engine: engine,
             places: .init(database: directory.snap, log: walDirectory), wallMilliseconds: Clock.wallNanoseconds / 1_000_000,

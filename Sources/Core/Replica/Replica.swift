@@ -29,7 +29,7 @@ package struct Replica: ~Copyable {
     /// What became of the proxies' calls, and the proxies that wait to be told.
     var trackedCalls: TrackedCalls
     /// What was known to be committed when the member started. It may have to be applied again.
-    let committedAtStart: LogIndex
+    private(set) var committedAtStart: LogIndex
     /// Linearizable reads that wait until enough is applied.
     var reads: ReadQueue
     /// Requests that wait until this member has caught up with its cluster.

@@ -148,7 +148,7 @@ release: ## build all executables, static and stripped, into .build/dist
 	@Sources/Scripts/release.sh
 
 # Debug information holds the checkout's path, and would reach the stripped executable through its build id.
-dist: ## build a release into .build/packages: archive, .deb, both images, SPDX list, notices, checksums (ARCH=amd64 or arm64; MAINTAINER="Name <address>" for the .deb)
+dist: ## build a release into .build/packages: archive, .deb, both images, SPDX list, notices, checksums (ARCH=amd64 or arm64; MAINTAINER="Name <address>" for the .deb; SIGNING_KEY=fingerprint signs the checksums)
 	@Sources/Scripts/setup.sh packages "for-$(ARCH)"
 	@RELEASE_FOR="$(ARCH)" BUILD_FLAGS="-debug-info-format none $$BUILD_FLAGS" Sources/Scripts/release.sh etcd-suite
 	@rm -rf .build/packages

@@ -56,7 +56,7 @@ package enum EtcdInvocation: Sendable {
           etcd --version    print the version
           etcd --help       print this text
 
-        Every flag can be given as an environment variable: --snapshot-count is ETCD_SNAPSHOT_COUNT. Set one or the other.
+        Every flag can be given as an environment variable: --snapshot-count is ETCD_SNAPSHOT_COUNT. If both are set, they must agree.
         SIGHUP has the member read --config-file or --environment-file again: log-level, quota-backend-bytes and the flags about TLS change at
         once, and the log names what needs a restart.
         With ETCD_ROOT_PASSWORD or ETCD_ROOT_PASSWORD_FILE the member adds the user root, enables authentication, and serves nobody without a login.

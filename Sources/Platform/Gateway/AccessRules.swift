@@ -102,6 +102,8 @@ struct AccessRules {
     static func isOwnRequest(_ head: borrowing RequestHead) -> Bool {
         guard head.text(of: "x-forwarded-for") == nil, head.text(of: "forwarded") == nil, head.text(of: "via") == nil else { return false }
         let source: RequestSource = RequestSource(head)
+        // A certificate comes only with TLS, so a page without it has another origin.
+        guard source.origin?.hasPrefix("http://") != true else { return false }
         guard source.origin == nil, source.site == nil else {
             return !source.isForeign && !RequestSource.isForeign(source.origin, to: source.host, site: source.site)
         }

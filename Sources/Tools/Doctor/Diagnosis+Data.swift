@@ -131,11 +131,13 @@ extension Diagnosis {
     /// Whether a finding is to say what takes the space.
     var isShortOfSpace: Bool { hasAlarm("NOSPACE") || spaces.contains { $0.share >= Self.lowSpaceShare || Self.lacksCompaction($0) } }
 
+    private var lowOnDisk: [Member] {
+        answering.filter { $0.metrics?[.diskNearlyFull] == 1 || $0.status?.errors.contains(Etcdserverpb.StatusResponse.diskNearlyFull) == true }
+    }
+
     /// Such a member raises no alarm while the others are a quorum.
     private mutating func checkDiskSpace() {
-        let full = answering.filter {
-            $0.metrics?[.diskNearlyFull] == 1 || $0.status?.errors.contains(Etcdserverpb.StatusResponse.diskNearlyFull) == true
-        }
+        let full: [Member] = lowOnDisk
         guard !full.isEmpty, !hasAlarm("NOSPACE") else { return }
         let evidence = "the disk of \(labels(full.map(\.id))) is nearly full; a member ends when its disk is full"
         findings.append(Finding(.lowSpace, .critical, full.map(\.id), evidence, cure: "Free space on that disk. See docs/recovery.md, \"No space\"."))
@@ -150,7 +152,16 @@ extension Diagnosis {
         guard let fullest = spaces.max(by: { ($0.share, $0.counted) < ($1.share, $1.counted) }) else { return }
         let full = spaces.filter { $0.share >= Self.lowSpaceShare }.map(\.member)
         let fragmented = spaces.filter { $0.size > Self.largeBytes && $0.inUse < $0.size / 2 }
-        if hasAlarm("NOSPACE") {
+        if hasAlarm("NOSPACE"), !lowOnDisk.isEmpty, full.isEmpty {
+            let members: [UInt64] = lowOnDisk.map(\.id)
+            let evidence: String = "the alarm NOSPACE is raised, so that writes are refused; the disk of \(labels(members)) is nearly full"
+            let cure: String = "Free space on that disk. The alarm then ends by itself. See docs/recovery.md, \"No space\"."
+            findings.append(Finding(.noSpace, .critical, members, evidence, cure: cure))
+        } else if hasAlarm("NOSPACE"), fullest.quota != nil, fullest.share < 0.5, answering.allSatisfy({ $0.metrics?.isOurs == true }) {
+            let evidence: String = "the alarm NOSPACE is raised, so that writes are refused, although there is room; " + fullest.text
+            let cure: String = "An operator has raised it, or --auto-disarm-nospace is off. Disarm it unless it is still wanted."
+            findings.append(Finding(.noSpace, .critical, [], evidence, cure: cure, commands: ["etcdctl alarm disarm"]))
+        } else if hasAlarm("NOSPACE") {
             let evidence = "the alarm NOSPACE is raised, so that writes are refused; " + fullest.text
             let commands = fullest.compaction + [Self.defragmentation, "etcdctl alarm disarm"]
             findings.append(Finding(.noSpace, .critical, full, evidence, cure: cure(for: fullest), commands: commands))

@@ -62,6 +62,24 @@ private func claim(_ key: String = "compact_rev_key", value: String = "70") -> E
 }
 
 @Suite struct AlarmLifetimeTests {
+    @Test func `the alarm ends when the data is back where writes had succeeded, also above half of the quota`() throws {
+        let cluster = try TestCluster.withQuota()
+        let leader = cluster.elect()
+        for number in 0..<32 { #expect(cluster.refusal(leader, .put, put("/live/\(number)", kilobyte)) == nil) }
+        cluster.fill(at: leader)
+        try cluster.compactAll()
+        #expect(cluster.writesAfterTenSeconds())
+    }
+
+    @Test func `a write that is too large anyway raises no alarm`() throws {
+        var configuration = ReplicaConfiguration()
+        (configuration.quotaBytes, configuration.maxRequestBytes) = (50_000, 20_000)
+        let cluster = try TestCluster(1, configuration)
+        let leader = cluster.elect()
+        #expect(cluster.refusal(leader, .put, put("a", String(repeating: kilobyte, count: 60))) == noSpace)
+        #expect(cluster.refusal(leader, .put, put("a", "b")) == nil)
+    }
+
     @Test func `an alarm that a member finds at its start ends when the quota is larger`() throws {
         let cluster = try TestCluster.withQuota()
         cluster.fill(at: cluster.followers[0])

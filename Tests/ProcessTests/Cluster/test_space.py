@@ -1,6 +1,7 @@
 """A cluster that has run out of space takes writes again without an operator, and its members stay alike."""
 
 import datetime
+import subprocess
 
 import pytest
 
@@ -107,3 +108,17 @@ def test_a_forced_cluster_ends_the_alarms_of_the_members_that_it_drops(clusters)
         member.stop()
     m1.flags.append("--force-new-cluster")
     takes_writes(m1.start())
+
+
+def test_a_write_that_could_not_have_been_made_raises_no_alarm(clusters):
+    only = clusters("ours", flags=["--quota-backend-bytes=1000000", "--bcrypt-cost=4"]).any()
+    large = bytes(1_200_000)
+    subprocess.run([paths.ETCDCTL, f"--endpoints={only.endpoint}", "quota", "set", "/limited/", "--bytes=1000"], check=True, capture_output=True)
+    assert only.answer("Put", key=b"/limited/a", value=large).code == "RESOURCE_EXHAUSTED"
+    only.call("UserAdd", name="root", password="secret")
+    only.call("UserGrantRole", user="root", role="root")
+    only.call("AuthEnable")
+    assert only.answer("Put", key=b"a", value=large).code == "RESOURCE_EXHAUSTED"
+    assert only.answer("Txn", success=[{"request_put": {"key": b"a", "value": large}}]).code == "RESOURCE_EXHAUSTED"
+    login = [("token", only.call("Authenticate", name="root", password="secret").token)]
+    assert not only.call("Alarm", metadata=login).alarms

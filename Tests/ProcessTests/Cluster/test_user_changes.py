@@ -213,7 +213,8 @@ def test_json_cert_auth_logs_in_programs_and_no_other_site(tmp_path, through):
         as_json = {"Content-Type": "application/json"}
         assert put("YQ==", {}) == put("YQ==", as_json | {"Origin": f"https://{server.address}", "Sec-Fetch-Site": "same-origin"}) == "OK"
         assert put("Yg==", {}) == "etcdserver: permission denied"
-        for headers in (as_json | {"Origin": "https://named.example"}, {"User-Agent": "Mozilla/5.0"}, {"X-Forwarded-For": "10.0.0.9"}):
+        for headers in (as_json | {"Origin": "https://named.example"}, as_json | {"Origin": f"http://{server.address}"},
+                        {"User-Agent": "Mozilla/5.0"}, {"X-Forwarded-For": "10.0.0.9"}):
             assert put("YQ==", headers) == "etcdserver: user name is empty", headers
         for headers in ({"Origin": "https://other.example"}, {"Origin": "null"}, {"Sec-Fetch-Site": "cross-site"}, {"Sec-Fetch-Site": "same-site"}):
             assert put("YQ==", as_json | headers) != "OK", headers

@@ -129,6 +129,15 @@ import Testing
         #expect(found(facts) == ["fragmented [1]"])
     }
 
+    @Test func anAlarmFarBelowTheQuotaIsNotBlamedOnTheKeys() {
+        var facts = cluster(1)
+        set(.diskStalled, of: 1, &facts) { _ in 0 }
+        change(1, &facts) { $0.errors = ["memberID:1 alarm:NOSPACE "] }
+        #expect(Diagnosis(facts).findings.map(\.commands) == [["etcdctl alarm disarm"]])
+        set(.diskNearlyFull, of: 1, &facts) { _ in 1 }
+        #expect(found(facts) == ["no-space [1]"] && Diagnosis(facts).findings[0].cure.hasPrefix("Free space on that disk"))
+    }
+
     @Test func watchersLeakIfTheyRiseSteadilyButNotAfterOneStep() {
         var facts = cluster(1)
         set(.watchers, of: 1, &facts) { $0 > 4 ? 3000 : 0 }

@@ -141,7 +141,7 @@ extension Replica {
         let put: Etcdserverpb.PutRequest.View
         do throws(WireError) { put = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(put) } catch { throw CallError(error) }
-        try checkQuota(cost: Quota.cost(ofPut: put))
+        if !state.fits(Quota.cost(ofPut: put)) { try refuseForSpace(put, request, batch) }
         if quotas.concerns(message.subscripted(put.key)) { return try proposeWithinQuotas(put, request, batch) }
         try propose(message, field: RequestField.put, request, batch)
     }
@@ -207,7 +207,7 @@ extension Replica {
     }
 
     /// Whether the user has the permissions for the transaction in `state.plan`, as far as this member knows.
-    private mutating func mayRunTxn(_ request: Request, _ batch: RequestBatch, _ message: RawSpan) throws(CallError) -> Bool {
+    mutating func mayRunTxn(_ request: Request, _ batch: RequestBatch, _ message: RawSpan) throws(CallError) -> Bool {
         guard state.auth.isEnabled else { return true }
         let access = state.access(try user(of: request, batch))
         do throws(CallError) { try state.checkTxn(access, in: message) } catch { return false }

@@ -11,6 +11,7 @@ extension Replica {
     mutating func tendSpace(into effects: inout Effects) {
         guard !isInstalling, !isWithoutDatabase else { return }
         let isAlarmed = state.alarms.isRaised(Alarms.noSpace)
+        if !isAlarmed, monitors.alarmProposedUntil <= now { space.refusedBytes = nil }
         // A long compaction makes room before it ends.
         if isAlarmed || !space.writes.isEmpty, state.store.isCompacting { state.store.backend.renew() }
         let isFull = isAlarmed && !state.fitsQuota(roomToDisarm)

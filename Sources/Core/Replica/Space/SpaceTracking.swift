@@ -7,6 +7,8 @@ struct SpaceTracking {
     var claims = ClaimRate()
     var shrinking = AutoDefragmenter()
     var report = SpaceReport()
+    /// The cost of the largest write for which this member has raised or kept the present alarm.
+    var refusedBytes: Int64?
 }
 
 /// Writes that exceed the quota, and wait for a compaction that may make room.

@@ -132,10 +132,10 @@ extension EtcdConfiguration {
     private mutating func setMaxClusterVersion(_ flags: FlagSettings) throws(UsageError) {
         let text = flags.text("max-cluster-version")
         guard !text.isEmpty else { return }
-        guard ["3.5", "3.6", "3.7"].contains(text) else {
+        guard let release = ["3.5", "3.6", "3.7"].first(where: { text == $0 || text == $0 + ".0" }) else {
             throw UsageError("\(flags.describe("max-cluster-version")): expected 3.5, 3.6 or 3.7")
         }
-        maxClusterVersion = text
+        maxClusterVersion = release
     }
 
     private mutating func setStorage(_ flags: FlagSettings) {

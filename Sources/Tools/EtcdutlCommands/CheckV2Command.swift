@@ -36,8 +36,7 @@ struct V2Remains {
     /// The first request after the `.snap` file that a Go etcd of 3.6 refuses.
     private(set) var request: LogIndex?
 
-    /// `inDatabase`: false leaves out our database, of which a Go member takes no such keys.
-    init(_ files: MemberFiles, inDatabase: Bool = true) throws(ToolError) {
+    init(_ files: MemberFiles) throws(ToolError) {
         let recovered = try files.readLog()
         request =
             recovered.log.entries.first { entry in
@@ -47,7 +46,7 @@ struct V2Remains {
                 }
             }?.index
         note(try MemberFiles.v2Store(recovered.snapshot))
-        guard inDatabase, keys == 0, let database = files.database else { return }
+        guard keys == 0, let database = files.database else { return }
         do { note(try V2Store(from: Backend(Engine.open(reading: database)))) } catch { throw ToolError("\(error)") }
     }
 

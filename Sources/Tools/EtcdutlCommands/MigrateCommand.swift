@@ -5,12 +5,11 @@ import EtcdBase
 import EtcdPlatform
 import Offline
 import Storage
-import StoreV2
 
 /// `etcdutl migrate`: makes a stopped member's data directory one of a Go etcd.
 ///
-/// Log and `.snap` files have etcd's format anyway. The database is written anew as bbolt file, with the position in the log that it
-/// reflects, and takes the place of ours. A crash on the way leaves a directory that works as before.
+/// Log and `.snap` files have etcd's format anyway; `GoStart` sees to their content. The database is written anew as bbolt file, with the
+/// position in the log that it reflects, and takes the place of ours. A crash on the way leaves a directory that works as before.
 enum MigrateCommand {
     static let command = Command(
         "migrate", "Make a stopped member's data directory usable for a Go etcd",
@@ -55,10 +54,18 @@ enum MigrateCommand {
             throw ToolError(
                 "the member was stopped while it took over the leader's data (\(newest)). Start it, wait until it is healthy, stop it, and try again")
         }
-        let remains = target < Version(3, 6) ? nil : try V2Remains(MemberFiles(member.directory.path, log: ""), inDatabase: false).problem
-        if let problem = try remains ?? problemOfV2Keys(backend, member) {
-            guard isForced else { throw ToolError(problem) }
-            Logger.tool.warn("going on because of --force", ["problem": .string(problem)])
+        if target < Version(3, 6), try !WALReader.exists(member.directory.log) {
+            Logger.tool.warn("the log is not in the data directory, so it was not checked for entries that the release cannot replay")
+        } else {
+            let start = try GoStart(of: target, in: member.directory, backend)
+            if start.losesV2Keys {
+                let problem =
+                    "the member has keys of the v2 API, which would be lost. A Go etcd of 3.6 or later does not start with them. Delete them, or "
+                    + "leave them behind with --force"
+                guard isForced else { throw ToolError(problem) }
+                Logger.tool.warn("the keys of the v2 API are left behind because of --force")
+            }
+            try start.prepare(backend)
         }
         try completeSnapFile(backend, member)
         let snap = member.directory.snap
@@ -87,23 +94,6 @@ enum MigrateCommand {
         guard let newest = try files.names().last, case .success(var snapshot) = try files.load(newest), snapshot.data.isEmpty else { return }
         snapshot.data = try RaftSnapshot(at: snapshot.index, term: snapshot.term, describing: backend).data
         try files.save(snapshot)
-    }
-
-    /// A Go member has its v2 keys from the newest `.snap` file and the log. Ours may be in the database alone.
-    private static func problemOfV2Keys(_ backend: borrowing Backend, _ member: borrowing StoppedMember) throws -> String? {
-        let stored = try V2Store(from: backend)
-        guard stored.isStored else { return nil }
-        var index: UInt64 = 0
-        if let newest = try member.directory.snapshots.names().last, case .success(let snapshot) = try member.directory.snapshots.load(newest) {
-            let saved = try V2Store(snapshot: snapshot.data.span)
-            if saved.hasClientData { return nil }
-            index = saved.index
-        }
-        let count = stored.clientKeys(through: index)
-        return count == 0
-            ? nil
-            : "\(count) keys of the v2 API are in the database only, where a Go etcd does not look for them. A member writes them into its "
-                + "`.snap` file when its cluster has version 3.5 and they take less than 4 MiB; --force leaves them behind"
     }
 
     /// Why no member of the release starts in the cluster; nil if it does.

@@ -130,6 +130,20 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true])
+    func `a cluster at 3.7 takes writes only if the v2 API was asked for`(isAskedFor: Bool) throws {
+        var configuration = ReplicaConfiguration()
+        configuration.maxClusterVersion = Version(3, 7)
+        configuration.isV2Open = isAskedFor
+        let cluster = try TestCluster(1, configuration)
+        cluster.elect()
+        cluster.advance(.seconds(12))
+        let (head, text) = try answer(cluster, cluster.elect(), V2Tests.request("PUT", "/1/a", "x"))
+        #expect(head.status == (isAskedFor ? 201 : 500))
+        #expect(text.contains("--enable-v2") != isAskedFor)
+        #expect(try answer(cluster, cluster.elect(), V2Tests.request("GET", "/1/a", "")).0.status == (isAskedFor ? 200 : 404))
+    }
+
     @Test func `a member that was added and has not started yet does not keep clients from writing`() throws {
         let cluster = try TestCluster()
         cluster.elect()

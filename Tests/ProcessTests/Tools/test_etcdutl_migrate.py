@@ -132,3 +132,49 @@ def test_keys_of_the_v2_api_go_with_the_directory_and_come_back(stopped):
     stopped.start()
     found, later = keys_of_v2(stopped)
     assert found == after and later >= index
+
+
+def wait_for_version(member, version):
+    until(lambda: f'"etcdcluster":"{version}"' in http(member.endpoint + "/version")[2], f"cluster version {version}")
+
+
+def test_the_official_etcd_starts_after_two_downgrades_and_has_the_v2_keys(stopped):
+    """It would end at the first downgrade, if it replayed that."""
+    stopped.flags = ["--max-cluster-version=3.7.0", "--downgrade-check-time=200ms", "--enable-v2"]
+    stopped.start()
+    wait_for_version(stopped, "3.7.0")
+    keys_of_v2(stopped, "PUT", "/a", "value=1")
+    stopped.stop()
+    stopped.flags = stopped.flags[1:]
+    stopped.start()
+    client = Client(stopped.address)
+    client.call("Put", key=b"a", value=b"1")
+    for version in ("3.6", "3.5"):
+        until(lambda: not client.call("Status").downgradeInfo.enabled, "the end of the downgrade before")
+        client.call("Downgrade", action="ENABLE", version=version)
+        wait_for_version(stopped, version + ".0")
+    client.close()
+    before = content(stopped), keys_of_v2(stopped)[0]
+    stopped.stop()
+    utl("migrate", "--data-dir", stopped.data, "--target-version", "3.5")
+    for stopped.binary in (paths.REFERENCE, paths.OURS):
+        stopped.flags = ["--enable-v2"]
+        stopped.start()
+        assert (content(stopped), keys_of_v2(stopped)[0]) == before
+        stopped.stop()
+
+
+@pytest.mark.parametrize("deleted", [False, True], ids=["forced", "deleted"])
+def test_a_later_release_finds_nothing_of_the_v2_api(stopped, deleted):
+    stopped.start()
+    keys_of_v2(stopped, "PUT", "/a", "value=1")
+    if deleted:
+        keys_of_v2(stopped, "DELETE", "/a")
+    before = content(stopped)
+    stopped.stop()
+    utl("check", "v2store", "--data-dir", stopped.data, code=1)
+    utl("migrate", "--data-dir", stopped.data, "--target-version", "3.6", *([] if deleted else ["--force"]))
+    utl("check", "v2store", "--data-dir", stopped.data)
+    stopped.start()
+    assert content(stopped) == before
+    assert keys_of_v2(stopped)[0] is None

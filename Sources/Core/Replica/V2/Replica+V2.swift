@@ -44,6 +44,11 @@ extension Replica {
         try checkMayPropose()
         guard isClearedForV2(request, batch, into: &effects) else { return }
         if let obstacle = v2Obstacle { return refuseV2(request.ticket, obstacle, responses) }
+        // A Go member that joins later would end at this entry.
+        if !configuration.isV2Open, let version = state.membership.version, version >= Version(3, 7) {
+            let reason = "in a cluster at 3.7, a v2 write would end the Go members that join later; start the members with --enable-v2 to allow it"
+            return refuseV2(request.ticket, V2Error(.raftInternal, reason), responses)
+        }
         guard !isApplyingLate, !proposals.isFull else { throw .grpc(.requestTooManyRequests) }
         if message.method != .delete { try checkQuota(cost: Int64(message.path.count + message.value.count)) }
         // The client's bytes stay as they are, because names and values need not be text. Of a field that occurs twice, the last one counts.

@@ -29,22 +29,27 @@ extension Member {
         let kept = security.use(new)
         if different.contains("quota-backend-bytes") { setQuota(new) }
         let changeable = EtcdFlags.changeable.subtracting(kept)
-        list(changeable, from: settings)
-        let changed = different.filter(changeable.contains)
+        let rejected = security.rejectedFlags
+        list(changeable.subtracting(rejected), from: settings)
+        let before = Dictionary(uniqueKeysWithValues: changeable.map { ($0, earlierValues[$0] ?? latest.setting($0).value) })
+        let wanted = before.filter { $0.value != settings.setting($0.key).value }
+        earlierValues = wanted.filter { rejected.contains($0.key) }
+        let changed = wanted.keys.filter { !rejected.contains($0) }.sorted()
         let later = settings.differences(from: started).filter { !changeable.contains($0) }
         // What is said here is written if either level allows it.
         logger.level = min(logger.level, new.log.level)
         logger.info("read the settings again", ["changed": .strings(changed)])
+        if !earlierValues.isEmpty {
+            logger.warn("these settings are not in force until their TLS files can be used", ["flags": .strings(earlierValues.keys.sorted())])
+        }
         if !later.isEmpty { logger.warn("these settings have changed too, and need a restart", ["flags": .strings(later)]) }
         if new.rootPassword != flags.rootPassword { logger.warn("ETCD_ROOT_PASSWORD has changed too, and is only read at a start") }
         logger.level = new.log.level
     }
 
-    /// The TLS flags of a side are not in force if it has no TLS, or if their files cannot be used.
-    private func list(_ changeable: Set<String>, from settings: FlagSettings) {
-        var names = changeable
-        if security.clients?.isOutdated != false { names.subtract(EtcdFlags.clientTLS) }
-        if security.peers?.isOutdated != false { names.subtract(EtcdFlags.peerTLS) }
+    /// The TLS flags for members are not shown without a listener that has TLS: scanners would take the peer port for protected.
+    private func list(_ inForce: Set<String>, from settings: FlagSettings) {
+        let names = security.peers == nil ? inForce.subtracting(EtcdFlags.peerTLS) : inForce
         if let warning = OwnListing.update(names, from: settings) { logger.warn(warning) }
     }
 

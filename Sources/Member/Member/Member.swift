@@ -53,6 +53,8 @@ package final class Member {
     let settingsSource: SettingsSource
     /// Those that were read last.
     var latestSettings: FlagSettings?
+    /// The values that stayed in force then, because the TLS files of the new ones were rejected.
+    var earlierValues: [String: FlagValue] = [:]
     var isReady = false
     var signs: SignsOfLife?
     private var memoryReturn: MemoryReturn?

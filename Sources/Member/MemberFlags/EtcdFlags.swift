@@ -15,6 +15,7 @@ package enum EtcdFlags {
 
     package static let clientTLS = names(in: "TLS for clients")
     package static let peerTLS = names(in: "TLS between members")
+    package static let commonTLS = names(in: "TLS, both")
 
     private static func names(in section: String) -> Set<String> { Set(tls.filter { $0.section == section }.map(\.name)) }
 

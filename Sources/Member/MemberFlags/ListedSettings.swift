@@ -8,7 +8,6 @@ package struct ListedSettings: Sendable {
     package typealias Environment = [(name: String, value: String)]
 
     private static let definitions = EtcdFlags.set.definitions.filter { $0.name == "data-dir" } + EtcdFlags.tls
-    private static let mask = "xxxxx"
 
     private let program: String
     private let givenFlags: [WrittenFlag]
@@ -75,10 +74,13 @@ package struct ListedSettings: Sendable {
     private static func variable(_ flag: String) -> String { EtcdFlags.set.definition(of: flag)?.environmentName(prefix: "ETCD") ?? "" }
 
     private static func masked(_ value: String, of variable: String) -> String {
-        guard variable.hasPrefix("ETCD"), !value.isEmpty else { return value }
-        if variable.hasSuffix("_PASSWORD") { return mask }
-        guard variable.hasSuffix("_USER"), let colon = value.utf8.firstIndex(of: UInt8(ascii: ":")) else { return value }
-        return String(decoding: value.utf8[...colon], as: UTF8.self) + mask
+        if variable.hasPrefix("ETCD"), !value.isEmpty {
+            if variable.hasSuffix("_PASSWORD") { return PasswordMask.text }
+            if variable.hasSuffix("_USER"), let colon = value.utf8.firstIndex(of: UInt8(ascii: ":")) {
+                return String(decoding: value.utf8[...colon], as: UTF8.self) + PasswordMask.text
+            }
+        }
+        return PasswordMask.apply(to: value, needsScheme: !variable.uppercased().hasSuffix("_PROXY"))
     }
 }
 

@@ -33,6 +33,13 @@ import Testing
         #expect(shown.words == ["etcd", "--name=a", "--auto-tls=true"] && shown.environment.map(\.name) == ["ETCD_AUTO_TLS"])
     }
 
+    @Test func `passwords in URLs are masked`() throws {
+        let environment: ListedSettings.Environment = [("HTTPS_PROXY", "http://u:secret@p:1"), ("http_proxy", "u:secret@p"), ("PATH", "/a:/b@c")]
+        let shown = try listed(["--advertise-client-urls", "http://u:secret@h:1"], environment)
+        #expect(shown.words == ["etcd", "--advertise-client-urls=http://u:xxxxx@h:1"])
+        #expect(shown.environment.map(\.value) == ["http://u:xxxxx@p:1", "u:xxxxx@p", "/a:/b@c"])
+    }
+
     @Test func `the listed words give the same settings again`() throws {
         let inForce = try settings(["--data-dir=d"], [("ETCD_AUTO_TLS", "true")])
         let shown = try listed(["--data-dir=d", "--cors", ""], inForce: inForce)

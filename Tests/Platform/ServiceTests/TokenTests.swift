@@ -101,7 +101,7 @@ import Testing
         (.edDSA, "", Fixtures.rsaPublic, "the public key for tokens cannot be used: EdDSA needs an Ed25519 key"),
         (
             .rs256, Fixtures.rsaEncrypted, "",
-            "the private key for tokens cannot be used: it is encrypted: write its passphrase into a file, and name that file in ETCD_KEY_PASSPHRASE_FILE"
+            "the private key for tokens cannot be used: it is encrypted: write its passphrase into a file, and name that file in ETCD_KEY_PASSPHRASE_FILE, or in key-passphrase-file of etcd's --config-file"
         ),
         (
             .rs256, Fixtures.rsaPublic, "",

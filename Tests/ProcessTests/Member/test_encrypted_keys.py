@@ -7,10 +7,12 @@ import pytest
 from etcdtest import paths
 from etcdtest.certificates import Authority, Identity, Security
 from etcdtest.ctl import environment
+from etcdtest.pair import http
 from etcdtest.proxy import Proxy
 from etcdtest.server import Server
 from etcdtest.utl import run, utl
 from etcdtest.waiting import PATIENCE, until
+from test_reload import read_again
 
 VARIABLE = "ETCD_KEY_PASSPHRASE_FILE"
 FORMS = {"PKCS #8": ["pkey", "-aes256"], "scrypt": ["pkcs8", "-topk8", "-scrypt"], "with headers": ["ec", "-des3"]}
@@ -75,6 +77,36 @@ def test_a_renewed_key_may_have_a_new_passphrase(authority, tmp_path):
         own.replace(locked(authority.issue("renewed"), "new"))
         check = [paths.OURS, "healthcheck", "--endpoint", member.endpoint]
         until(lambda: subprocess.run(check).returncode == 0 and "renewed" in member.log(), member.log_tail)
+
+
+@pytest.mark.parametrize("is_signalled", [True, False])
+def test_settings_that_lacked_a_passphrase_come_in_force_with_it(stopped, authority, tmp_path, is_signalled):
+    own, file, variables = authority.issue("member"), tmp_path / "file", tmp_path / "variables"
+    friend, stranger = Security(authority, own, authority.issue("root")), Security(authority, own)
+    variables.write_text(f"ETCD_CERT_FILE={own.certificate}\nETCD_KEY_FILE={own.key}\n")
+    stopped.scheme, stopped.flags = "https", ["--environment-file", str(variables)]
+    stopped.start()
+    locked(own, "word")
+    variables.write_text(variables.read_text() + f"ETCD_CLIENT_CERT_AUTH=true\nETCD_TRUSTED_CA_FILE={authority.certificate}\n{VARIABLE}={file}\n")
+    names = '["client-cert-auth","key-passphrase-file","trusted-ca-file"]'
+    read_again(stopped)
+    until(lambda: f'can be used","flags":{names}' in stopped.log(), stopped.log_tail)
+    assert '"changed":[]' in stopped.log()
+    file.write_text("word\n")
+    if is_signalled:
+        read_again(stopped)
+        assert f'"changed":{names}' in stopped.log()
+    else:
+        until(lambda: 'rejected{certificate="client"} 0' in http(stopped.endpoint + "/metrics", context=friend.context)[2], stopped.log_tail)
+    assert "loaded changed TLS files" in stopped.log()
+    with pytest.raises(OSError):
+        http(stopped.endpoint + "/health", context=stranger.context)
+
+
+def test_with_a_configuration_file_the_error_names_the_setting_that_counts(authority, tmp_path):
+    own, file = locked(authority.issue("member"), "word"), tmp_path / "etcd.yaml"
+    file.write_text(f"data-dir: {tmp_path / 'data'}\nclient-transport-security: {{cert-file: {own.certificate}, key-file: {own.key}}}\n")
+    assert "key-passphrase-file" in run(paths.OURS, "--config-file", file, code=1).stderr
 
 
 def test_a_service_takes_the_variable(member, authority, tmp_path):

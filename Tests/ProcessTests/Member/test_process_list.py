@@ -46,13 +46,22 @@ def test_the_settings_of_a_file_are_shown_while_they_are_in_force(stopped, tmp_p
 
 
 def test_passwords_are_masked_and_still_count(stopped):
-    stopped.environment = {"ETCD_ROOT_PASSWORD": "secret-1"}
+    stopped.environment = {"ETCD_ROOT_PASSWORD": "secret-1", "HTTPS_PROXY": "http://user:secret-4@127.0.0.1:9"}
     stopped.flags = ["--bcrypt-cost=4", "--discovery-password", "secret-2", "--join-user=root:secret-3"]
     stopped.start()
     words = listed(stopped, "cmdline") + listed(stopped, "environ")
     assert "secret-" not in " ".join(words) and "--join-user=root:xxxxx" in words
     assert "secret-" not in subprocess.check_output(["ps", "-ww", "-o", "args", "-p", str(stopped.process.pid)], text=True)
     subprocess.run([paths.ETCDCTL, "--endpoints", stopped.address, "--user", "root:secret-1", "--command-timeout=60s", "put", "k", "v"], check=True)
+
+
+@pytest.mark.parametrize("words", [
+    [paths.OURS, "--discovery", "http://user:secret@127.0.0.1:9/token"], [paths.OURS, "--listen-peer-urls", "ftp://user:secret@127.0.0.1:9"],
+    [paths.OURS, "--discovery", "http://127.0.0.1:9/token", "--discovery-proxy", "user:secret@127.0.0.1:9"],
+    [paths.ETCDCTL, "--endpoints", "127.0.0.1:9", "member", "add", "m", "--peer-urls", "ftp://user:secret@127.0.0.1:9"]])
+def test_an_error_shows_no_password_of_a_url(words, tmp_path):
+    done = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True)
+    assert done.returncode != 0 and "user:xxxxx@" in done.stderr and "secret" not in done.stderr, done.stderr
 
 
 def test_a_command_line_that_tells_the_truth_stays_as_it_is(member):

@@ -43,12 +43,10 @@ struct MemberSecurity {
     /// the check of clients' certificates, must not end on open addresses.
     func use(_ flags: EtcdConfiguration) -> Set<String> {
         var kept: Set<String> = []
-        if let clients {
-            if let identity = Self.identity(flags.clientSecurity, made: madeForClients) {
-                clients.use(flags.clientSecurity.listening(as: identity))
-            } else {
-                kept.formUnion(EtcdFlags.clientTLS)
-            }
+        if let clients, let identity = Self.identity(flags.clientSecurity, made: madeForClients) {
+            clients.use(flags.clientSecurity.listening(as: identity))
+        } else {
+            kept.formUnion(EtcdFlags.clientTLS)
         }
         let identity = Self.identity(flags.peerSecurity, made: madeForPeers)
         if let peers {
@@ -57,6 +55,14 @@ struct MemberSecurity {
         }
         dialing.use(flags.peerSecurity.connecting(as: identity))
         return kept
+    }
+
+    /// The flags whose latest values are not in force, or not everywhere, because files cannot be used.
+    var rejectedFlags: Set<String> {
+        var names: Set<String> = []
+        if clients?.isOutdated == true { names.formUnion(EtcdFlags.clientTLS) }
+        if peers?.isOutdated == true || dialing.isOutdated { names.formUnion(EtcdFlags.peerTLS) }
+        return names.isEmpty ? names : names.union(EtcdFlags.commonTLS)
     }
 
     private static func identity(_ security: TransportSecurity, made: TLSSettings.Identity?) -> TLSSettings.Identity? {

@@ -6,7 +6,7 @@ import Synchronization
 /// The process's standard streams, without a buffer, so that no printed text is lost however the process ends.
 package enum StandardStreams {
     package static let output: @Sendable (String) -> Void = { write(Array($0.utf8), to: 1) }
-    package static let error: @Sendable (String) -> Void = { write(Array($0.utf8), to: 2) }
+    package static let error: @Sendable (String) -> Void = { write(Array(PasswordMask.apply(to: $0).utf8), to: 2) }
 
     package static func outputLine(_ text: String) { output(text.hasSuffix("\n") ? text : text + "\n") }
     package static func errorLine(_ text: String) { error(text.hasSuffix("\n") ? text : text + "\n") }

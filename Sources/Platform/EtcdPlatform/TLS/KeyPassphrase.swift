@@ -37,7 +37,9 @@ package enum KeyPassphrase {
             return nil
         }
         let known = state.withLock { $0 }
-        guard !known.path.isEmpty else { throw TLSError("write its passphrase into a file, and name that file in \(variable)") }
+        guard !known.path.isEmpty else {
+            throw TLSError("write its passphrase into a file, and name that file in \(variable), or in key-passphrase-file of etcd's --config-file")
+        }
         if let key = attempt(known.lines) { return key }
         if known.lines.isEmpty || (try? Files.kind(known.path)) != .other {
             let lines = try read(known.path)

@@ -28,7 +28,7 @@ package final class TLSCredentials: Sendable {
     private let logger: Logger
     private let state: Mutex<State>
     private static let pause = Interval.seconds(1)
-    /// Files that could not be used are tried again without a change: the reason may have been the system's, such as too many open files.
+    /// Between two attempts to renew a self-signed certificate.
     private static let retryPause = Interval.seconds(60)
     /// A context is made anew after this time, and with it the keys of the tickets by which clients resume their sessions.
     private static let lifetime = Interval.seconds(86_400)
@@ -52,19 +52,24 @@ package final class TLSCredentials: Sendable {
             // Taken before reading: a change in between is seen the next time.
             let stamps = state.settings.files.map { Files.stamp($0) }
             let isChanged = stamps != state.stamps
-            let pause = state.fault == nil ? TLSCredentials.lifetime : TLSCredentials.retryPause
+            // Rejected files are tried again without a change: the reason may lie elsewhere, such as in a missing passphrase. Not at each
+            // look, since every passphrase costs the derivation of a key.
+            let pause = state.fault == nil ? TLSCredentials.lifetime : Interval.seconds(5)
             if let context = state.context, !isChanged, now < state.triedAt + pause { return context }
+            let isAsked = state.triedAt == Instant(nanoseconds: .min)
             state.stamps = stamps
             state.triedAt = now
             do throws(TLSError) {
                 let made = try TLSContext(role, state.settings)
-                log(made, state.settings.files, isFirst: state.context == nil, isChanged: isChanged)
+                log(made, state.settings.files, isFirst: state.context == nil, isChanged: isChanged || state.fault != nil)
                 state.context = made
                 state.fault = nil
                 return made
             } catch {
                 guard let context = state.context else { throw error }
+                let isNews = isChanged || isAsked || state.fault?.description != error.description
                 state.fault = error
+                guard isNews else { return context }
                 logger.error(
                     "changed TLS files cannot be used; those loaded before stay in force",
                     ["purpose": .string(purpose), "error": .string(error.description)])
@@ -105,7 +110,7 @@ package final class TLSCredentials: Sendable {
     /// Puts these settings in force, and looks at their files now. As long as they cannot be used, the earlier ones stay in force.
     package func use(_ settings: TLSSettings) {
         state.withLock { state in
-            if settings != state.settings {
+            if settings != state.settings || state.fault != nil {
                 state.settings = settings
                 state.triedAt = Instant(nanoseconds: .min)
             }

@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -28,7 +29,9 @@ final class HTTPKeySource: KeySource {
         // With the backend etcd, a Unix socket is for the v3 API alone.
         for node in settings.nodes where settings.kind != .etcd || !node.hasPrefix("unix") {
             let url = node.contains("://") ? node : (settings.security.isDefault ? "https://" : "http://") + node
-            do throws(TransportURLError) { nodes.append(try WebAddress(url)) } catch { throw ConfdError("the node \(node): \(error)") }
+            do throws(TransportURLError) { nodes.append(try WebAddress(url)) } catch {
+                throw ConfdError(PasswordMask.apply(to: "the node \(node): \(error)", needsScheme: false))
+            }
         }
     }
 

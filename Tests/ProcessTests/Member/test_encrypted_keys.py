@@ -103,9 +103,13 @@ def test_settings_that_lacked_a_passphrase_come_in_force_with_it(stopped, author
         http(stopped.endpoint + "/health", context=stranger.context)
 
 
-def test_with_a_configuration_file_the_error_names_the_setting_that_counts(authority, tmp_path):
+def test_with_a_configuration_file_the_error_names_the_setting_that_counts(stopped, authority, tmp_path):
     own, file = locked(authority.issue("member"), "word"), tmp_path / "etcd.yaml"
-    file.write_text(f"data-dir: {tmp_path / 'data'}\nclient-transport-security: {{cert-file: {own.certificate}, key-file: {own.key}}}\n")
+    stopped.scheme = "https"
+    settings = {
+        "data-dir": stopped.data, "listen-client-urls": stopped.endpoint, "advertise-client-urls": stopped.endpoint,
+        "listen-peer-urls": stopped.peer_url, "client-transport-security": f"{{cert-file: {own.certificate}, key-file: {own.key}}}"}
+    file.write_text("".join(f"{name}: {value}\n" for name, value in settings.items()))
     assert "key-passphrase-file" in run(paths.OURS, "--config-file", file, code=1).stderr
 
 

@@ -87,9 +87,11 @@ def test_arguments_that_are_not_utf_8_are_kept_or_refused(shared):
 
 @pytest.mark.parametrize("program, line", [
     *((paths.ETCDCTL, line) for line in (
-        "snapshot safe f", "member remvoe 12", "defrag --cluster false", "defrag localhost", "check perf /prefix", "check datascale --auto-compact false",
+        "snapshot safe f", "member remvoe 12", "defrag --cluster false", "defrag localhost", "check perf /prefix",
+            "check datascale --auto-compact false",
         "role revoke-permission r a b c", "user add u --no-password --new-user-password=x")),
-    *((paths.OUR_UTL, line) for line in ("snapshot save f", "check v3store", "defrag --data-dir a b/c", "backup --data-dir a --backup-dir b --with-v3 false")),
+    *((paths.OUR_UTL, line) for line in ("snapshot save f", "check v3store", "defrag --data-dir a b/c",
+            "backup --data-dir a --backup-dir b --with-v3 false")),
     (paths.BACKUP, "list --to a b"), (paths.PROXY, "grpc start --listen-addr=: --endpoints=:"),
     (paths.DISCOVERY, "serve --listen-urls=:")], ids=lambda part: getattr(part, "name", part))
 def test_a_word_without_a_meaning_is_refused(program, line, tmp_path):

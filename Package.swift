@@ -25,7 +25,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (2, "EtcdWire", ["EtcdBase"]),
     (2, "EtcdPlatform", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
     (2, "TOML", ["EtcdBase"]),
-    (2, "GoRegexp", ["EtcdBase", "CPCRE2", "CEtcdSystem"]),
+    (2, "GoRegexp", ["EtcdBase", "CRE2"]),
     (2, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
     (3, "Raft", ["EtcdBase", "EtcdWire"]),
     (3, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
@@ -55,8 +55,8 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (
         6, "Confd",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "OpenPGP", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "ConfdTemplates",
-            "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "OpenPGP", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "GoTemplate",
+            "ConfdTemplates", "CEtcdSystem",
         ]
     ),
     (6, "Simulation", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica"]),
@@ -250,13 +250,16 @@ let isFuzzing = Context.environment["LIBFUZZER"] != nil
 // The console's web files, which a C file embeds. SwiftPM's resources would need Foundation, and files beside the program.
 let consoleFiles = Target.target(name: "CConsoleFiles", path: "Sources/CLibraries/CConsoleFiles", exclude: ["Web"])
 
+// RE2 has only a C++ interface. This gives it one in C.
+let re2 = Target.target(name: "CRE2", path: "Sources/CLibraries/CRE2", linkerSettings: [.linkedLibrary("re2")])
+
 let package = Package(
     name: "etcd",
     // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
     products: [.library(name: "Etcd", targets: ["Etcd"])],
-    targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CPCRE2", "CZstd", "CEtcdSystem"]
+    targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CZstd", "CEtcdSystem"]
         .map { .systemLibrary(name: $0, path: "Sources/CLibraries/\($0)") }
-        + [consoleFiles]
+        + [consoleFiles, re2]
         + modules.map { module in
             .target(
                 name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },

@@ -18,12 +18,12 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$root/.build
 
 # google/protobuf/descriptor.proto, which our .proto files import, is in libprotobuf-dev.
-build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev libzstd-dev
+build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libre2-dev libzstd-dev
     protobuf-compiler libprotobuf-dev python3 make git binutils"
 # A release has those of trixie, whose OpenSSL needs trixie's C library. Tests need the shared libraries, and the compat image the shells.
-release_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev libzstd-dev
+release_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libre2-dev libabsl-dev libzstd-dev
     libc6-dev linux-libc-dev libgcc-14-dev libstdc++-14-dev gcc-14-base busybox-static bash-static
-    libnghttp2-14 libssl3t64 liblmdb0 libcares2 libyaml-0-2 zlib1g libcrypt1 libpcre2-8-0 libzstd1 libc6 libgcc-s1 libstdc++6"
+    libnghttp2-14 libssl3t64 liblmdb0 libcares2 libyaml-0-2 zlib1g libcrypt1 libre2-11 libabsl20240722 libzstd1 libc6 libgcc-s1 libstdc++6"
 # `openssl` makes certificates, `ip` makes the networks that the partition tests cut, h2load measures, the shells read etcdctl's completion scripts,
 # systemd-analyze reads the unit, dnsmasq serves names, curl sends the README's requests, cfssl and easyrsa make certificates as
 # Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, xz unpacks the stored formats,

@@ -1,6 +1,4 @@
-/// A regular expression with the syntax and the results of Go's package regexp, matched by PCRE2. One thread uses it at a time.
-///
-/// Where a repeated group can itself match nothing, as in `(a?){2,}`, the two can choose differently among the possible matches.
+/// A regular expression with the syntax and the results of Go's package regexp, matched by RE2.
 package final class Regexp {
     private enum Piece {
         case text(ArraySlice<UInt8>)
@@ -11,25 +9,21 @@ package final class Regexp {
     private static let resultBytesMax = 64 << 20
 
     private let program: RegexpProgram
-    private let groups: [(name: String, number: Int)]
-
-    /// The processor time that one call may take.
-    package var millisecondsMax = 5000
+    /// By the group's number.
+    private let groupNames: [String]
 
     package init(_ pattern: [UInt8]) throws(RegexpError) {
-        var parser = try RegexpParser(pattern)
-        let translation = RegexpTranslation(try parser.parse())
-        program = try RegexpProgram(translation.pattern)
-        groups = Array(zip(parser.groupNames, translation.groupNumbers))
+        var syntax = try RegexpSyntax(pattern)
+        program = try RegexpProgram(try syntax.check())
+        groupNames = syntax.groupNames
     }
 
-    package func matches(_ text: [UInt8]) throws(RegexpError) -> Bool { try find(text) != nil }
+    package func matches(_ text: [UInt8]) -> Bool { find(text) != nil }
 
     /// The leftmost match.
-    package func find(_ text: [UInt8]) throws(RegexpError) -> [UInt8]? {
+    package func find(_ text: [UInt8]) -> [UInt8]? {
         let subject = RegexpSubject(text)
-        var budget = RegexpProgram.Budget(milliseconds: millisecondsMax)
-        return try match(in: subject, from: 0, &budget).map { Array(subject[$0]) }
+        return program.search(subject.valid, from: 0, groups: 1)?[0].map { Array(subject[$0]) }
     }
 
     /// In the template, `$1`, `${1}`, `$name` and `${name}` stand for groups, and `$$` for a dollar sign.
@@ -37,26 +31,21 @@ package final class Regexp {
         let (subject, pieces) = (RegexpSubject(text), pieces(of: template))
         var result: [UInt8] = []
         var (start, copied) = (0, 0)
-        var budget = RegexpProgram.Budget(milliseconds: millisecondsMax)
-        while start <= subject.valid.count, let found = try match(in: subject, from: start, &budget) {
+        while start <= subject.valid.count, let groups = program.search(subject.valid, from: start, groups: groupNames.count), let found = groups[0] {
             result += subject[copied..<found.lowerBound]
             // An empty match directly after another match does not count.
-            if found.upperBound > copied || found.lowerBound == 0 { try expand(pieces, subject, into: &result) }
+            if found.upperBound > copied || found.lowerBound == 0 { try expand(pieces, groups, subject, into: &result) }
             copied = found.upperBound
             start = found.isEmpty ? subject.offset(after: copied) : copied
         }
         return result + subject[copied..<subject.valid.count]
     }
 
-    private func match(in subject: RegexpSubject, from start: Int, _ budget: inout RegexpProgram.Budget) throws(RegexpError) -> Range<Int>? {
-        try program.search(subject.valid, from: start, within: &budget) ? program.range(ofGroup: 0) : nil
-    }
-
-    private func expand(_ pieces: [Piece], _ subject: RegexpSubject, into result: inout [UInt8]) throws(RegexpError) {
+    private func expand(_ pieces: [Piece], _ groups: [Range<Int>?], _ subject: RegexpSubject, into result: inout [UInt8]) throws(RegexpError) {
         for piece in pieces {
             switch piece {
             case .text(let text): result += text
-            case .groups(let numbers): if let range = numbers.compactMap(program.range).first { result += subject[range] }
+            case .groups(let numbers): if let range = numbers.compactMap({ groups[$0] }).first { result += subject[range] }
             }
             guard result.count <= Self.resultBytesMax else {
                 throw RegexpError("the text is larger than \(Self.resultBytesMax >> 20) MiB after the replacements; use a shorter replacement")
@@ -97,7 +86,7 @@ package final class Regexp {
     }
 
     private func numbers(named name: String) -> [Int] {
-        guard let index = Int(name), String(index) == name else { return groups.filter { $0.name == name }.map(\.number) }
-        return index < groups.count ? [groups[index].number] : []
+        guard let index = Int(name), String(index) == name else { return groupNames.indices.filter { groupNames[$0] == name } }
+        return index < groupNames.count ? [index] : []
     }
 }

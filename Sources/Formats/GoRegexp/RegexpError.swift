@@ -1,4 +1,4 @@
-/// A pattern that Go would refuse, or a match that passes a limit. The message quotes neither pattern nor text, as both may be values of keys.
+/// A pattern that Go would refuse, or a result that passes a limit. The message quotes neither pattern nor text, as both may be values of keys.
 package struct RegexpError: Error, Equatable, CustomStringConvertible {
     package let description: String
 

@@ -18,6 +18,7 @@ import Testing
         ("[]a-]+", "]-ab", "<]-a>b"), (#"[^\D1]"#, "12a", "1<2>a"), ("[[:^alpha:]]", "a1", "a<1>"), ("[:a:]", "a:b", "<a><:>b"),
         (#"\p{Greek}\PL"#, "α1αb", "<α1>αb"), (#"(?i)\p{Lu}"#, "a1", "<a>1"), (#"\101\x42\x{43}"#, "ABC", "<ABC>"), (#"\x{D800}"#, "a", "a"),
         ("a{,2}", "aa{,2}", "a<a{,2}>"), ("a{2,3}", "aaaa", "<aaa>a"), ("a*", "baaé", "<>b<aa>é<>"), ("", "", "<>"), ("(a||b)*", "ab", "<ab>"),
+        (#"\B"#, "aéb€€", "aéb€<>€<>"), (#"[(?<a>]\Q(?<b>\E"#, "<(?<b>", "<<(?<b>>"), (#"^\pL{1,255}$"#, "größe", "<größe>"),
     ]
 
     @Test(arguments: matches) func `a pattern matches what it matches in Go`(pattern: String, text: String, marked: String) throws {
@@ -56,26 +57,31 @@ import Testing
         ("(?>a)", "Perl syntax"), ("(?x)", "Perl syntax"), ("(?i-)", "Perl syntax"), ("(?P<>a)", "named capture"), ("(a", "missing closing )"),
         ("a)", "unexpected )"), ("[a", "missing closing ]"), ("[z-a]", "range"), ("[[:foo:]]", "unknown character class"), (#"\Z"#, "escape"),
         (#"[\b]"#, "escape"), (#"\x{110000}"#, "escape"), ("\\", "trailing"), (#"\p{Klingon}"#, "Unicode class"), (#"\p{L&}"#, "Unicode class"),
+        (#"\C"#, "escape"),
     ])
     func `what Go refuses is refused`(pattern: String, message: String) throws {
         #expect(try failure { try Regexp(bytes(pattern)) }.contains(message))
     }
 
-    @Test(arguments: [("(", 5000, "deep"), ("*(?i)", 5000, "repeats"), ("a", 70_000, "64 KiB"), ("(abcdefgh){1000}", 10, "too large")])
+    @Test(arguments: [("(", 5000, "deep"), ("a", 70_000, "64 KiB"), ("(abcdefgh){1000}", 1000, "too large")])
     func `a pattern past a limit is refused`(part: String, count: Int, message: String) throws {
         #expect(try failure { try Regexp(bytes("a" + String(repeating: part, count: count))) }.contains(message))
     }
 
-    @Test func `a match past a limit is an error, not a wrong answer`() throws {
+    @Test func `a result past the limit is an error`() throws {
         let letters = [UInt8](repeating: 0x61, count: 100_000)
-        #expect(try failure { try Regexp(bytes("(a+)+$")).matches(letters.prefix(50) + [0x21]) }.contains("steps"))
         #expect(try failure { try Regexp(bytes("a")).replaceAll(letters, with: letters) }.contains("64 MiB"))
-        #expect(try failure { try Regexp(bytes(#"^.*[a-z]+\d"#)).matches(letters) }.contains("steps"))
-        let quadratic = try Regexp(bytes(#"\w+\d"#))
-        quadratic.millisecondsMax = 20
-        #expect(try failure { try quadratic.matches(letters) }.contains("20 ms"))
-        #expect(try quadratic.matches(bytes("a1")))
-        #expect(try !Regexp(bytes(#".*\d"#)).matches(letters))
+    }
+
+    @Test(arguments: [#"^([a-z0-9-]+\.?)+$"#, "(a+)+$", "(a|aa)*b", #"\w+\d"#, #"^.*[a-z]+\d"#, "(.*a){20}b"])
+    func `a pattern that would backtrack without end answers for a long text`(pattern: String) throws {
+        let text = [UInt8](repeating: 0x61, count: 100_000) + [0x21]
+        #expect(try !Regexp(bytes(pattern)).matches(text))
+        #expect(try Regexp(bytes(pattern)).replaceAll(text, with: bytes("$1")) == text)
+    }
+
+    @Test func `of several groups with one name the one that took part counts`() throws {
+        #expect(try replace("(?<x>a)|(?P<x>b)", in: "ab", with: "[$x]") == "[a][b]")
     }
 
     @Test func `replacing each match of a damaged pattern by itself changes nothing`() throws {

@@ -30,7 +30,7 @@ let package = Package(
 )
 """
 # The headers of the C libraries that only the servers and tools need. The application gets versions that stop a compiler.
-FORBIDDEN = ["lmdb.h", "yaml.h", "pcre2.h", "zstd.h", "crypt.h"]
+FORBIDDEN = ["lmdb.h", "yaml.h", "re2/re2.h", "zstd.h", "crypt.h"]
 
 
 def recipe(name: str) -> str:
@@ -61,7 +61,7 @@ def build(folder: pathlib.Path, configuration="debug", product=None) -> pathlib.
         (package / "Sources" / name).mkdir()
         (package / "Sources" / name / "main.swift").write_text(recipe(name))
     (package / "Package.swift").write_text(MANIFEST.format(repository=folder / "etcd", recipes=str(RECIPES).replace("'", '"')))
-    (folder / "include").mkdir()
+    (folder / "include/re2").mkdir(parents=True)
     for header in FORBIDDEN:
         (folder / "include" / header).write_text("#error an application does not have this library\n")
     words = ["swift", "build", "-c", configuration, "-debug-info-format", "none", "--disable-dependency-cache", "-Xcc", f"-I{folder}/include"]

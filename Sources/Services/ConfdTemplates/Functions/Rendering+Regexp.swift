@@ -16,9 +16,9 @@ extension Rendering {
     /// The strings that match, and the pairs whose values do.
     private static func filter(_ items: GoValue, by regexp: Regexp) throws -> GoValue {
         guard case .list(let list) = items else { throw GoFailure("expected a list; got \(items.typeName)") }
-        let matching = try list.elements.filter { element in
-            if case .string(let text) = element { try regexp.matches(text) } else { try element.pair.map { try regexp.matches($0.value) } ?? false }
+        let matching = list.elements.filter { element in
+            if case .string(let text) = element { regexp.matches(text) } else { element.pair.map { regexp.matches($0.value) } ?? false }
         }
-        return .list(GoList(matching))
+        return .list(GoList(Array(matching)))
     }
 }

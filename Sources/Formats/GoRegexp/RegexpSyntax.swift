@@ -1,11 +1,9 @@
-/// Reads the syntax of Go's package regexp/syntax, and refuses what Go refuses, although PCRE2 has a meaning for much of that.
-struct RegexpParser {
-    struct Flags {
-        var ignoresCase = false
-        var isMultiline = false
-        var dotMatchesNewline = false
-        var isLazy = false
-    }
+/// Checks a pattern against the syntax of Go's package regexp/syntax, and finds its groups.
+///
+/// RE2 has the same syntax. But its errors name no position and quote the pattern, and its versions differ in the names of groups.
+struct RegexpSyntax {
+    /// What the functions return for a part of the pattern: the largest product of the counts of repeats that are inside each other.
+    private typealias Copies = Int
 
     private static let patternBytesMax = 64 << 10
     private static let depthMax = 100
@@ -15,9 +13,10 @@ struct RegexpParser {
     /// Where the last `:]` is. A `[:` after that does not begin the name of a class.
     let lastClassNameEnd: Int
     var offset = 0
-    private(set) var flags = Flags()
     /// By the group's number; empty for a group without a name. Group 0 is the whole match.
     private(set) var groupNames = [""]
+    /// Where each `?P<name>` stands.
+    private var nameRanges: [Range<Int>] = []
 
     init(_ bytes: [UInt8]) throws(RegexpError) {
         guard bytes.count <= Self.patternBytesMax else {
@@ -31,10 +30,13 @@ struct RegexpParser {
         lastClassNameEnd = scalars.indices.dropLast().last { scalars[$0] == ":" && scalars[$0 + 1] == "]" } ?? 0
     }
 
-    mutating func parse() throws(RegexpError) -> RegexpNode {
-        let node = try alternatives(depth: 0)
+    /// Returns the pattern without the names of its groups.
+    mutating func check() throws(RegexpError) -> [UInt8] {
+        _ = try alternatives(depth: 0)
         guard next == nil else { throw error("unexpected ); write \\) for the character itself", at: offset) }
-        return node
+        var nameless = pattern
+        for range in nameRanges.reversed() { nameless.removeSubrange(range) }
+        return Array(String(String.UnicodeScalarView(nameless)).utf8)
     }
 
     var next: Unicode.Scalar? { offset < pattern.count ? pattern[offset] : nil }
@@ -62,43 +64,40 @@ struct RegexpParser {
         RegexpError("the regular expression is invalid at character \(place + 1): \(message)")
     }
 
-    func literal(_ value: UInt32) -> RegexpNode { .character(RegexpClass(ranges: [value...value], ignoresCase: flags.ignoresCase)) }
-
-    private mutating func alternatives(depth: Int) throws(RegexpError) -> RegexpNode {
-        var branches = [try sequence(depth: depth)]
-        while skip("|") { branches.append(try sequence(depth: depth)) }
-        return branches.count == 1 ? branches[0] : .alternatives(branches)
+    private mutating func alternatives(depth: Int) throws(RegexpError) -> Copies {
+        var copies = try sequence(depth: depth)
+        while skip("|") { copies = max(copies, try sequence(depth: depth)) }
+        return copies
     }
 
-    private mutating func sequence(depth: Int) throws(RegexpError) -> RegexpNode {
-        var nodes: [RegexpNode] = []
+    private mutating func sequence(depth: Int) throws(RegexpError) -> Copies {
+        var items: [Copies] = []
         var followsRepeat = false
         while let next, next != "|", next != ")" {
             let start = offset
             guard let counts = repeatCounts() else {
-                nodes += skip("(") ? try group(depth: depth + 1) : try atoms()
+                if let item = skip("(") ? try group(depth: depth + 1) : try atom() { items.append(item) }
                 followsRepeat = false
                 continue
             }
             guard !followsRepeat else { throw error("invalid nested repetition operator; remove it, or put the first in parentheses", at: start) }
-            guard let last = nodes.popLast() else {
+            guard let last = items.popLast() else {
                 throw error("missing argument to repetition operator; write .* for any text, or a backslash before the character", at: start)
             }
-            nodes.append(try repeated(last, counts, at: start))
+            items.append(try repeated(last, counts, at: start))
             followsRepeat = true
         }
-        return nodes.count == 1 ? nodes[0] : .sequence(nodes)
+        return items.max() ?? 1
     }
 
-    private mutating func repeated(_ node: RegexpNode, _ counts: (min: Int, max: Int?), at start: Int) throws(RegexpError) -> RegexpNode {
-        let result = RegexpNode.repeated(node, min: counts.min, max: counts.max, isLazy: skip("?") != flags.isLazy)
-        guard counts.min <= counts.max ?? .max, result.copies <= Self.copiesMax else {
+    private mutating func repeated(_ item: Copies, _ counts: (min: Int, max: Int?), at start: Int) throws(RegexpError) -> Copies {
+        _ = skip("?")
+        let copies = counts.max == 0 ? 1 : max(counts.max ?? counts.min, 1) * item
+        guard counts.min <= counts.max ?? .max, copies <= Self.copiesMax else {
             throw error(
                 "invalid repeat count; put the smaller count first, and keep the product of nested counts within \(Self.copiesMax)", at: start)
         }
-        // `a*(?i)*` repeats a repeat without a group, so the depth of groups does not bound that of the nodes.
-        if case .repeated(.repeated(.repeated, _, _, _), _, _, _) = node { throw error("too many repeats of a repeat; remove some", at: start) }
-        return result
+        return copies
     }
 
     /// Nil if no repeat comes next. A brace that does not begin a well-formed repeat is a literal.
@@ -122,21 +121,20 @@ struct RegexpParser {
         return min(Int(digits) ?? .max, Self.copiesMax + 1)
     }
 
-    /// Reads what follows an opening parenthesis. `(?i)` has no node, and holds until the end of the group around it.
-    private mutating func group(depth: Int) throws(RegexpError) -> [RegexpNode] {
-        let (start, outerFlags) = (offset - 1, flags)
+    /// Reads what follows an opening parenthesis. Nil for `(?i)`, which is nothing that could be repeated.
+    private mutating func group(depth: Int) throws(RegexpError) -> Copies? {
+        let start = offset - 1
         guard depth <= Self.depthMax else { throw error("groups are nested more than \(Self.depthMax) deep; use fewer levels", at: start) }
-        let name = try groupName(at: start)
-        if let name {
+        if let name = try groupName(at: start) {
             groupNames.append(name)
+            nameRanges.append(start + 1..<offset)
         } else {
             try readFlags(at: start)
-            if take() == ")" { return [] }
+            if take() == ")" { return nil }
         }
-        let node = try alternatives(depth: depth)
+        let copies = try alternatives(depth: depth)
         guard skip(")") else { throw error("missing closing ); add it, or write \\( for the character itself", at: start) }
-        flags = outerFlags
-        return [name == nil ? .sequence([node]) : .capture(node)]
+        return copies
     }
 
     /// Nil for a group that does not capture.
@@ -153,32 +151,22 @@ struct RegexpParser {
 
     /// Stops before the colon or the closing parenthesis.
     private mutating func readFlags(at start: Int) throws(RegexpError) {
-        let set = take(while: "imsU".contains)
+        _ = take(while: "imsU".contains)
         let cleared = skip("-") ? take(while: "imsU".contains) : nil
         guard cleared != "", next == ":" || next == ")" else {
             throw error("invalid or unsupported Perl syntax; after (? use the flags i, m, s and U, a colon, or P<name>", at: start)
         }
-        func apply(_ letter: Character, to flag: inout Bool) { flag = (flag || set.contains(letter)) && cleared?.contains(letter) != true }
-        apply("i", to: &flags.ignoresCase)
-        apply("m", to: &flags.isMultiline)
-        apply("s", to: &flags.dotMatchesNewline)
-        apply("U", to: &flags.isLazy)
     }
 
-    /// One node, or one for each character between `\Q` and `\E`.
-    private mutating func atoms() throws(RegexpError) -> [RegexpNode] {
-        // PCRE2's own `$` also matches before a last newline, and its multi-line `^` does not match after one.
-        if skip("^") { return [.assertion(flags.isMultiline ? "(?<![^\\n])" : "\\A")] }
-        if skip("$") { return [.assertion(flags.isMultiline ? "(?![^\\n])" : "\\z")] }
-        if skip(".") { return [.character(RegexpClass(ranges: flags.dotMatchesNewline ? [] : [0x0A...0x0A], isNegated: true))] }
-        if skip("[") { return [.character(try bracketedClass())] }
-        for assertion in ["\\A", "\\z", "\\b", "\\B"] where skip(assertion) { return [.assertion(assertion)] }
+    /// Nil if there is nothing between `\Q` and `\E`.
+    private mutating func atom() throws(RegexpError) -> Copies? {
         if skip("\\Q") {
-            var nodes: [RegexpNode] = []
-            while !skip("\\E"), let scalar = take() { nodes.append(literal(scalar.value)) }
-            return nodes
+            var isEmpty = true
+            while !skip("\\E"), take() != nil { isEmpty = false }
+            return isEmpty ? nil : 1
         }
-        var set = RegexpClass(ignoresCase: flags.ignoresCase)
-        return [try addEscapedClass(to: &set) ? .character(set) : literal(try character())]
+        for assertion in ["\\A", "\\z", "\\b", "\\B"] where skip(assertion) { return 1 }
+        if skip("[") { try bracketedClass() } else if try !skipEscapedClass() { _ = try character() }
+        return 1
     }
 }

@@ -1,53 +1,51 @@
 /// Character classes and escapes.
-extension RegexpParser {
+extension RegexpSyntax {
     private static let controlEscapes: [Unicode.Scalar: UInt32] = ["a": 7, "t": 9, "n": 10, "v": 11, "f": 12, "r": 13]
+    private static let classNames = [
+        "alnum", "alpha", "ascii", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space", "upper", "word", "xdigit",
+    ]
 
     /// Reads what follows an opening bracket. A closing bracket in the first place is a member.
-    mutating func bracketedClass() throws(RegexpError) -> RegexpClass {
+    mutating func bracketedClass() throws(RegexpError) {
         let start = offset - 1
-        var set = RegexpClass(isNegated: skip("^"), ignoresCase: flags.ignoresCase)
+        _ = skip("^")
         repeat {
             guard next != nil else { throw error("missing closing ]; add it, or write \\[ for the character itself", at: start) }
-            if try addNamedClass(to: &set) { continue }
-            if try !addEscapedClass(to: &set) { set.ranges.append(try range()) }
+            if try !skipNamedClass(), try !skipEscapedClass() { try range() }
         } while !skip("]")
-        return set
     }
 
-    private mutating func range() throws(RegexpError) -> ClosedRange<UInt32> {
+    private mutating func range() throws(RegexpError) {
         let start = offset
         let first = try character()
-        guard offset + 1 < pattern.count, !isAt("-]"), skip("-") else { return first...first }
+        guard offset + 1 < pattern.count, !isAt("-]"), skip("-") else { return }
         let last = try character()
         guard first <= last else { throw error("invalid character class range; put the lower end first, or write \\- for a hyphen", at: start) }
-        return first...last
     }
 
     /// `[:alpha:]`. False if something else comes next.
-    private mutating func addNamedClass(to set: inout RegexpClass) throws(RegexpError) -> Bool {
+    private mutating func skipNamedClass() throws(RegexpError) -> Bool {
         let start = offset
         guard isAt("[:"), lastClassNameEnd >= start + 2 else { return false }
         offset += 2
-        let isNegated = skip("^")
-        guard set.addASCII(take(while: \.isLetter), negated: isNegated), skip(":]") else {
+        _ = skip("^")
+        guard Self.classNames.contains(take(while: \.isLetter)), skip(":]") else {
             throw error("unknown character class; use a name such as [:alpha:], [:digit:] or [:space:]", at: start)
         }
         return true
     }
 
     /// `\d`, `\pL` and their like. False if something else comes next.
-    mutating func addEscapedClass(to set: inout RegexpClass) throws(RegexpError) -> Bool {
+    mutating func skipEscapedClass() throws(RegexpError) -> Bool {
         let start = offset
         guard next == "\\" else { return false }
-        for name in ["\\d", "\\s", "\\w", "\\D", "\\S", "\\W"] where skip(name) {
-            return set.addASCII(name.lowercased(), negated: name != name.lowercased())
-        }
-        let isNegated = isAt("\\P")
+        for name in ["\\d", "\\s", "\\w", "\\D", "\\S", "\\W"] where skip(name) { return true }
         guard skip("\\p") || skip("\\P") else { return false }
         let hasBraces = skip("{")
-        let hasCaret = hasBraces && skip("^")
-        let name = take(atMost: hasBraces ? .max : 1) { $0 != "}" }
-        guard !hasBraces || skip("}"), set.addUnicode(name, negated: isNegated != hasCaret) else { throw error(Self.unknownProperty, at: start) }
+        _ = hasBraces && skip("^")
+        let name = take(atMost: hasBraces ? .max : 1) { $0.isLetter || $0 == "_" }
+        // RE2 knows which names exist.
+        guard !name.isEmpty, !hasBraces || skip("}") else { throw error(Self.unknownProperty, at: start) }
         return true
     }
 
@@ -71,7 +69,7 @@ extension RegexpParser {
         guard octal.isEmpty else { return octal == "0" || octal.count > 1 ? UInt32(octal, radix: 8) : nil }
         if skip("x{") {
             let value = UInt32(take(while: \.isHexDigit), radix: 16) ?? .max
-            return RegexpClass.everything.contains(value) && skip("}") ? value : nil
+            return value <= 0x10FFFF && skip("}") ? value : nil
         }
         if skip("x") {
             let digits = take(atMost: 2, while: \.isHexDigit)

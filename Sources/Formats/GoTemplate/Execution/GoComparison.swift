@@ -1,14 +1,14 @@
 import EtcdBase
 
 /// Go's rules for `eq`, `lt` and their kin: integers of all types compare with each other, and nothing else is converted.
-enum GoComparison {
+package enum GoComparison {
     static func isEqual(_ value: GoValue, toAnyOf others: ArraySlice<GoValue>) throws(GoFailure) -> Bool {
         guard !others.isEmpty else { throw GoFailure("missing argument for comparison") }
         for other in others where try isEqual(value, other) { return true }
         return false
     }
 
-    static func isEqual(_ a: GoValue, _ b: GoValue) throws(GoFailure) -> Bool {
+    package static func isEqual(_ a: GoValue, _ b: GoValue) throws(GoFailure) -> Bool {
         if a.isAbsent || b.isAbsent { return isNil(a) && isNil(b) }
         if let a = a.asInteger, let b = b.asInteger { return a == b }
         switch (a, b) {

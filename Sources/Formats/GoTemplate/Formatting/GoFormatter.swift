@@ -81,7 +81,7 @@ package struct GoFormatter {
         guard !isFull else { return }
         switch value {
         case .missing, .null: write(flags.isGoSyntax ? "interface {}(nil)" : "<nil>")
-        case .list(let list): container(value, isNil: list.isNil, opening: "[", list.elements) { $0.element($1, verb) }
+        case .list(let list): container(value, isNil: list.isNil, opening: "[", Array(list.elements)) { $0.element($1, verb) }
         case .map(let map):
             container(value, isNil: map.isNil, opening: "map[", map.sorted) { formatter, entry in
                 formatter.element(.string(entry.key), verb)

@@ -72,7 +72,7 @@ package enum GoValue {
     package var bytes: [UInt8] { if case .string(let bytes) = self { bytes } else { [] } }
     package var number: Int { asInteger ?? 0 }
     package var asList: GoList { if case .list(let list) = self { list } else { GoList([]) } }
-    package var elements: [GoValue] { asList.elements }
+    package var elements: ArraySlice<GoValue> { asList.elements }
     package var entries: [[UInt8]: GoValue] { if case .map(let map) = self { map.entries } else { [:] } }
 
     // MARK: Sizes, for the limits
@@ -100,7 +100,7 @@ package enum GoValue {
     var steps: Int {
         switch self {
         case .string(let bytes): bytes.count >> 8
-        case .list(let list): list.elements.count >> 3
+        case .list(let list): list.copiedCount >> 3
         default: 0
         }
     }

@@ -2,4 +2,4 @@ import Confd
 import EtcdPlatform
 
 Signals.block()
-ConfdProgram.run(Array(CommandLine.arguments.dropFirst()))
+ConfdProgram.run(Array(CommandLine.arguments.dropFirst()), calledAs: CommandLine.arguments.first ?? "")

@@ -32,7 +32,7 @@ enum SuiteProgram: String, CaseIterable {
     /// name.
     static func run(_ words: [String]) -> Never {
         let called = words.first.map(baseName) ?? ownName
-        if let program = named(called) { program.run(Array(words.dropFirst())) }
+        if let program = named(called) { program.run(Array(words.dropFirst()), as: called) }
         guard called == ownName else {
             refuse("\"\(called)\" is not the name of one of its programs")
         }
@@ -42,10 +42,10 @@ enum SuiteProgram: String, CaseIterable {
         guard let program = named(words[1]) else {
             refuse("\"\(words[1])\" is not one of its programs")
         }
-        program.run(Array(words.dropFirst(2)))
+        program.run(Array(words.dropFirst(2)), as: words[1])
     }
 
-    private func run(_ arguments: [String]) -> Never {
+    private func run(_ arguments: [String], as name: String) -> Never {
         switch self {
         case .etcd:
             Signals.block()
@@ -64,7 +64,7 @@ enum SuiteProgram: String, CaseIterable {
             ProxyProgram.run(arguments)
         case .confd:
             Signals.block()
-            ConfdProgram.run(arguments)
+            ConfdProgram.run(arguments, calledAs: name)
         case .metad:
             Signals.block()
             MetadProgram.run(arguments)

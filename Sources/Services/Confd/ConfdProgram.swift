@@ -6,20 +6,22 @@ import Service
 
 /// The program `etcd-confd`: renders configuration files from templates and keys.
 package enum ConfdProgram {
-    /// `arguments` without the program's name. Signals must have been blocked.
-    package static func run(_ arguments: [String]) -> Never {
+    /// `arguments` without the program's name, which is `name`. Signals must have been blocked.
+    package static func run(_ arguments: [String], calledAs name: String) -> Never {
         OpenSSL.start()
-        do throws(UsageError) { exit(make().run(try ConfdFlags.normalized(arguments))) } catch { exit(ServiceProgram.refuse(error)) }
+        let tool = make(followsOriginal: name.split(separator: "/").last == "confd")
+        do throws(UsageError) { exit(tool.run(try ConfdFlags.normalized(arguments))) } catch { exit(ServiceProgram.refuse(error)) }
     }
 
-    static func make() -> CommandTool {
+    static func make(followsOriginal: Bool) -> CommandTool {
         CommandTool(
             Command(
                 "etcd-confd", arguments: "[BACKEND] [-- APPLICATION ARGUMENTS...]",
                 "Renders configuration files from templates and keys in etcd, and reloads their applications.",
                 text: """
                     It reads the resources in CONFDIR/conf.d and the templates in CONFDIR/templates, as confd does.
-                    BACKEND is etcd, etcdv2, etcdv3 or metad. An application behind `--` is started when all files are written.
+                    BACKEND is etcd, etcdv2, etcdv3, metad, env or file. An application behind `--` is started when all files are written.
+                    Under the name `confd` it follows confd 0.16 where its own rules are stricter.
 
                     Flags may have one dash or two. Most can be given as a variable (--log-level is CONFD_LOG_LEVEL) or in confd.toml (log_level).
                     A flag overrides the variable, and the variable overrides the file.
@@ -29,12 +31,14 @@ package enum ConfdProgram {
                     etcd-confd --backend etcdv3 --node 10.0.0.1:2379 --onetime --noop
                     etcd-confd --backend etcdv3 --node 10.0.0.1:2379 --watch --reload-signal HUP -- nginx -g 'daemon off;'
                     """, flags: ConfdFlags.all, subcommands: [ServiceProgram.versionCommand(of: "etcd-confd")]
-            ) { input in serve(input) }, style: .plain)
+            ) { input in serve(input, followsOriginal: followsOriginal) }, style: .plain)
     }
 
-    private static func serve(_ input: CommandInput) -> Int32 {
+    private static func serve(_ input: CommandInput, followsOriginal: Bool) -> Int32 {
         let settings: ConfdSettings
-        do throws(UsageError) { settings = try ConfdSettings(input, Variables(ProcessEnvironment.all)) } catch { return ServiceProgram.refuse(error) }
+        do throws(UsageError) { settings = try ConfdSettings(input, Variables(ProcessEnvironment.all), followsOriginal: followsOriginal) } catch {
+            return ServiceProgram.refuse(error)
+        }
         // Commands, the application and the template function getenv are not to see it.
         unsafe unsetenv(ConfdFlags.variable("password"))
         // Before the logger starts its thread. Children of a process that ignores SIGCHLD leave no exit status.
@@ -42,6 +46,7 @@ package enum ConfdProgram {
         if settings.task == .render { Signals.block(and: ConfdService.furtherSignals(settings)) } else { Signals.unblock() }
         let logger = Logger(level: settings.logLevel, format: settings.logFormat)
         return ServiceProgram.run("confd", logger: logger) { () throws(StartError) in
+            if followsOriginal { logger.info("Starting confd") }
             for warning in settings.warnings { logger.warn(warning) }
             guard settings.task == .render else { return try ResourceChecks(settings: settings, logger: logger).run() }
             return try ConfdService(settings, logger).run()

@@ -54,7 +54,8 @@ struct ResourceChecks {
         let contents: [UInt8]
         do throws(TemplateFailure) {
             guard let mock else { return try renderer.check(file: resource.template) }
-            contents = try renderer.render(file: resource.template, keys: TemplateKeys(mock.entries.map { (key: $0.key, value: $0.value) }))
+            let keys = TemplateKeys(mock.entries.map { (key: $0.key, value: $0.value) })
+            contents = try renderer.render(file: resource.template, keys: keys, isForMetad: resource.backend.kind == .metad)
         } catch { throw ConfdError(error) }
         try resource.format?.check(contents)
     }

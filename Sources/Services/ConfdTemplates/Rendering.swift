@@ -8,17 +8,19 @@ import OpenPGP
 /// One run of a template and of the files that it includes, on one thread. Its functions are in the folder `Functions`.
 final class Rendering {
     private static let includeDepthMax = 10
-    private static let regexpsMax = 256
+    private static let regexpsMax = 64
 
     let keys: TemplateKeys
     let keyring: SecretKeyring?
     private let directory: String
+    private let isForMetad: Bool
     private let executor = GoExecutor()
     private var programs: [String: GoProgram] = [:]
     private var includeChain: [String] = []
     private var regexps: [[UInt8]: Regexp] = [:]
 
-    init(directory: String, keys: TemplateKeys, keyring: SecretKeyring?) {
+    init(directory: String, keys: TemplateKeys, keyring: SecretKeyring?, isForMetad: Bool = false) {
+        self.isForMetad = isForMetad
         self.directory = directory
         self.keys = keys
         self.keyring = keyring
@@ -48,7 +50,7 @@ final class Rendering {
         for group in [keyFunctions, regexpFunctions, TextFunctions.all, DataFunctions.all, NumberFunctions.all, HostFunctions.all] {
             all.merge(group) { $1 }
         }
-        return all
+        return isForMetad ? all.merging(MetadFunctions.all) { $1 } : all
     }
 
     /// `label` gives the file's name for messages, if that is not `file`.

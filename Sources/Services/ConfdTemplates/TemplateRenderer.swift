@@ -16,9 +16,9 @@ package struct TemplateRenderer: Sendable {
         try Rendering(directory: directory, keys: TemplateKeys([]), keyring: keyring).check(file)
     }
 
-    /// Blocks while the template looks up a name. Needs a stack of 8 MiB.
-    package func render(file: String, keys: TemplateKeys) throws(TemplateFailure) -> [UInt8] {
-        try Rendering(directory: directory, keys: keys, keyring: keyring).render(file)
+    /// Blocks while the template looks up a name. Needs a stack of 8 MiB. `isForMetad` chooses `MetadFunctions`.
+    package func render(file: String, keys: TemplateKeys, isForMetad: Bool) throws(TemplateFailure) -> [UInt8] {
+        try Rendering(directory: directory, keys: keys, keyring: keyring, isForMetad: isForMetad).render(file)
     }
 
     /// Fills in a command such as `nginx -t -c {{.src}}`, which has only Go's own functions. Errors call it `name`.

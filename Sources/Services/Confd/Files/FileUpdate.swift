@@ -20,14 +20,16 @@ struct FileUpdate: Sendable {
 
     private func render(_ reading: KeysReading) throws(ConfdError) -> [UInt8] {
         let keys = TemplateKeys(reading.entries.map { (key: resource.prefix.removed(from: $0.key), value: $0.value) })
-        do throws(TemplateFailure) { return try renderer.render(file: resource.template, keys: keys) } catch { throw ConfdError(error) }
+        do throws(TemplateFailure) {
+            return try renderer.render(file: resource.template, keys: keys, isForMetad: resource.backend.kind == .metad)
+        } catch { throw ConfdError(error) }
     }
 
     func prepare(_ reading: KeysReading) throws(ConfdError) -> Finding {
         try reading.checkPresence(of: resource.requiredKeys)
         let contents = try render(reading)
         let (uid, gid) = try resource.ownership.resolved()
-        let destination = try Self.attempt { () throws(FileError) in try DestinationFile(resource.destination) }
+        let destination = try Self.attempt { () throws(FileError) in try DestinationFile(resource, settings) }
         try checkPlace(destination)
         let wanted = DestinationFile.Attributes(mode: resource.mode ?? destination.attributes?.mode ?? 0o644, uid: uid, gid: gid)
         if settings.keepsStageFile { try Self.attempt { () throws(FileError) in try StageFile(contents, wanted, for: destination).keep() } }
@@ -51,7 +53,9 @@ struct FileUpdate: Sendable {
     }
 
     private func compare(_ contents: [UInt8], _ wanted: DestinationFile.Attributes, with destination: DestinationFile) throws(FileError) -> Finding {
-        let old = destination.attributes == nil ? nil : try Files.read(destination.path).array
+        // A decimal mode can keep the owner from reading the file, which confd then replaces each time.
+        let isUnreadable = settings.followsOriginal && (try? FileDescriptor(destination.path).descriptor) == nil
+        let old = destination.attributes == nil || isUnreadable ? nil : try Files.read(destination.path).array
         if old == contents, destination.attributes == wanted { return .unchanged(destination) }
         guard !settings.isNoop else {
             UnifiedDiff(style: settings.diffStyle).print(resource.destination, from: (old, destination.attributes), to: (contents, wanted))

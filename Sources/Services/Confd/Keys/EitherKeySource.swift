@@ -8,13 +8,17 @@ final class EitherKeySource: KeySource {
 
     private let v2: HTTPKeySource
     private let v3: V3KeySource
+    /// As confd 0.16: it takes v2 if both have keys, and fails while v2 lacks them.
+    private let prefersV2: Bool
     private let logger: Logger
     private var chosen: (any KeySource)?
     private var paths: Set<KeysPath> = []
     private var listener: KeysListener?
     private var hasWarned = false
 
-    init(v2: HTTPKeySource, v3: V3KeySource, _ logger: Logger) { (self.v2, self.v3, self.logger) = (v2, v3, logger) }
+    init(v2: HTTPKeySource, v3: V3KeySource, prefersV2: Bool, _ logger: Logger) {
+        (self.v2, self.v3, self.prefersV2, self.logger) = (v2, v3, prefersV2, logger)
+    }
 
     func close() {
         v2.close()
@@ -47,6 +51,9 @@ final class EitherKeySource: KeySource {
         switch (isInV2, isInV3) {
         case (.success(true), .success(false)): choose(v2, because: "only the v2 API has keys of the resources", wanted, done)
         case (.success(false), .success(true)): choose(v3, because: "only the v3 API has keys of the resources", wanted, done)
+        case (.success(true), .success(true)) where prefersV2:
+            choose(v2, because: "both APIs have keys, and confd 0.16 reads v2", isSure: false, wanted, done)
+        case (.success(false), .success(false)) where prefersV2: v2.read(wanted, done)
         case (.success(true), .success(true)): done(Self.undecided("both the v2 API and the v3 API have keys of the resources"))
         case (.success(false), .success(false)): readNothing(done)
         case (.failure(let first), .failure(let second)): done(.failure(ConfdError("\(second); \(first)")))

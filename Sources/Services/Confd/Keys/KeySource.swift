@@ -17,12 +17,21 @@ struct KeysReading: Sendable {
     var absent: [KeysPath] = []
     /// It comes from a metad that has not heard from its cluster for some seconds.
     var isStale = false
+    /// How the backend writes a path in its keys.
+    var spelling: @Sendable (KeysPath) -> KeysPath = { $0 }
 
     func checkPresence(of required: [KeysPath]) throws(ConfdError) {
         if let path = absent.first { throw ConfdError("the v2 API has no key or directory \(path); create it, or remove it from keys") }
-        if let path = required.first(where: { path in !entries.contains { path.contains($0.key) } }) {
+        if let path = required.map(spelling).first(where: { path in !entries.contains { path.contains($0.key) } }) {
             throw ConfdError("\(path) has no keys, and require_keys keeps the file as it is")
         }
+    }
+}
+
+extension KeysReading {
+    init(_ values: [[UInt8]: [UInt8]], revision: Int64 = 0) {
+        let sorted = values.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+        self.init(entries: sorted.map { Entry(key: $0.key, value: $0.value, revision: revision) }, revision: revision)
     }
 }
 
@@ -51,7 +60,9 @@ extension BackendSettings {
         switch kind {
         case .etcdv3: try V3KeySource(loop, self)
         case .etcdv2, .metad: try HTTPKeySource(loop, self)
-        case .etcd: EitherKeySource(v2: try HTTPKeySource(loop, self), v3: try V3KeySource(loop, self), logger)
+        case .etcd: EitherKeySource(v2: try HTTPKeySource(loop, self), v3: try V3KeySource(loop, self), prefersV2: prefersV2, logger)
+        case .env: EnvironmentKeySource()
+        case .file: FileKeySource(loop, self)
         }
     }
 

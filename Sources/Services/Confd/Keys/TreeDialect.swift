@@ -59,36 +59,37 @@ enum TreeDialect {
 
 /// A JSON text as keys: the names of objects and the positions in lists are the parts of their paths.
 enum JSONTree {
-    static func entries(_ text: Bytes, at root: KeysPath) throws(ConfdError) -> [KeysReading.Entry] {
+    /// `null` is the value for JSON's null; with nil it makes no key.
+    static func entries(_ text: Bytes, at root: KeysPath, null: String? = "null") throws(ConfdError) -> [KeysReading.Entry] {
         var entries: [KeysReading.Entry] = []
         do throws(JSONError) {
             var reader = try JSONReader(text.span, depthMax: 1000)
-            try read(&reader, key: root.bytes.count == 1 ? [] : root.bytes, into: &entries)
+            try read(&reader, key: root.bytes.count == 1 ? [] : root.bytes, null: null, into: &entries)
             guard reader.upcoming() == nil else { throw .endOfText }
         } catch { throw ConfdError("the text is not valid JSON") }
         return entries
     }
 
-    private static func read(_ reader: inout JSONReader, key: [UInt8], into entries: inout [KeysReading.Entry]) throws(JSONError) {
-        let value: String
+    private static func read(_ reader: inout JSONReader, key: [UInt8], null: String?, into entries: inout [KeysReading.Entry]) throws(JSONError) {
+        let value: String?
         switch reader.upcoming().map({ Unicode.Scalar($0) }) {
         case "{":
             _ = try reader.beginObject()
-            while let name = try reader.nextMember() { try read(&reader, key: key + "/\(name.trimmingPrefix("/"))".utf8, into: &entries) }
+            while let name = try reader.nextMember() { try read(&reader, key: key + "/\(name.trimmingPrefix("/"))".utf8, null: null, into: &entries) }
             return
         case "[":
             _ = try reader.beginList()
             for position in 0... {
                 guard try reader.nextElement() else { break }
-                try read(&reader, key: key + "/\(position)".utf8, into: &entries)
+                try read(&reader, key: key + "/\(position)".utf8, null: null, into: &entries)
             }
             return
         case "t", "f": value = "\(try reader.bool() ?? false)"
-        case "\"", "n": value = try reader.string() ?? "null"
+        case "\"", "n": value = try reader.string() ?? null
         default:
             let number = try reader.double() ?? 0
             value = Int64(exactly: number).map { "\($0)" } ?? "\(number)"
         }
-        entries.append(KeysReading.Entry(key: key, value: Array(value.utf8)))
+        if let value { entries.append(KeysReading.Entry(key: key, value: Array(value.utf8))) }
     }
 }

@@ -107,7 +107,7 @@ final class ConfdService {
     private func adopt(_ assigned: [(resource: TemplateResource, backend: KeyBackend)]) {
         let known = Set(scheduler.jobs.map(\.resource.destination))
         for (resource, _) in assigned where !known.contains(resource.destination) && !settings.isNoop {
-            if let destination = try? DestinationFile(resource.destination) { StageFile.removeLeftovers(of: destination) }
+            if let destination = try? DestinationFile(resource, settings) { StageFile.removeLeftovers(of: destination) }
         }
         scheduler.replace(assigned)
         for unused in backends where !assigned.contains(where: { $0.backend === unused }) { unused.retire() }
@@ -129,7 +129,9 @@ final class ConfdService {
         // An application that has not started cannot be reloaded, and reads the new files anyway.
         guard context.application == nil || !areWritten else { return startWhenWritten() }
         let isReloaded = scheduler.reloads.allSatisfy { $0.failure == nil }
-        if !isReloaded { logger.info("the next run repeats the reload; before the application has started, give --sync-only") }
+        if !isReloaded, !settings.followsOriginal {
+            logger.info("the next run repeats the reload; before the application has started, give --sync-only")
+        }
         status = areWritten && isReloaded ? 0 : 1
         stop()
     }
@@ -171,15 +173,16 @@ final class ConfdService {
     }
 
     /// Commands get a second to end, and another after SIGTERM. An interrupted reload keeps its marker, so the next process repeats it.
+    /// confd leaves its commands running: one of them may be what restarts it.
     private func stop() {
         manager?.tell(.stopping)
         scheduler.stop()
-        escalate([SIGTERM, SIGKILL])
+        escalate(settings.followsOriginal ? [] : [SIGTERM, SIGKILL])
         endIfDone()
     }
 
     private func escalate(_ signals: ArraySlice<Int32>) {
-        stopLimit.set(Clock.now + .seconds(signals.isEmpty ? 5 : 1)) { [self] in
+        stopLimit.set(Clock.now + .seconds(signals.isEmpty && !settings.followsOriginal ? 5 : 1)) { [self] in
             guard let signal = signals.first else {
                 isOutOfPatience = true
                 return endIfDone()

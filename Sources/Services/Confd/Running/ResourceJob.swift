@@ -50,6 +50,8 @@ final class ResourceJob {
 final class SharedReload {
     /// Nil: that of the application.
     let command: ResourceCommand?
+    /// The file of the only resource that it serves; nil if it serves all that have this command.
+    let owner: String?
     var isRunning = false
     /// Of its last run.
     private(set) var failure: ConfdError?
@@ -62,7 +64,7 @@ final class SharedReload {
     private var retryAt: Instant?
     private var succeededAt: Instant?
 
-    init(_ command: ResourceCommand?) { self.command = command }
+    init(_ command: ResourceCommand?, owner: String?) { (self.command, self.owner) = (command, owner) }
 
     /// Nil if it is not needed.
     func dueAt(now: Instant) -> Instant? {

@@ -12,6 +12,11 @@ struct ConfdContext {
     let work: BlockingWork
     let children: ChildProcesses
     let application: ChildApplication?
+
+    /// A line of confd's log, for which scripts search.
+    func logAsOriginal(_ resource: TemplateResource, _ state: String) {
+        if settings.followsOriginal { logger.info("Target config \(resource.destination) \(state)") }
+    }
 }
 
 /// One pass of a resource: read, render, check, install. Leaves the reload, and when to run, to `RoundScheduler`. Loop's thread.
@@ -61,19 +66,26 @@ final class ResourceRun {
         }
     }
 
-    private var marksReload: Bool { resource.reload != nil && !context.settings.isSyncOnly && !context.settings.isNoop }
+    private var marksReload: Bool {
+        resource.reload != nil && !context.settings.isSyncOnly && !context.settings.isNoop && !context.settings.followsOriginal
+    }
 
     private func prepared(_ outcome: Result<FileUpdate.Finding, ConfdError>) {
         proceed(outcome) { finding in
+            if context.settings.followsOriginal, context.settings.isNoop {
+                context.logger.warn("Noop mode enabled. \(resource.destination) will not be modified")
+            }
             switch finding {
             case .unchanged(let file):
                 context.logger.debug("the file is up to date", ["dest": .string(resource.destination), "revision": .int(reading.revision)])
+                if context.settings.followsOriginal { context.logger.debug("Target config \(resource.destination) in sync") }
                 let isPending = marksReload && Files.stamp(file.reloadMarker) != nil
                 done(.success(Outcome(entries: reading.entries, reloadMarker: isPending ? file.reloadMarker : nil)))
             case .wouldChange:
                 context.logger.info("the file would change, but --noop keeps it", ["dest": .string(resource.destination)])
                 done(.success(Outcome(entries: reading.entries)))
             case .staged(let stage, let file):
+                context.logAsOriginal(resource, "out of sync")
                 check(stage) { [self] failure in
                     guard let failure = isCancelled ? Self.cancelled : failure else { return install(stage, as: file) }
                     stage.discard()
@@ -98,6 +110,7 @@ final class ResourceRun {
             if case .failure = outcome { stage.discard() }
             proceed(outcome) {
                 context.logger.info("wrote the file", ["dest": .string(resource.destination), "revision": .int(reading.revision)])
+                if resource.reload == nil || context.settings.isSyncOnly { context.logAsOriginal(resource, "has been updated") }
                 context.metrics.wrote(resource.destination)
                 done(.success(Outcome(entries: reading.entries, isChanged: true, reloadMarker: marksReload ? file.reloadMarker : nil)))
             }

@@ -54,8 +54,11 @@ final class RoundScheduler {
 
     private func reload(for resource: TemplateResource, earlier: [SharedReload]) -> SharedReload? {
         guard !settings.isSyncOnly, resource.reload != nil || context.application != nil else { return nil }
-        if let known = reloads.first(where: { $0.command == resource.reload }) { return known }
-        reloads.append(earlier.first { $0.command == resource.reload } ?? SharedReload(resource.reload))
+        // confd reloads after each file, and the next resource may count on that.
+        let owner = settings.followsOriginal && resource.reload != nil ? resource.path : nil
+        let serves = { (reload: SharedReload) in reload.command == resource.reload && reload.owner == owner }
+        if let known = reloads.first(where: serves) { return known }
+        reloads.append(earlier.first(where: serves) ?? SharedReload(resource.reload, owner: owner))
         return reloads.last
     }
 
@@ -125,7 +128,8 @@ final class RoundScheduler {
 
     private func wait(for step: AnyObject) {
         awaited = step
-        guard settings.mode != .onetime else { return }
+        // confd takes its resources one after the other, except when it watches.
+        guard settings.followsOriginal ? settings.mode == .watch : settings.mode != .onetime else { return }
         patience.set(Clock.now + Self.stepPatience) { [self] in
             awaited = nil
             advanceSoon()
@@ -206,6 +210,7 @@ final class RoundScheduler {
         guard let failure else {
             reload.succeeded(at: Clock.now)
             for case (let resource, let marker?) in served where reload.waiting[resource.destination] == nil { try? Files.remove(marker) }
+            for (resource, _) in served where reload.command != nil { context.logAsOriginal(resource, "has been updated") }
             return context.logger.info("reloaded", ["dest": files])
         }
         // A command that stops this program would otherwise run again after every restart.
@@ -213,8 +218,9 @@ final class RoundScheduler {
             for case (_, let marker?) in served { try? Files.remove(marker) }
             return context.logger.warn("a reload that an earlier process had left was interrupted, and is not repeated again", ["dest": files])
         }
-        context.logger.error("the reload has failed, and is still to be done", ["dest": files, "error": .error(failure)])
-        reload.failed(failure, serving: served, at: Clock.now, pause: retryPause)
+        let outlook = settings.followsOriginal ? "is not repeated" : "is still to be done"
+        context.logger.error("the reload has failed, and \(outlook)", ["dest": files, "error": .error(failure)])
+        reload.failed(failure, serving: served, at: Clock.now) { settings.followsOriginal ? nil : retryPause($0) }
         guard settings.failsFast, settings.mode == .onetime else { return }
         for skipped in round { skipped.begin() }
         round = []

@@ -6,40 +6,51 @@ import EtcdPlatform
 /// Where keys are read, and as whom. Resources with equal settings share their connections.
 struct BackendSettings: Equatable, Sendable {
     enum Kind: String {
-        case etcdv2, etcdv3, metad
+        case etcdv2, etcdv3, metad, env, file
         /// The v2 API in confd 0.16 and the v3 API in later versions. `EitherKeySource` decides.
         case etcd
+
+        var hasNodes: Bool { self != .env && self != .file }
     }
 
     let kind: Kind
     /// As the user has written it.
     let name: String
+    /// Where `EitherKeySource` is in doubt, it takes the v2 API.
+    let prefersV2: Bool
     var nodes: [String]
+    let files: [String]
+    let filter: String
     let serviceRecord: String?
     let scheme: String
     private(set) var security = ClientSecurity()
-    let user: String
-    let password: String
+    private(set) var user: String
+    private(set) var password: String
     let dialTimeout: Interval
     let requestTimeout: Interval
 
     static let foreignNames = [
-        "consul", "vault", "redis", "zookeeper", "dynamodb", "ssm", "acm", "secretsmanager", "imds", "env", "file", "rancher", "stackengine",
+        "consul", "vault", "redis", "zookeeper", "dynamodb", "ssm", "acm", "secretsmanager", "imds", "rancher", "stackengine",
     ]
 
     static func refusal(of subject: String) -> UsageError {
-        UsageError("\(subject): this program reads only from the backends etcd, etcdv2, etcdv3 and metad", status: 2)
+        UsageError("\(subject): this program reads only from the backends etcd, etcdv2, etcdv3, metad, env and file", status: 2)
     }
 
     /// `isFork`: the settings are written in a form that only abtreece/confd has, where `etcd` always is the v3 API.
-    init(_ values: SettingValues, isFork: Bool, peers: String? = nil) throws(UsageError) {
-        name = values.text("backend")
+    init(_ values: SettingValues, isFork: Bool, followsOriginal: Bool = false, peers: String? = nil) throws(UsageError) {
+        name = values.nonEmpty("backend") ?? "etcd"
         guard let named = Kind(rawValue: name) else { throw Self.refusal(of: values.describe("backend")) }
         kind = named == .etcd && isFork ? .etcdv3 : named
         let service = named == .etcdv2 ? "etcd" : name
-        serviceRecord = values.nonEmpty("srv-record") ?? values.nonEmpty("srv-domain").map { "_\(service)._tcp.\($0)\($0.hasSuffix(".") ? "" : ".")" }
-        scheme = try values.choice("scheme", ["http": "http", "https": "https"])
-        nodes = Self.list(values.text("node"))
+        let record = values.nonEmpty("srv-record") ?? values.nonEmpty("srv-domain").map { "_\(service)._tcp.\($0)\($0.hasSuffix(".") ? "" : ".")" }
+        serviceRecord = named.hasNodes ? record : nil
+        prefersV2 = followsOriginal
+        // Only abtreece/confd takes a comma as the end of a file's name.
+        files = isFork ? Self.list(values.text("file")) : values.list("file")
+        filter = values.text("filter")
+        scheme = try values.choice("scheme", ["": "http", "http": "http", "https": "https"])
+        nodes = named.hasNodes ? Self.list(values.text("node")) : []
         if nodes.isEmpty { nodes = Self.defaultNodes(kind, peers: peers) }
         (user, password) = (values.text("username"), try Self.password(values))
         dialTimeout = try Self.limit(values, "dial-timeout")
@@ -48,8 +59,13 @@ struct BackendSettings: Equatable, Sendable {
         security.certificateFile = values.nonEmpty("client-cert")
         security.keyFile = values.nonEmpty("client-key")
         security.trustsAnyServer = try values.bool("client-insecure")
+        if followsOriginal {
+            if user.isEmpty || password.isEmpty { (user, password) = ("", "") }
+            if security.certificateFile == nil || security.keyFile == nil { (security.certificateFile, security.keyFile) = (nil, nil) }
+        }
         security.isDefault = security.authoritiesFile != nil || security.certificateFile != nil || nodes.contains { Endpoint($0).isTLS }
-        try check(values)
+        if kind == .file, files.isEmpty, !followsOriginal { throw UsageError("the backend file needs --file", status: 2) }
+        if kind.hasNodes { try check(values) }
     }
 
     private func check(_ values: SettingValues) throws(UsageError) {
@@ -69,7 +85,7 @@ struct BackendSettings: Equatable, Sendable {
         switch kind {
         case .etcdv3: ["127.0.0.1:2379"]
         case .etcd, .etcdv2: peers.map(list) ?? ["127.0.0.1:4001", "127.0.0.1:2379"]
-        case .metad: []
+        case .metad, .env, .file: []
         }
     }
 

@@ -6,8 +6,10 @@ enum ConfdFlags {
 
     /// These can also stand in the table `[backend]` of a resource.
     static let backend: [CommandFlag] = [
-        CommandFlag("backend", nil, .string, "etcd", "etcdv3, etcdv2, metad, or etcd for the one of the two APIs that has the keys"),
+        CommandFlag("backend", nil, .string, "etcd", "etcdv3, etcdv2, metad, env, file, or etcd for the one of the two APIs that has the keys"),
         CommandFlag("node", "n", .strings, "", "address of a member; may be repeated. Without it, 127.0.0.1:2379"),
+        CommandFlag("file", nil, .strings, "", "YAML or JSON file, or a directory of such files, for the backend file; may be repeated"),
+        CommandFlag("filter", nil, .string, "*", "pattern for the names of the files in a directory of --file, such as *.yaml"),
         CommandFlag("srv-domain", nil, .string, "", "find the nodes in the SRV records _BACKEND._tcp.DOMAIN"),
         CommandFlag("srv-record", nil, .string, "", "find the nodes in the SRV records of this name"),
         CommandFlag("scheme", nil, .string, "http", "http or https, for nodes from SRV records"),
@@ -70,13 +72,19 @@ enum ConfdFlags {
     private static let ignored: [CommandFlag] = [
         (CommandFlag.Kind.bool, "false", "basic-auth diff template-cache no-template-cache"),
         (.duration, "0s", "stat-cache-ttl read-timeout write-timeout watch-error-backoff preflight-timeout"),
-        (.string, "", "retry-max-attempts auth-token auth-type app-id user-id role-id secret-id path table separator file filter"),
+        (.string, "", "retry-max-attempts auth-token auth-type app-id user-id role-id secret-id path table separator"),
     ].flatMap { kind, value, names in
         names.split(separator: " ").map { CommandFlag(String($0), nil, kind, value, "has no effect", isHidden: true) }
     }
 
     /// Those that variables and confd.toml can set.
     static let settable = backend + general
+
+    /// The flags of confd 0.16 for which it has no variable. Its users' scripts have variables such as CONFD_PREFIX for their own purposes.
+    static let withoutVariableInOriginal: Set<String> = [
+        "backend", "node", "file", "filter", "srv-domain", "srv-record", "scheme", "confdir", "config-file", "prefix", "onetime", "watch", "interval",
+        "noop", "sync-only", "keep-stage-file", "secret-keyring", "log-level",
+    ]
 
     static func hasNoEffect(_ name: String) -> Bool { ignored.contains { $0.name == name } }
 

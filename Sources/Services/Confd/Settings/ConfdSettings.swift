@@ -15,6 +15,8 @@ struct ConfdSettings: Sendable {
     let mode: Mode
     /// The backend is named as a command, as only abtreece/confd has it.
     let isFork: Bool
+    /// The program is called `confd`, and does what confd 0.16 does where its own rules are stricter. docs/confd.md has the table.
+    let followsOriginal: Bool
     let backend: BackendSettings
     let directory: String
     let prefix: String
@@ -62,24 +64,32 @@ struct ConfdSettings: Sendable {
         retryPauses.lowerBound.backedOff(times: failures - 1, upTo: retryPauses.upperBound)
     }
 
-    init(_ input: CommandInput, _ variables: Variables) throws(UsageError) {
+    init(_ input: CommandInput, _ variables: Variables, followsOriginal: Bool) throws(UsageError) {
+        self.followsOriginal = followsOriginal
         var values = SettingValues()
         let count = input.argumentsBeforeDashes ?? input.arguments.count
         application = Array(input.arguments[count...])
-        isFork = try Self.takeBackend(from: input.arguments[..<count], input.flags, into: &values)
+        var words = Array(input.arguments[..<count])
+        if followsOriginal, let stray = words.first(where: { $0 != "true" && !$0.isEmpty }), BackendSettings.Kind(rawValue: stray) == nil {
+            warnings.append("the word \(GoText.quote(stray)) on the command line is ignored; give a flag its value as -flag=value")
+            words = []
+        }
+        isFork = try Self.takeBackend(from: words[...], input.flags, into: &values)
+        let isOriginalForm = followsOriginal && !isFork
         values.add(input.flags)
-        values.add(variables)
+        values.add(variables, ignoring: isOriginalForm ? ConfdFlags.withoutVariableInOriginal : [])
         let file = values.text("config-file")
         if Files.stamp(file) != nil || errno != ENOENT {
-            try values.add(try TOMLTable(file: file), of: file, known: ConfdFlags.settable)
+            try values.add(try TOMLTable(file: file), of: file, known: ConfdFlags.settable, warnsOfOverrides: isOriginalForm)
         } else if values.isSet("config-file"), !file.isEmpty {
             warnings.append("\(values.describe("config-file")): there is no such file, so it is not read")
         }
         warnings += values.warnings
+        if isOriginalForm { for name in ["check-cmd-timeout", "reload-cmd-timeout"] { values.supply(name, "0s", origin: "confd") } }
 
         task = try values.bool("check-config") ? .checkConfig : values.bool("validate") ? .validate : values.bool("preflight") ? .preflight : .render
         mode = try Self.mode(values)
-        backend = try BackendSettings(values, isFork: isFork, peers: variables["ETCDCTL_PEERS"])
+        backend = try BackendSettings(values, isFork: isFork, followsOriginal: followsOriginal, peers: variables["ETCDCTL_PEERS"])
         directory = values.nonEmpty("confdir") ?? "."
         prefix = values.text("prefix")
         prefixRule = try values.choice("prefix-rule", ["": nil, "replace": .replace, "join": .join])

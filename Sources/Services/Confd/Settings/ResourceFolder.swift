@@ -1,4 +1,3 @@
-import Glibc
 import CommandLine
 import ConfdTemplates
 import EtcdBase
@@ -13,6 +12,10 @@ struct ResourceFolder {
     private(set) var warnings: [String] = []
 
     init(_ settings: ConfdSettings) throws(StartError) {
+        if settings.followsOriginal, settings.task == .render, Files.stamp(settings.directory) == nil {
+            warnings.append("Cannot load template resources: confdir '\(settings.directory)' does not exist")
+            return
+        }
         var writers: [String: String] = [:]
         for path in try Self.paths(settings) {
             do throws(UsageError) {
@@ -35,24 +38,9 @@ struct ResourceFolder {
 
     private static func paths(_ settings: ConfdSettings) throws(StartError) -> [String] {
         if let name = settings.onlyResource { return [name.hasPrefix("/") ? name : settings.resourcesDirectory + "/" + name] }
-        do throws(FileError) { return try files(below: settings.resourcesDirectory) } catch {
+        do throws(FileError) { return try FolderTree.files(below: settings.resourcesDirectory) { $0.hasSuffix("toml") } } catch {
             throw StartError("\(error)\(error.isNotFound ? " --confdir must name the directory that has conf.d and templates." : "")")
         }
-    }
-
-    /// Leaves out the inner directories of a Kubernetes volume, whose files would count twice, and what Emacs and macOS put beside a file.
-    private static func files(below directory: String) throws(FileError) -> [String] {
-        var found: [String] = []
-        for name in try Files.list(directory) where !["..", ".#", "._"].contains(where: name.hasPrefix) {
-            let path = directory + "/" + name
-            var status = stat()
-            if unsafe lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
-                found += try files(below: path)
-            } else if name.hasSuffix("toml"), (try? Files.kind(path)) ?? .file == .file {
-                found.append(path)
-            }
-        }
-        return found
     }
 }
 

@@ -6,17 +6,25 @@ import TOML
 struct ResourceTable {
     private let entries: [TOMLTable.Entry]
     private let path: String
+    private let followsOriginal: Bool
     private var known: [String] = []
+    private var notes: [String] = []
 
-    init(_ table: TOMLTable, _ path: String) { (entries, self.path) = (table.entries, path) }
+    /// confd 0.16 ignores all other keys, whatever their values are.
+    private static let originalKeys = ["template", "src", "dest", "keys", "prefix", "mode", "uid", "gid", "check_cmd", "reload_cmd"]
 
-    /// About the keys that nobody has asked for, and those that stand twice.
+    init(_ table: TOMLTable, _ path: String, followsOriginal: Bool) {
+        (entries, self.path, self.followsOriginal) = (table.entries, path, followsOriginal)
+    }
+
+    /// About the keys that nobody has asked for, those that stand twice, and doubtful values.
     var warnings: [String] {
-        entries.compactMap { entry in
-            guard known.contains(entry.key.lowercased()) else { return entry.unknownWarning(in: path, known: known) }
-            guard let used = self.entry(entry.key.lowercased()), used.key != entry.key else { return nil }
-            return "\(entry.place(in: path)) is ignored, because \(used.key) is the same key"
-        }
+        notes
+            + entries.compactMap { entry -> String? in
+                guard known.contains(entry.key.lowercased()) else { return entry.unknownWarning(in: path, known: known) }
+                guard let used = self.entry(entry.key.lowercased()), used.key != entry.key else { return nil }
+                return "\(entry.place(in: path)) is ignored, because \(used.key) is the same key"
+            }
     }
 
     private func entry(_ key: String) -> TOMLTable.Entry? { entries.last { $0.key.lowercased() == key } }
@@ -30,8 +38,10 @@ struct ResourceTable {
 
     private mutating func read<Value>(_ key: String, _ form: String, _ convert: (TOMLValue) -> Value?) throws(UsageError) -> Value? {
         guard let value = value(key), value.string != "" else { return nil }
-        guard let converted = convert(value) else { throw mistake(key, "must be " + form) }
-        return converted
+        if let converted = convert(value) { return converted }
+        guard followsOriginal, !Self.originalKeys.contains(key) else { throw mistake(key, "must be " + form) }
+        notes.append(mistake(key, "is ignored, because it must be " + form).message)
+        return nil
     }
 
     mutating func table(_ key: String) throws(UsageError) -> TOMLTable? {
@@ -65,14 +75,25 @@ struct ResourceTable {
         return number.flatMap { UInt32(exactly: $0) }
     }
 
-    /// Digits without a leading zero are octal, as for chmod. The originals read them as decimal, and so does this where octal makes no sense:
-    /// YAML tools turn 0640 into 416, and 0416 would let everybody write.
+    /// Warns where the two readings differ, and the user may have meant the other.
     mutating func mode(_ key: String) throws(UsageError) -> UInt32? {
-        try read(key, "octal digits in quotes, such as \"0644\"") { value -> UInt32? in
-            guard let text = value.string else { return nil }
-            guard !text.hasPrefix("0") else { return GoInteger.signed(text).flatMap { $0 <= 0o7777 ? UInt32($0) : nil } }
-            return [UInt32(text, radix: 8), UInt32(text)].compactMap { $0 }.first { $0 <= 0o7777 && ($0 >> 3 | $0) & ~($0 >> 6) & 7 == 0 }
-        }
+        let reading = followsOriginal ? Self.originalMode : Self.ownMode
+        guard let mode = try read(key, "octal digits in quotes, such as \"0644\"", { $0.string.flatMap(reading) }) else { return nil }
+        let text = entry(key)?.value.string ?? ""
+        guard Self.ownMode(text) != Self.originalMode(text), followsOriginal || !text.hasPrefix("0") else { return mode }
+        let advice = text.hasPrefix("0") ? "only etcd-confd sets the bits above 0777" : "write it in octal with a leading zero, as in \"0644\""
+        notes.append(mistake(key, "is \(GoText.quote(text)), which is read as 0\(String(mode, radix: 8)); \(advice)").message)
+        return mode
+    }
+
+    /// Digits without a leading zero are decimal, and only the permissions count.
+    private static func originalMode(_ text: String) -> UInt32? { GoInteger.signed(text).flatMap { UInt32(exactly: $0) }.map { $0 & 0o777 } }
+
+    /// Digits without a leading zero are octal, as for chmod, unless that makes no sense: YAML tools turn 0640 into 416, and 0416 would let
+    /// everybody write.
+    private static func ownMode(_ text: String) -> UInt32? {
+        guard !text.hasPrefix("0") else { return GoInteger.signed(text).flatMap { $0 <= 0o7777 ? UInt32($0) : nil } }
+        return [UInt32(text, radix: 8), UInt32(text)].compactMap { $0 }.first { $0 <= 0o7777 && ($0 >> 3 | $0) & ~($0 >> 6) & 7 == 0 }
     }
 
     mutating func command(_ key: String) throws(UsageError) -> ResourceCommand? {

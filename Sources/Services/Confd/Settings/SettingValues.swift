@@ -6,46 +6,58 @@ import TOML
 
 /// The values of flags from the command line, the environment and a TOML table, each with its origin. The first to give a value wins.
 struct SettingValues {
-    private var given: [String: (text: String, origin: String)] = [:]
+    private var given: [String: (texts: [String], origin: String)] = [:]
     private(set) var warnings: [String] = []
 
     private static let defaults = Dictionary(uniqueKeysWithValues: ConfdFlags.all.map { ($0.name, $0.defaultText) })
 
-    mutating func supply(_ name: String, _ text: String, origin: String) { if given[name] == nil { given[name] = (text, origin) } }
+    mutating func supply(_ name: String, _ text: String, origin: String) { supply(name, [text], origin: origin) }
+
+    private mutating func supply(_ name: String, _ texts: [String], origin: String) { if given[name] == nil { given[name] = (texts, origin) } }
 
     mutating func add(_ flags: CommandFlags) {
         for flag in ConfdFlags.all where flags.isSet(flag.name) {
-            supply(flag.name, flag.kind == .strings ? flags.list(flag.name).joined(separator: ",") : flags.text(flag.name), origin: "--" + flag.name)
+            supply(flag.name, flag.kind == .strings ? flags.uses(flag.name) : [flags.text(flag.name)], origin: "--" + flag.name)
         }
     }
 
-    mutating func add(_ variables: Variables) {
+    mutating func add(_ variables: Variables, ignoring ignored: Set<String>) {
         for flag in ConfdFlags.settable {
             let variable = ConfdFlags.variable(flag.name)
-            if let text = variables[variable] { supply(flag.name, text, origin: variable) }
+            guard let text = variables[variable], !isSet(flag.name) else { continue }
+            if ignored.contains(flag.name) {
+                warnings.append("\(variable) is ignored, as by confd 0.16; give -\(flag.name), or call this program etcd-confd")
+            } else {
+                supply(flag.name, text, origin: variable)
+            }
         }
     }
 
-    mutating func add(_ table: TOMLTable, of path: String, known: [CommandFlag]) throws(UsageError) {
+    /// `warnsOfOverrides` is for the users of confd 0.16, where the file overrides the flags by mistake.
+    mutating func add(_ table: TOMLTable, of path: String, known: [CommandFlag], warnsOfOverrides: Bool = false) throws(UsageError) {
         for entry in table.entries {
             let (name, origin) = (ConfdFlags.name(ofKey: entry.key), entry.place(in: path))
             if let flag = known.first(where: { $0.name == name }) {
-                let text = try Self.text(of: entry.value, flag.kind, origin)
-                if !text.isEmpty { supply(name, text, origin: origin) }
+                let texts = try Self.texts(of: entry.value, flag.kind, origin)
+                guard !texts.joined().isEmpty else { continue }
+                if warnsOfOverrides, let earlier = given[name], earlier.texts != texts {
+                    warnings.append("\(origin) is overridden by \(earlier.origin)")
+                }
+                supply(name, texts, origin: origin)
             } else if !ConfdFlags.hasNoEffect(name) {
                 warnings.append(entry.unknownWarning(in: path, known: known.map { $0.name.replacing("-", with: "_") }))
             }
         }
     }
 
-    private static func text(of value: TOMLValue, _ kind: CommandFlag.Kind, _ origin: String) throws(UsageError) -> String {
+    private static func texts(of value: TOMLValue, _ kind: CommandFlag.Kind, _ origin: String) throws(UsageError) -> [String] {
         switch (value, kind) {
-        case (.string(let text), _): return text
-        case (.boolean(let truth), .bool): return "\(truth)"
-        case (.integer(let number), .int), (.integer(let number), .duration): return "\(number)"
+        case (.string(let text), _): return [text]
+        case (.boolean(let truth), .bool): return ["\(truth)"]
+        case (.integer(let number), .int), (.integer(let number), .duration): return ["\(number)"]
         case (.array, .strings):
             guard let texts = value.strings else { throw UsageError("\(origin) must be a list of strings") }
-            return texts.joined(separator: ",")
+            return texts
         case (_, .bool): throw UsageError("\(origin) must be true or false")
         case (_, .int): throw UsageError("\(origin) must be a whole number")
         default: throw UsageError("\(origin) must be a string in quotes")
@@ -53,7 +65,8 @@ struct SettingValues {
     }
 
     func isSet(_ name: String) -> Bool { given[name] != nil }
-    func text(_ name: String) -> String { given[name]?.text ?? Self.defaults[name] ?? "" }
+    func text(_ name: String) -> String { given[name]?.texts.joined(separator: ",") ?? Self.defaults[name] ?? "" }
+    func list(_ name: String) -> [String] { given[name]?.texts.filter { !$0.isEmpty } ?? [] }
     func nonEmpty(_ name: String) -> String? { text(name).isEmpty ? nil : text(name) }
     func origin(_ name: String) -> String { given[name]?.origin ?? "--" + name }
     func describe(_ name: String) -> String { "\(origin(name)) is \(GoText.quote(text(name)))" }

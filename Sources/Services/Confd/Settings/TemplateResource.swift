@@ -30,11 +30,15 @@ struct TemplateResource: Sendable {
     init(path: String, _ settings: ConfdSettings) throws(UsageError) {
         self.path = path
         backend = settings.backend
-        var file = ResourceTable(try TOMLTable(file: path), path)
+        var file = ResourceTable(try TOMLTable(file: path), path, followsOriginal: settings.followsOriginal)
         guard let entries = try file.table("template") else { throw UsageError("\(path) has no table [template]; add one with src and dest") }
         let isFork = try readBackend(try file.table("backend")) || settings.isFork
-        var table = ResourceTable(entries, path)
+        var table = ResourceTable(entries, path, followsOriginal: settings.followsOriginal)
         try readFile(&table)
+        if settings.followsOriginal {
+            do throws(ConfdError) { _ = try ownership.resolved() } catch { warnings.append("\(path): owner or group is ignored: \(error)") }
+            ownership.ignoresUnknownNames = true
+        }
         try readKeys(&table, settings, isFork: isFork)
         try readCommands(&table, settings, isFork: isFork)
         warnings += file.warnings + table.warnings

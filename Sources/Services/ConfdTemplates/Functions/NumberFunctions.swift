@@ -7,8 +7,8 @@ enum NumberFunctions {
         all["add"] = arithmetic { $0 &+ $1 }
         all["sub"] = arithmetic { $0 &- $1 }
         all["mul"] = arithmetic { $0 &* $1 }
-        all["div"] = arithmetic { $0.dividedReportingOverflow(by: try divisor($1)).partialValue }
-        all["mod"] = arithmetic { $0.remainderReportingOverflow(dividingBy: try divisor($1)).partialValue }
+        all["div"] = arithmetic(quotient)
+        all["mod"] = arithmetic(remainder)
         all["max"] = GoFunction(.any, .any) { .float(max(try float($0[0]), try float($0[1]))) }
         all["min"] = GoFunction(.any, .any) { .float(min(try float($0[0]), try float($0[1]))) }
         all["seq"] = GoFunction(.int, .int) { try sequence($0[0].number, through: $0[1].number) }
@@ -20,7 +20,10 @@ enum NumberFunctions {
         GoFunction(.int, .int) { .int(try operation($0[0].number, $0[1].number)) }
     }
 
-    private static func divisor(_ number: Int) throws(GoFailure) -> Int {
+    static func quotient(_ a: Int, _ b: Int) throws -> Int { a.dividedReportingOverflow(by: try divisor(b)).partialValue }
+    static func remainder(_ a: Int, _ b: Int) throws -> Int { a.remainderReportingOverflow(dividingBy: try divisor(b)).partialValue }
+
+    static func divisor<Number: Numeric>(_ number: Number) throws(GoFailure) -> Number {
         guard number != 0 else { throw GoFailure("division by zero") }
         return number
     }

@@ -79,7 +79,7 @@ def test_each_linked_library_has_a_version_and_a_notice(release):
         assert f"\n{library['name']} {library['versionInfo']}\n" in notices
     taken = set(re.findall(r"lib(\w+)\.a", " ".join(library["comment"] for library in libraries)))
     asked = set(re.findall(r'link "(\w+)"', "".join(path.read_text() for path in paths.ROOT.glob("Sources/CLibraries/*/module.modulemap"))))
-    assert asked and asked | {"c", "gcc", "swiftCore"} <= taken
+    assert asked and asked | {"re2", "absl_base", "c", "gcc", "swiftCore"} <= taken
 
 
 def test_the_release_has_openssl_3_5(release):

@@ -294,6 +294,14 @@ def test_a_template_past_a_limit_is_refused(confd):
     confd.check_failures(table)
 
 
+def test_appending_takes_constant_time_and_changes_no_earlier_list(confd):
+    confd.check({
+        "{{$l := list}}{{range 50000}}{{$l = append $l .}}{{end}}{{len $l}} {{index $l 49999}}": "50000 49999",
+        "{{$a := list 1}}{{$b := append $a 2}}{{$c := append $a 3}}{{$d := append $b $b}}{{$a}}{{$b}}{{$c}}{{$d}}": "[1][1 2][1 3][1 2 [1 2]]",
+        "{{$l := list 1 2}}{{range $l}}{{$l = append $l .}}{{end}}{{$l}}": "[1 2 1 2]",
+    })
+
+
 def test_a_template_within_the_limits_is_rendered(confd):
     deepest = "{{$l := list}}{{range 499}}{{$l = list $l}}{{end}}{{len (print $l)}} {{len (toJson (fromJson (toJson $l)))}} {{len (toYaml $l)}}"
     countdown = '{{define "t"}}{{if .}}{{template "t" sub . 1}}{{else}}' + deepest + '{{end}}{{end}}{{template "t" 990}}'

@@ -1,5 +1,6 @@
 """A configuration directory for `etcd-confd`, and the processes that a test runs on it."""
 
+import copy
 import json
 import os
 import pathlib
@@ -28,7 +29,15 @@ class Confd:
         self.settings.write_text("")
         # Goes before the command.
         self.prefix: list[str] = []
+        self.program = paths.CONFD
         self.process: subprocess.Popen | None = None
+
+    def called(self, name: str) -> "Confd":
+        """The same directory, with the program under another name."""
+        other = copy.copy(self)
+        other.program = self.directory / name
+        other.program.symlink_to(paths.CONFD)
+        return other
 
     def resource(self, name: str, template=LISTING, more="", **values) -> pathlib.Path:
         """Returns the file that it writes."""
@@ -38,7 +47,7 @@ class Confd:
         return pathlib.Path(values["dest"])
 
     def _call(self, flags, variables) -> dict:
-        words = [*self.prefix, paths.CONFD, "-confdir", self.directory, "-config-file", self.settings, *self.backend, *flags]
+        words = [*self.prefix, self.program, "-confdir", self.directory, "-config-file", self.settings, *self.backend, *flags]
         inherited = {name: value for name, value in os.environ.items() if not name.startswith(("CONFD", "ETCD", "NOTIFY_SOCKET"))}
         return {"args": [str(word) for word in words], "env": inherited | variables, "cwd": self.directory, "stdin": subprocess.DEVNULL}
 

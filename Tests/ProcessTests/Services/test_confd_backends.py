@@ -44,8 +44,8 @@ def test_a_file_gives_the_same_keys_however_it_is_saved(confd: Confd, data: byte
 
 def test_values_without_quotes_are_printed_as_confd_prints_them(confd: Confd) -> None:
     table = {"yes": "true", "Off": "false", "'yes'": "yes", "0x10": "16", "0644": "420", "089": "89", "1_000": "1000", "1.10": "1.1", "1.0": "1",
-             "'1.10'": "1.10", "1e3": "1e3", "1e+21": "1" + "0" * 21, ".5": "0.5", "1.": "1.", "1.2.3": "1.2.3", "-.inf": "-Inf", "~": "none", "": "none",
-             "2001-02-03": "2001-02-03", "9" * 30: "9" * 30, "12:30": "12:30", "0o7": "0o7"}
+             "'1.10'": "1.10", "1e3": "1e3", "1e+21": "1" + "0" * 21, ".5": "0.5", "1.": "1.", "1.2.3": "1.2.3", "-.inf": "-Inf", "~": "none",
+             "": "none", "2001-02-03": "2001-02-03", "9" * 30: "9" * 30, "12:30": "12:30", "0o7": "0o7"}
     file = confd.resource("a", "".join(f'{{{{getv "/{number}" "none"}}}}\n' for number in range(len(table))), keys=["/"])
     (confd.directory / "data").write_text("".join(f"{number}: {text}\n" for number, text in enumerate(table)))
     confd.once("-file", "data")
@@ -104,8 +104,9 @@ def test_a_watch_sees_files_that_are_changed_added_removed_and_switched_by_a_lin
 
 def test_with_metad_numbers_in_text_are_numbers(confd: Confd) -> None:
     table = {
-        'div "4096" 2': "2048", 'div "5" 2': "2", 'div "5.0" 2': "2.5", 'mul "4096" 0.75': "3072", 'sub 1 "-3"': "4", 'add "0.0" 0 | printf "%T"': "int",
-        'mod "7" "4"': "3", 'seq 1 (add "1" 1)': "[1 2]", 'eq "16" 16': "true", 'eq "1.0" "01"': "true", 'eq "a" 1': "false", 'eq "a" "b" "a"': "true",
+        'div "4096" 2': "2048", 'div "5" 2': "2", 'div "5.0" 2': "2.5", 'mul "4096" 0.75': "3072", 'sub 1 "-3"': "4",
+        'add "0.0" 0 | printf "%T"': "int", 'eq "a" "b" "a"': "true",
+        'mod "7" "4"': "3", 'seq 1 (add "1" 1)': "[1 2]", 'eq "16" 16': "true", 'eq "1.0" "01"': "true", 'eq "a" 1': "false",
         'ne (ls "/none") ""': "true", 'eq (split "a" ",") (split "a" ",")': "true", 'eq true "true"': "false", 'lt "9" "10"': "true",
         'gt "b" "a"': "true", 'ge "a" "a"': "true", 'gt (split "a,b" ",") 1': "true", 'lt "" 1': "true", 'le "1e3" 999.5': "false"}
     # A resource without keys asks no node.

@@ -33,6 +33,8 @@ public struct ClientConfiguration: Sendable {
     package var dialer: Dialer?
     /// The longest pause between two attempts to connect to a member.
     package var redialPauseMax = Interval.seconds(3)
+    /// The channel finds members that have fallen silent, and leaves them (`SilenceCheck`). Nil: only keep-alive pings end a connection.
+    package var silence: SilenceLimits?
     /// What waits while no member can be reached. Nil: every call, until its own deadline.
     package var queueBound: CallQueueBound?
     /// Largest answer that is accepted.

@@ -17,6 +17,9 @@ public struct ClientSecurity: Sendable, Equatable {
     /// Endpoints without a scheme use TLS too. Set by itself when the first endpoint has `https`.
     public var isDefault = false
 
+    /// PEM texts that stand for the files of these names.
+    package var texts: [String: String] = [:]
+
     /// TLS only for endpoints that ask for it, with the authorities that the system trusts.
     public init() {}
 
@@ -29,6 +32,7 @@ public struct ClientSecurity: Sendable, Equatable {
         var settings = TLSSettings()
         settings.authoritiesFile = authoritiesFile
         if let certificateFile, let keyFile { settings.identity = .init(certificateFile: certificateFile, keyFile: keyFile) }
+        settings.texts = texts
         settings.verifiesPeer = !trustsAnyServer
         let credentials = TLSCredentials(.client, settings, purpose: "connections to the cluster", logger: logger)
         if authoritiesFile != nil || certificateFile != nil {

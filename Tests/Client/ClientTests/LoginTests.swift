@@ -202,13 +202,14 @@ import Testing
         }
     }
 
-    private func change(_ member: ScriptedMember, watch: Int64, _ revision: Int64) {
-        member.send(
-            Etcdserverpb.WatchResponse.with {
+    private func change(_ member: ScriptedMember, watch: Int64, _ revision: Int64, stream: Int = 0) {
+        _ = member.server.send(
+            member.streams[stream],
+            message: Etcdserverpb.WatchResponse.with {
                 $0.header = .with { $0.revision = revision }
                 $0.watchID = watch
                 $0.events = [.with { $0.kv = .with { $0.modRevision = revision } }]
-            })
+            }.encoded())
     }
 
     @Test func `etcd 11954: a watch goes on when the token of its stream is no longer valid`() throws {
@@ -222,12 +223,31 @@ import Testing
         // The stream keeps its old token, with which no further watch can be created.
         guarded.valid = "of another time"
         let second = fixture.client.watch(.key([2]))
-        #expect(fixture.run { guarded.watches == 3 })
+        #expect(fixture.run { guarded.watches == 2 })
         #expect(fixture.members[0].streamTokens == ["token 1", "token 2"])
-        change(fixture.members[0], watch: 1, 7)
-        change(fixture.members[0], watch: 2, 8)
+        // The first watch stays where it is: a new one could fail for a compaction.
+        change(fixture.members[0], watch: 0, 7, stream: 0)
+        change(fixture.members[0], watch: 1, 8, stream: 1)
         #expect(try first.next(within: 60)?.events.first?.keyValue.modRevision == 7)
         #expect(try second.next(within: 60)?.events.first?.keyValue.modRevision == 8)
+        // When the old stream ends, its watch joins the other.
+        fixture.members[0].server.finish(fixture.members[0].streams[0], code: 16, message: "etcdserver: invalid auth token")
+        #expect(fixture.run { guarded.watches == 3 })
+        change(fixture.members[0], watch: 2, 9, stream: 1)
+        #expect(try first.next(within: 60)?.events.first?.keyValue.modRevision == 9)
+        #expect(guarded.logins == 2)
+    }
+
+    @Test func `a watch signs in however often earlier watches have failed to`() throws {
+        let fixture = try ClientFixture(user: "bob")
+        let guarded = Guarded(fixture.members[0])
+        serveWatches(guarded)
+        for _ in 0..<12 { #expect(throws: ClientError.self) { _ = try fixture.client.watch(.key([1])).next(within: 60) } }
+        #expect(guarded.logins == 12)
+        fixture.client.channel.login.use(user: "alice", secret: "secret")
+        let watch = fixture.client.watch(.key([1]))
+        #expect(fixture.run { guarded.watches == 1 })
+        watch.cancel()
     }
 
     @Test func `a watch of a user with a wrong password ends with that reason`() throws {

@@ -31,7 +31,7 @@ final class ScriptedMember: GRPCService, HTTPServerDelegate {
 
     private static let paths = [
         "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put", "/etcdserverpb.Maintenance/Status", "/etcdserverpb.Lease/LeaseGrant",
-        "/etcdserverpb.Auth/Authenticate",
+        "/etcdserverpb.Auth/Authenticate", "/grpc.health.v1.Health/Check",
     ]
     private static let streamed = ["/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseKeepAlive"]
 
@@ -138,13 +138,17 @@ final class ClientFixture {
     private(set) var members: [ScriptedMember] = []
 
     /// With `unreachable` the first endpoint is one that nobody listens on.
-    init(members count: Int = 1, unreachable: Bool = false, leaderPatience: Double = 60, user: String = "", hasCertificate: Bool = false) throws {
+    init(
+        members count: Int = 1, unreachable: Bool = false, leaderPatience: Double = 60, user: String = "", hasCertificate: Bool = false,
+        silence: SilenceLimits? = nil
+    ) throws {
         let paths = (0..<count).map { "/tmp/etcd-client-test-\(getpid())-\(Entropy.number())-\($0)" }
         let dead = unreachable ? [Endpoint("unix:///tmp/etcd-client-test-nobody-\(getpid())")] : []
         var configuration = ClientConfiguration(endpoints: dead + paths.map { Endpoint("unix://\($0)") })
         configuration.leaderPatience = leaderPatience
         // A lease whose time is unknown yet is given up after this time: a slow machine must not get there.
         configuration.dialTimeout = 60
+        configuration.silence = silence
         configuration.user = user
         configuration.password = user.isEmpty ? "" : "secret"
         if hasCertificate {

@@ -162,6 +162,42 @@ import Testing
         #expect(Self.revisions(try watch.next(within: 60)) == [13, 14])
     }
 
+    /// A Go member sends the answers to requests for progress and to those for new watches in any order.
+    @Test(arguments: [false, true])
+    func `an answer to an earlier request for progress does not move a new watch`(asksToo: Bool) throws {
+        let fixture = try ClientFixture()
+        let store = Store(fixture.members[0])
+        let quiet = fixture.client.watch(.key([2]))
+        #expect(fixture.run { store.requests.count == 1 })
+        fixture.client.watchStream.requestProgress()
+        var options = WatchOptions()
+        options.revision = 3
+        let late = fixture.client.watch(.key([1]), options)
+        #expect(fixture.run { store.requests.count == 2 })
+        if asksToo { fixture.client.watchStream.requestProgress() }
+        fixture.members[0].send(Etcdserverpb.WatchResponse.with { ($0.header, $0.watchID) = (.with { $0.revision = 10 }, -1) })
+        #expect(try quiet.next(within: 60)?.isProgress == true)
+        fixture.members[0].stop()
+        try fixture.members[0].start()
+        #expect(fixture.run { store.requests.count == 4 })
+        #expect(store.requests[3].startRevision == 3)
+        late.cancel()
+    }
+
+    @Test func `a mirror reads its keys again when its member has restarted, because it may have been restored`() throws {
+        let fixture = try ClientFixture()
+        let store = Store(fixture.members[0])
+        fixture.members[0].answer = { _, _ in .message(Etcdserverpb.RangeResponse.with { $0.header = .with { $0.revision = store.revision } }.bytes) }
+        var loads: [Int64] = []
+        let mirror = RangeMirror(fixture.client.channel, .all, confirmEvery: .seconds(3600)) { if case .loaded(_, let at) = $0 { loads.append(at) } }
+        #expect(fixture.run { store.requests.count == 1 })
+        fixture.members[0].stop()
+        store.revision = 20
+        try fixture.members[0].start()
+        #expect(fixture.run { loads == [10, 20] })
+        mirror.cancel()
+    }
+
     /// etcd #20221: a member that lags behind may begin a watch of a revision to come with what is before it.
     @Test func `events from before the revision that was asked for are not handed over`() throws {
         let fixture = try ClientFixture()

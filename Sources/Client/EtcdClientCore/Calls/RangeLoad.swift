@@ -5,7 +5,7 @@ import EtcdWire
 
 /// Reads all keys of a range as of one revision, page by page.
 ///
-/// Decides the size of the pages, and begins again if that revision is compacted meanwhile. Loop's thread.
+/// Decides the size of the pages, and begins again if that revision is compacted meanwhile, or the cluster may have been restored. Loop's thread.
 package final class RangeLoad {
     package typealias Outcome = Result<(keys: [Mvccpb.KeyValue], revision: Int64), ClientError>
 
@@ -28,16 +28,23 @@ package final class RangeLoad {
     }
 
     package func start() {
+        let sentAt: Instant = Clock.now
         call = channel.unary(.range, pages.request.encoded(), deadline: Clock.now + .seconds(10)) { [self] outcome in
+            // A member that has started since the last page may have another history.
+            if case .success = outcome, hasKeys, (call?.connectedAt ?? sentAt) > sentAt { return startAgain() }
             do throws(ClientError) { take(try .init(answer: outcome), bytes: (try? outcome.get().count) ?? 0) } catch {
                 guard error.isCompacted else { return done(.failure(error)) }
-                (keys, pages.request.revision) = ([], 0)
-                pages.move(to: range)
                 // Fewer pages may be done before the next compaction.
                 pages.request.limit = saturatingSum(pages.request.limit, pages.request.limit)
-                start()
+                startAgain()
             }
         }
+    }
+
+    private func startAgain() {
+        (keys, pages.request.revision) = ([], 0)
+        pages.move(to: range)
+        start()
     }
 
     var hasKeys: Bool { !keys.isEmpty }

@@ -27,6 +27,11 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     /// The number of the token that the present attempt carries.
     private var tokenNumber = 0
     private var tokensReplaced = 0
+    /// How long the present attempt may take; nil: until the deadline.
+    fileprivate var patience: Interval?
+    fileprivate var fields: GRPCMetadata?
+    /// When the connection of the last attempt was made.
+    private(set) var connectedAt: Instant = .distantFuture
 
     init(
         _ channel: Channel, _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool, repeatable: Bool,
@@ -48,7 +53,9 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         }
         tokenNumber = channel.login.tokenNumber
         if method.needsUser, channel.login.mustSignInFirst { return replaceToken() }
-        let call = GRPCClientCall(channel.head(method, needsLeader: needsLeader), deadline: deadline, self)
+        let head: GRPCRequestHead =
+            if let fields { channel.head(method, needsLeader: needsLeader, adding: fields) } else { channel.head(method, needsLeader: needsLeader) }
+        let call = GRPCClientCall(head, deadline: patience.map { min(deadline, Clock.now + $0) } ?? deadline, self)
         self.call = call
         call.send(request)
         if !method.staysOpen { call.closeSend() }
@@ -75,6 +82,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     package func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         self.call = nil
         guard done != nil else { return }
+        connectedAt = call.connection?.readyAt ?? .distantFuture
         guard status.isOK else { return failed(status, on: call.connection) }
         guard let response else {
             return finish(.failure(GRPCStatus(code: GRPCCode.internal, message: "the server's answer has no message")))
@@ -99,7 +107,9 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         }
         channel.onAttemptFailed?(attempt, status)
         let mayRepeat = isRepeatable || !status.mayHaveRun
-        guard status.code == GRPCCode.unavailable, mayRepeat, Clock.now < deadline else { return finish(.failure(status)) }
+        let isPassing: Bool = patience == nil ? status.code == GRPCCode.unavailable : status.isPassing
+        guard isPassing, mayRepeat, Clock.now < deadline else { return finish(.failure(status)) }
+        if status.code == GRPCCode.deadlineExceeded, connection != nil { patience = patience?.scaled(by: 2) }
         attempt += 1
         earlierMayHaveRun = earlierMayHaveRun || status.mayHaveRun
         pause()
@@ -136,12 +146,17 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
 extension Channel {
     /// Sends a request; `done` is called once, unless the call is cancelled. With `needsLeader`, a member that has no leader refuses it
     /// before processing it, and the next one is asked. `repeatable`: the method may write, but this request does no harm the second time.
+    ///
+    /// `patience` is for a repeatable request that a member passes on to its leader, and that is lost if the leader is frozen. A channel that
+    /// leaves silent members sends it again after this time, which then doubles. `fields` are added to the metadata.
     @discardableResult
     package func unary(
         _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool = false, repeatable: Bool = false,
-        _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
+        patience: Interval? = nil, fields: GRPCMetadata? = nil, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
     ) -> UnaryCall {
         let call = UnaryCall(self, method, request, deadline: deadline, needsLeader: needsLeader, repeatable: repeatable, done)
+        if let patience, configuration.silence != nil, repeatable || method.isRepeatable { call.patience = patience }
+        call.fields = fields
         call.start()
         return call
     }

@@ -32,9 +32,9 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     let limits: GRPCClientLimits
     /// Nil: each call is written at once.
     let writer: TurnWriter?
-    private var links: [EndpointLink] = []
+    private(set) var links: [EndpointLink] = []
     /// To members that are no longer listed, for the calls that run there.
-    private var retired: [EndpointLink] = []
+    private(set) var retired: [EndpointLink] = []
     private var nextLink = 0
     /// Calls without a connection, in the order of their start, and some that have ended meanwhile.
     private var waiting: [GRPCClientCall] = []
@@ -43,6 +43,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     private var unreachableSince: Instant?
     private var timer = TimerID.none
     private var isStarted = false
+    private var silence: SilenceCheck?
     package private(set) var isClosed = false
 
     /// Channels of one client share its `login`. `writesOncePerTurn` is for servers, which make many calls in a turn of the loop.
@@ -53,6 +54,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         limits = configuration.limits
         writer = writesOncePerTurn ? TurnWriter(loop) : nil
         links = configuration.endpoints.map { EndpointLink($0, self) }
+        silence = configuration.silence.map { SilenceCheck(self, $0) }
         self.login.attach(self)
     }
 
@@ -60,6 +62,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     package func close() {
         isClosed = true
         loop.cancel(timer)
+        silence?.stop()
         for link in links + retired { link.close() }
         writer?.stop()
         let ending = waiting
@@ -75,6 +78,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     package func start(_ call: GRPCClientCall) {
         guard !isClosed else { return call.end(Channel.closedStatus) }
         connect()
+        silence?.start()
         guard !startNow(call) else { return }
         if let bound = configuration.queueBound, isBeyond(bound, call) { return call.end(unreachableStatus) }
         call.wait(in: self, loop)
@@ -123,6 +127,8 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     }
 
     // MARK: Without a member
+
+    var hasWaitingCalls: Bool { waiting.contains { !$0.isOver } }
 
     private var unreachableStatus: GRPCStatus {
         let last = lastError.isEmpty ? "" : ": \(lastError)"
@@ -186,11 +192,22 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         if let last = lastHead, last.tokenNumber == login.tokenNumber, last.needsLeader == needsLeader, last.method == method {
             return last.head
         }
-        var fields = method.carriesToken ? ownMetadata : makeMetadata(nil)
-        if needsLeader { fields.append("hasleader", "true") }
-        let head = GRPCRequestHead(method.path, fields)
+        let head = GRPCRequestHead(method.path, headFields(method, needsLeader: needsLeader))
         lastHead = (head, method, login.tokenNumber, needsLeader)
         return head
+    }
+
+    /// The same with further fields, for one call.
+    func head(_ method: GRPCMethod, needsLeader: Bool, adding own: GRPCMetadata) -> GRPCRequestHead {
+        var fields: GRPCMetadata = headFields(method, needsLeader: needsLeader)
+        fields.append(own)
+        return GRPCRequestHead(method.path, fields)
+    }
+
+    private func headFields(_ method: GRPCMethod, needsLeader: Bool) -> GRPCMetadata {
+        var fields = method.carriesToken ? ownMetadata : makeMetadata(nil)
+        if needsLeader { fields.append("hasleader", "true") }
+        return fields
     }
 
     private func makeMetadata(_ token: String?) -> GRPCMetadata {
@@ -226,6 +243,19 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         onLeftOut?()
     }
 
+    /// The calls of the old link end, and the spare takes its place.
+    func replace(_ old: EndpointLink, with spare: EndpointLink) {
+        links = links.map { $0 === old ? spare : $0 }
+        old.close("the member does not answer")
+        spare.promote()
+    }
+
+    /// The next call goes to the member that has spoken last, which is the least likely to be frozen.
+    func preferLastHeard() {
+        guard silence != nil else { return }
+        nextLink = links.indices.max { links[$0].heardAt < links[$1].heardAt } ?? 0
+    }
+
     func forget(_ link: EndpointLink) { retired.removeAll { $0 === link } }
 
     /// Whether a member gets calls only when there is no other, because it has no leader or does not answer. `isBarred`: not even then.
@@ -248,15 +278,15 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     /// out.
     private func rotate(except others: [GRPCClientConnection]) -> EndpointLink? {
         let now = Clock.now
-        return next(except: others) { !$0.isLeftOut && $0.learnerUntil <= now } ?? next(except: others) { !$0.isLeftOut }
-            ?? next(except: others) { !$0.isBarred }
+        return next(except: others, now) { !$0.isLeftOut && $0.learnerUntil <= now } ?? next(except: others, now) { !$0.isLeftOut }
+            ?? next(except: others, now) { !$0.isBarred }
     }
 
-    private func next(except others: [GRPCClientConnection], where isWanted: (EndpointLink) -> Bool) -> EndpointLink? {
+    private func next(except others: [GRPCClientConnection], _ now: Instant, where isWanted: (EndpointLink) -> Bool) -> EndpointLink? {
         for _ in links {
             let link = links[nextLink]
             nextLink = (nextLink + 1) % links.count
-            if isWanted(link), link.usable != nil, !others.contains(where: link.isOver) { return link }
+            if isWanted(link), link.usable != nil, !others.contains(where: link.isOver), silence?.admits(link, now: now) != false { return link }
         }
         return nil
     }

@@ -1,11 +1,12 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
+import EtcdWire
 
 /// Keeps a connection to one endpoint.
 ///
 /// Decides the pauses between attempts. Informs its channel when calls can be opened. Loop's thread.
-final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, TimerHandler {
+final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCClientCallHandler, TimerHandler {
     let endpoint: Endpoint
     /// Why the last attempt failed, in Go's words; empty before the first failure.
     private(set) var lastError = ""
@@ -31,6 +32,14 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
     private var timer = TimerID.none
     private var isClosed = false
     private var resolver: Resolver?
+    /// It makes one attempt, and the channel does not hear of it.
+    private var isSpare: Bool = false
+    /// Of the last connection that was ready.
+    private var address: SocketAddress?
+    /// When the member's machine last took a connection.
+    private(set) var connectedAt: Instant = Instant(nanoseconds: .min)
+    /// The probe that has no answer yet.
+    private var openProbe: (call: GRPCClientCall, sentAt: Instant)?
 
     init(_ endpoint: Endpoint, _ channel: Channel) {
         self.endpoint = endpoint
@@ -68,13 +77,13 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
 
     private var isSecure: Bool { endpoint.isTLS || endpoint.isIndifferentToTLS && channel.configuration.security.isDefault }
 
-    func close() {
+    func close(_ reason: String = "grpc: the client connection is closing") {
         isClosed = true
         channel.loop.cancel(timer)
         connector?.cancel()
         connector = nil
         resolver = nil
-        connection?.close()
+        connection?.close(reason)
     }
 
     /// No more calls go to this member. The connection ends after the last one that runs.
@@ -88,9 +97,53 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
         timer = channel.loop.schedule(Clock.now + .seconds(1), self)
     }
 
+    // MARK: Silence
+
+    var hasBeenReady: Bool { address != nil }
+
+    var heardAt: Instant { connection?.lastReadAt ?? Instant(nanoseconds: .min) }
+
+    /// Since when nothing has come although a probe is open.
+    var silentSince: Instant? { openProbe.flatMap { isOver($0.call.connection) ? max($0.sentAt, heardAt) : nil } }
+
+    /// Asks for a sign of life, which any answer is. It is a call, because servers disconnect a client that pings this often.
+    func probe() {
+        guard silentSince == nil, let usable else { return }
+        openProbe?.call.cancel()
+        let call: GRPCClientCall = GRPCClientCall(GRPCMethod.healthCheck.path, metadata: channel.metadata, self)
+        call.send(Bytes())
+        call.closeSend()
+        openProbe = (call, Clock.now)
+        if !usable.start(call) { openProbe.take()?.call.cancel() }
+    }
+
+    func received(_ message: Bytes, on call: GRPCClientCall) {}
+
+    func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
+        openProbe = nil
+        if !isClosed, usable != nil { channel.linkIsReady() }
+    }
+
+    /// Another link to this endpoint, which prefers its other addresses.
+    func dialSpare() -> EndpointLink {
+        let spare: EndpointLink = EndpointLink(endpoint, channel)
+        spare.isSpare = true
+        if let address { spare.suspectAddresses = [address] }
+        spare.start()
+        return spare
+    }
+
+    /// A spare that is ready becomes the channel's link.
+    func promote() {
+        isSpare = false
+        if let usable { ready(usable) }
+    }
+
     // MARK: The connector's side
 
-    func connector(_ connector: Connector, tries address: SocketAddress) { channel.onConnection?(endpoint, "connecting to \(address)") }
+    func connector(_ connector: Connector, tries address: SocketAddress) {
+        if !isSpare { channel.onConnection?(endpoint, "connecting to \(address)") }
+    }
 
     func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) {
         self.connector = nil
@@ -101,18 +154,21 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
         do throws(SystemError) { try made.start() } catch { return fail(Connector.Failure.connect(address, error).goText) }
         connection = made
         dialled = address
+        connectedAt = Clock.now
     }
 
     func connector(_ connector: Connector, failed failure: Connector.Failure) {
         self.connector = nil
-        channel.onConnection?(endpoint, "no connection: \(failure)")
+        if !isSpare { channel.onConnection?(endpoint, "no connection: \(failure)") }
         fail(failure.goText)
     }
 
     // MARK: The connection's side
 
     func ready(_ connection: GRPCClientConnection) {
+        guard !isSpare else { return }
         attempts = 0
+        address = dialled
         dialled = nil
         suspectAddresses = []
         lastError = ""
@@ -124,6 +180,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
     func draining(_ connection: GRPCClientConnection) {
         guard connection === self.connection else { return }
         self.connection = nil
+        guard !isSpare else { return }
         channel.linkIsLost()
         if isRetired { retire() } else { start() }
     }
@@ -131,7 +188,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
     func closed(_ connection: GRPCClientConnection, _ reason: String) {
         guard connection === self.connection else { return }
         self.connection = nil
-        guard !isClosed else { return }
+        guard !isClosed, !isSpare else { return }
         guard !isRetired else { return retire() }
         channel.linkIsLost()
         channel.onConnection?(endpoint, "the connection to \(connection.address) has ended: \(reason)")
@@ -143,7 +200,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, Timer
 
     /// The pauses grow from 50 ms to some seconds: a restarted member is found soon, and an unreachable one costs little.
     private func fail(_ dialError: String?, _ reason: String = "") {
-        guard !isClosed else { return }
+        guard !isClosed, !isSpare else { return }
         lastError = dialError.map { "connection error: desc = \"transport: Error while dialing \($0)\"" } ?? "connection error: desc = \"\(reason)\""
         let pause = Interval.milliseconds(50).backedOff(times: attempts, upTo: channel.configuration.redialPauseMax)
         attempts += 1

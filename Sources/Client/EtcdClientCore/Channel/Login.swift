@@ -36,6 +36,12 @@ package final class Login {
         self.token = token
     }
 
+    /// For the next login. The token stays in use if the user is the same. Without a user, `secret` is a token.
+    package func use(user: String?, secret: String) {
+        if user == nil || user != account?.user { (token, isSwitchedOff) = (user == nil ? secret : nil, false) }
+        account = user.map { ($0, secret) }
+    }
+
     /// There is a name and a password, and no token yet.
     var lacksToken: Bool { token == nil && account != nil }
 
@@ -75,16 +81,27 @@ package final class Login {
     /// Gets a token in place of the one with this number, unless that has been replaced. `done` gets the reason when there is none, at
     /// `deadline` or later: callers watch their own time.
     package func replaceToken(_ number: Int, deadline: Instant, _ done: @escaping (GRPCStatus?) -> Void) {
-        guard number == tokenNumber, let account, let channel else { return done(nil) }
+        guard number == tokenNumber else { return done(nil) }
         waiting.append(done)
-        guard waiting.count == 1 else { return }
+        if waiting.count == 1 { signIn(deadline: deadline) }
+    }
+
+    private func signIn(deadline: Instant) {
+        guard let account, let channel else { return resume(nil) }
         let request = Etcdserverpb.AuthenticateRequest.with {
             $0.name = account.user
             $0.password = account.password
         }
         // A server that does not answer must not hold up the calls that have no deadline.
-        channel.unary(.authenticate, request.encoded(), deadline: min(deadline, Clock.now + .seconds(30))) { [weak self] outcome in
-            self?.answered(outcome)
+        let limit: Instant = min(deadline, Clock.now + .seconds(30))
+        channel.preferLastHeard()
+        channel.unary(.authenticate, request.encoded(), deadline: limit, patience: .seconds(2)) { [weak self] outcome in
+            guard let self else { return }
+            if self.account?.user == account.user, self.account?.password == account.password {
+                answered(outcome)
+            } else {
+                signIn(deadline: deadline)
+            }
         }
     }
 
@@ -103,6 +120,10 @@ package final class Login {
             isSwitchedOff = true
         case .failure(let status): failure = GRPCStatus(code: status.code, message: status.message, mayHaveRun: false)
         }
+        resume(failure)
+    }
+
+    private func resume(_ failure: GRPCStatus?) {
         let calls = waiting
         waiting = []
         for done in calls { done(failure) }

@@ -7,6 +7,9 @@ import EtcdWire
 ///
 /// Decides when the keys have to be read again: after a compaction, after a restore of the cluster, and when the watch stays behind. It
 /// keeps no keys itself, and never gives up. Loop's thread.
+///
+/// A restored cluster gives out the same revisions again, so that no revision shows a restore. But a restore restarts every member. So a broken
+/// watch continues only over a connection that was already there when the copy was last known to be right. Otherwise the keys are read again.
 package final class RangeMirror: WatchReceiver, TimerHandler {
     package enum Update {
         /// All keys in ascending order. They replace the copy. The revision is lower than the last one if the cluster was restored.
@@ -41,6 +44,10 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     /// The cluster's revision in the last check that found the copy behind, and when that check began.
     private var awaited: (revision: Int64, since: Instant)?
     private var failures = 0
+    /// Connections that were made until then lead to members with the history of the copy.
+    private var vouchedAt: Instant = Instant(nanoseconds: .min)
+    /// On which the watch was last created.
+    private var followed: GRPCClientConnection?
     /// The revision that the owner waits for, and that of the copy when it was last compared for this reason.
     private var wanted: Int64 = 0
     private var hurriedAt: Int64?
@@ -75,7 +82,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         call?.cancel()
         call = nil
         if let watcher { stream.cancel(watcher) }
-        watcher = nil
+        (watcher, followed) = (nil, nil)
         (wanted, hurriedAt, hurry) = (0, nil, .idle(notBefore: Clock.now))
     }
 
@@ -107,7 +114,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     private func loaded(_ keys: [Mvccpb.KeyValue], _ revision: Int64, began: Instant) {
         load = nil
         self.revision = revision
-        confirmedAt = began
+        (confirmedAt, vouchedAt) = (began, Clock.now)
         keyCount = Int64(keys.count)
         (behindAt, awaited) = (nil, nil)
         var options = WatchOptions()
@@ -125,6 +132,12 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     }
 
     // MARK: Changes
+
+    /// The same connection proves nothing if it leads to a proxy.
+    package func established() {
+        guard let connection = watcher?.connection, connection !== followed, connection.readyAt <= vouchedAt else { return reload() }
+        followed = connection
+    }
 
     /// Progress notices are not used: members before 3.5.13 may send one ahead of the events that it covers.
     package func received(_ response: Etcdserverpb.WatchResponse) {
@@ -224,7 +237,12 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
 
     /// Only for requests that change nothing.
     private func ask<Response: WireMessage>(_ method: GRPCMethod, _ request: some WireMessage, _ take: @escaping (Response) -> Void) {
+        let sentAt: Instant = Clock.now
         call = channel.unary(method, request.encoded(), deadline: Clock.now + .seconds(3), repeatable: true) { [self] outcome in
+            if case .success = outcome {
+                if let connection = watcher?.connection { vouchedAt = max(vouchedAt, min(sentAt, connection.lastReadAt)) }
+                guard watcher?.connection != nil || (call?.connectedAt ?? .distantFuture) <= vouchedAt else { return reload() }
+            }
             do throws(ClientError) { take(try Response(answer: outcome)) } catch {
                 // A cluster that was away as a whole may come back restored, with another history for the same revisions.
                 guard channel.hasMember, error.mayHaveRun else { return failed(error) }

@@ -19,6 +19,9 @@ extension WatchReceiver {
 
 /// Many watches over one stream of calls, each resumed where it was when the stream breaks.
 ///
+/// A stream keeps the token that it begins with. When that has ended, new watches get a new stream. The others stay where they are, because a
+/// watch that is created again can fail.
+///
 /// Decides the revision from which a watch continues. It is the one after the last revision of which all events were delivered, so
 /// that no event is lost or repeated, whichever member answers next. If that revision has been compacted meanwhile, the server refuses
 /// the watch and it ends. Loop's thread.
@@ -31,11 +34,22 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         package fileprivate(set) var nextRevision: Int64
         /// Of the last event that was delivered; 0 before the first.
         var lastRevision: Int64 = 0
-        /// Assigned by the server of the present stream; nil until it has answered.
+        /// The stream that has been asked to create it.
+        fileprivate weak var stream: Stream?
+        /// Assigned by the server of that stream; nil until it has answered.
         var id: Int64?
+        /// The member's revision then, and how often the stream had asked for progress before.
+        fileprivate var creation: (revision: Int64, progressRequests: Int) = (0, 0)
+        /// The number of its last request for progress on the stream; 0 if it has made none.
+        fileprivate var lastProgressRequest: Int = 0
+        /// How many tokens were refused for it; nil once a member has created it, after which it never gives up.
+        fileprivate var refusals: Int? = 0
         /// Events of a response in pieces, kept until the last piece.
         var pieces: [Mvccpb.Event] = []
         var isOver = false
+
+        /// Nil while no member has the watch.
+        var connection: GRPCClientConnection? { id == nil ? nil : stream?.call.connection }
 
         init(_ request: Etcdserverpb.WatchCreateRequest, _ receiver: any WatchReceiver) {
             self.request = request
@@ -44,22 +58,42 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         }
     }
 
+    fileprivate final class Stream {
+        let call: GRPCClientCall
+        let token: String?
+        let tokenNumber: Int
+        var byID: [Int64: Watcher] = [:]
+        /// One watch is created at a time, because the server's answers do not name their request.
+        var creating: Watcher?
+        var progress: (requests: Int, answers: Int) = (0, 0)
+
+        init(_ call: GRPCClientCall, _ login: Login) {
+            self.call = call
+            (token, tokenNumber) = (login.token, login.tokenNumber)
+        }
+
+        func send(_ union: Etcdserverpb.WatchRequest.RequestUnion) { call.send(Etcdserverpb.WatchRequest.with { $0.requestUnion = union }.encoded()) }
+
+        func requestProgress() {
+            progress.requests += 1
+            send(.progressRequest(.init()))
+        }
+    }
+
     private let channel: Channel
-    private var call: GRPCClientCall?
+    private var streams: [Stream] = []
+    /// The one on which watches are created.
+    private var current: Stream?
     private var timer = TimerID.none
     private var isClosed = false
     private var watchers: [Watcher] = []
-    /// Watches to be created, in order. When `isCreating`, the server has the request for the first.
+    /// Watches that no stream has, in order.
     private var pending: [Watcher] = []
-    private var isCreating = false
-    private var byID: [Int64: Watcher] = [:]
     /// When the first of several refusals for want of a leader came; nil after a member has created a watch.
     private var leaderlessSince: Instant?
 
-    /// The number of the token that the stream was opened with.
-    private var tokenNumber = 0
     private var isReplacingToken = false
-    /// Since a member has last created a watch.
+    /// Since a watch was last created or given up.
     private var tokensReplaced = 0
 
     package init(_ channel: Channel) { self.channel = channel }
@@ -69,128 +103,148 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         let watcher = Watcher(request, receiver)
         watchers.append(watcher)
         pending.append(watcher)
-        if call == nil { open() } else { createNext() }
+        createNext()
         return watcher
     }
 
     /// Ends a watch; its receiver is not called any more.
     package func cancel(_ watcher: Watcher) {
         guard !watcher.isOver else { return }
-        watcher.isOver = true
-        watchers.removeAll { $0 === watcher }
-        // A watch that the server is creating stays first until the answer brings its id.
-        if !(isCreating && pending.first === watcher) { pending.removeAll { $0 === watcher } }
-        if let id = watcher.id {
-            byID[id] = nil
-            send(.cancelRequest(.with { $0.watchID = id }))
-        }
-        if watchers.isEmpty { shut() }
+        // One that the server is creating is cancelled when the answer brings its id.
+        if let id = watcher.id { watcher.stream?.send(.cancelRequest(.with { $0.watchID = id })) }
+        remove(watcher)
     }
 
-    /// Asks the server for its progress: every watch receives a response without events.
-    package func requestProgress() { send(.progressRequest(.init())) }
+    /// Asks the servers for their progress: every watch receives a response without events.
+    package func requestProgress() {
+        for stream in streams { stream.requestProgress() }
+        for watcher in watchers { watcher.lastProgressRequest = (watcher.stream ?? current)?.progress.requests ?? 0 }
+    }
+
+    /// The same for one watch.
+    package func requestProgress(of watcher: Watcher) {
+        watcher.stream?.requestProgress()
+        watcher.lastProgressRequest = watcher.stream?.progress.requests ?? 0
+    }
 
     package func close() {
         isClosed = true
-        shut()
         watchers = []
         pending = []
+        closeUnusedStreams()
     }
 
-    private func shut() {
-        call?.cancel()
-        call = nil
-        isCreating = false
-        byID = [:]
+    private func remove(_ watcher: Watcher) {
+        watcher.isOver = true
+        watchers.removeAll { $0 === watcher }
+        pending.removeAll { $0 === watcher }
+        detach(watcher)
+        closeUnusedStreams()
+    }
+
+    private func detach(_ watcher: Watcher) {
+        if let id = watcher.id { watcher.stream?.byID[id] = nil }
+        (watcher.stream, watcher.id, watcher.pieces, watcher.lastProgressRequest) = (nil, nil, [], 0)
+    }
+
+    private func closeUnusedStreams() {
+        let unused: [Stream] = streams.filter { watchers.isEmpty || $0 !== current && $0.byID.isEmpty }
+        streams.removeAll { stream in unused.contains { $0 === stream } }
+        for stream in unused { stream.call.cancel() }
+        guard watchers.isEmpty else { return }
+        (current, tokensReplaced) = (nil, 0)
         channel.loop.cancel(timer)
     }
 
-    // MARK: The stream
+    // MARK: The streams
 
-    private func open() {
-        guard call == nil, !isClosed, !isReplacingToken else { return }
-        tokenNumber = channel.login.tokenNumber
-        // A stream keeps the token that it begins with, and members before 3.5.6 do not say that one is missing: they deny permission.
-        if channel.login.lacksToken, tokensReplaced == 0 { return replaceToken() }
+    private func createNext() {
+        guard !pending.isEmpty, current?.creating == nil, !isClosed, !isReplacingToken else { return }
+        if let current, current.token != channel.login.token { retire(current) }
+        if let current { return create(on: current) }
+        // Members before 3.5.6 do not say that a token is missing: they deny permission.
+        if channel.login.lacksToken, tokensReplaced == 0 { return replaceToken(channel.login.tokenNumber) }
         var metadata = channel.ownMetadata
         metadata.append("hasleader", "true")
-        let call = GRPCClientCall(GRPCMethod.watch.path, metadata: metadata, self)
-        self.call = call
-        pending = watchers
-        isCreating = false
-        createNext()
-        channel.start(call)
+        let stream: Stream = Stream(GRPCClientCall(GRPCMethod.watch.path, metadata: metadata, self), channel.login)
+        streams.append(stream)
+        current = stream
+        create(on: stream)
+        channel.start(stream.call)
     }
 
-    /// Opens the next stream when there is another token. The watches go on there.
-    private func replaceToken() {
+    private func create(on stream: Stream) {
+        let watcher: Watcher = pending.removeFirst()
+        (stream.creating, watcher.stream) = (watcher, stream)
+        watcher.creation.progressRequests = stream.progress.requests
+        watcher.request.startRevision = watcher.nextRevision
+        stream.send(.createRequest(watcher.request))
+    }
+
+    /// No more watches are created on it, and those that `leave` it wait for another.
+    private func retire(_ stream: Stream, leave: [Watcher] = []) {
+        if stream === current { current = nil }
+        for watcher in leave { detach(watcher) }
+        if let watcher = stream.creating.take() { detach(watcher) }
+        pending = watchers.filter { $0.stream == nil }
+        closeUnusedStreams()
+    }
+
+    /// The watches that wait go on when there is another token.
+    private func replaceToken(_ number: Int) {
+        guard !isReplacingToken else { return }
         tokensReplaced += 1
         isReplacingToken = true
-        channel.login.replaceToken(tokenNumber, deadline: .distantFuture) { [weak self] failure in
+        channel.login.replaceToken(number, deadline: .distantFuture) { [weak self] failure in
             guard let self else { return }
             isReplacingToken = false
             if let failure {
-                guard failure.isPassing else { return fail(failure) }
-                tokensReplaced -= 1
-                reopenLater()
-            } else if tokensReplaced == 1, !watchers.isEmpty {
-                open()
+                guard failure.isPassing else { return fail(pending, failure) }
+                tokensReplaced = max(tokensReplaced - 1, 0)
+                createLater()
+            } else if tokensReplaced == 1 {
+                createNext()
             } else {
-                reopenLater()
+                createLater()
             }
         }
     }
 
-    /// Whether a refusal concerns the token alone, so that another one may help.
-    private func canMend(_ refusal: String) -> Bool { channel.login.canMend(refusal, after: tokensReplaced) }
+    /// Whether a refusal concerns the token alone, so that another one may help this watch. Counts the refusal.
+    private func canMend(_ refusal: String, for watcher: Watcher) -> Bool {
+        guard channel.login.canMend(refusal, after: watcher.refusals ?? 0) else { return false }
+        watcher.refusals? += 1
+        return true
+    }
 
-    private func reopenLater() {
-        guard !isClosed, !watchers.isEmpty else { return }
+    /// Members that refuse one token after the other are asked less often: each login costs them a password hash.
+    private func createLater() {
+        guard !isClosed, !pending.isEmpty else { return }
         channel.loop.cancel(timer)
-        timer = channel.loop.schedule(Clock.now + .milliseconds(50), self)
+        timer = channel.loop.schedule(Clock.now + .milliseconds(tokensReplaced > 10 ? 1000 : 50), self)
     }
 
-    package func timerFired(_ tag: UInt64, now: Instant) { open() }
-
-    private func send(_ union: Etcdserverpb.WatchRequest.RequestUnion) {
-        call?.send(Etcdserverpb.WatchRequest.with { $0.requestUnion = union }.encoded())
-    }
-
-    /// One watch is created at a time, because the server's answers do not name their request.
-    private func createNext() {
-        guard call != nil, !isCreating, let watcher = pending.first else { return }
-        isCreating = true
-        watcher.request.startRevision = watcher.nextRevision
-        send(.createRequest(watcher.request))
-    }
+    package func timerFired(_ tag: UInt64, now: Instant) { createNext() }
 
     package func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
-        guard call === self.call else { return }
-        forgetStream()
-        if canMend(status.message) { return replaceToken() }
+        guard let stream = streams.first(where: { $0.call === call }) else { return }
+        let affected: [Watcher] = watchers.filter { $0.stream === stream || $0.stream == nil && stream === current }
+        retire(stream, leave: affected)
+        if channel.login.canMend(status.message) {
+            fail(affected.filter { !canMend(status.message, for: $0) }, status)
+            return pending.isEmpty ? () : replaceToken(stream.tokenNumber)
+        }
         let isPassing =
             status.code == GRPCCode.unavailable || status.code == GRPCCode.internal || status.isOK
             || channel.isRefusedByLearner(status, call.connection)
-        if isPassing, !isLeaderlessTooLong(status) { return reopenLater() }
-        fail(status)
+        if isPassing, !isLeaderlessTooLong(status) { return createLater() }
+        fail(affected, status)
     }
 
-    private func forgetStream() {
-        call = nil
-        isCreating = false
-        byID = [:]
-        for watcher in watchers {
-            watcher.id = nil
-            watcher.pieces = []
-        }
-    }
-
-    private func fail(_ status: GRPCStatus) {
-        let ending = watchers
-        watchers = []
-        pending = []
+    private func fail(_ ending: [Watcher], _ status: GRPCStatus) {
+        if !ending.isEmpty { tokensReplaced = 0 }
         for watcher in ending where !watcher.isOver {
-            watcher.isOver = true
+            remove(watcher)
             watcher.receiver.failed(ClientError(status))
         }
     }
@@ -206,54 +260,41 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     // MARK: Responses
 
     package func received(_ message: Bytes, on call: GRPCClientCall) {
-        guard call === self.call else { return }
+        guard let stream = streams.first(where: { $0.call === call }) else { return }
         guard let response = try? Etcdserverpb.WatchResponse(decoding: message) else {
             return call.end(GRPCStatus(code: GRPCCode.internal, message: "malformed watch response"))
         }
-        if response.created { return created(response) }
-        if response.watchID == -1, !response.canceled { return announceProgress(response) }
-        guard let watcher = byID[response.watchID] else { return }
-        if response.canceled {
-            // Authentication was enabled, or the login has ended. With another one the watches go on where they were.
-            if canMend(response.cancelReason) { return reopenWithNewToken() }
-            finish(watcher, response)
-        } else {
-            deliver(response, to: watcher)
-        }
+        if response.created { return created(response, on: stream) }
+        if response.watchID == -1, !response.canceled { return announceProgress(response, on: stream) }
+        guard let watcher = stream.byID[response.watchID] else { return }
+        if response.canceled { canceled(watcher, response, on: stream) } else { deliver(response, to: watcher) }
     }
 
-    private func created(_ response: Etcdserverpb.WatchResponse) {
-        guard isCreating, !pending.isEmpty else { return }
-        if response.canceled, canMend(response.cancelReason) { return reopenWithNewToken() }
-        let watcher = pending.removeFirst()
-        isCreating = false
+    private func created(_ response: Etcdserverpb.WatchResponse, on stream: Stream) {
         leaderlessSince = nil
-        if !response.canceled { tokensReplaced = 0 }
-        if watcher.isOver {
-            if !response.canceled { send(.cancelRequest(.with { $0.watchID = response.watchID })) }
-        } else if response.canceled {
-            finish(watcher, response)
-        } else {
-            watcher.id = response.watchID
-            byID[response.watchID] = watcher
-            if watcher.nextRevision == 0 { watcher.nextRevision = saturatingSum(response.header?.revision ?? 0, 1) }
-            watcher.receiver.established()
+        guard let watcher = stream.creating.take(), !watcher.isOver else {
+            if !response.canceled { stream.send(.cancelRequest(.with { $0.watchID = response.watchID })) }
+            return createNext()
         }
+        guard !response.canceled else { return canceled(watcher, response, on: stream) }
+        (tokensReplaced, watcher.refusals) = (0, nil)
+        watcher.id = response.watchID
+        watcher.creation.revision = response.header?.revision ?? 0
+        stream.byID[response.watchID] = watcher
+        if watcher.nextRevision == 0 { watcher.nextRevision = saturatingSum(watcher.creation.revision, 1) }
+        watcher.receiver.established()
         createNext()
     }
 
-    private func reopenWithNewToken() {
-        call?.cancel()
-        forgetStream()
-        replaceToken()
-    }
-
-    private func finish(_ watcher: Watcher, _ response: Etcdserverpb.WatchResponse) {
-        watcher.isOver = true
-        watchers.removeAll { $0 === watcher }
-        byID[response.watchID] = nil
-        if watchers.isEmpty, pending.isEmpty { shut() }
+    private func canceled(_ watcher: Watcher, _ response: Etcdserverpb.WatchResponse, on stream: Stream) {
+        // Authentication was enabled, or the login has ended. With another one the watch goes on where it was.
+        guard !canMend(response.cancelReason, for: watcher) else {
+            retire(stream, leave: [watcher])
+            return replaceToken(stream.tokenNumber)
+        }
+        remove(watcher)
         watcher.receiver.received(response)
+        createNext()
     }
 
     private func deliver(_ response: Etcdserverpb.WatchResponse, to watcher: Watcher) {
@@ -280,7 +321,14 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         watcher.receiver.received(response)
     }
 
-    private func announceProgress(_ response: Etcdserverpb.WatchResponse) {
-        for watcher in watchers where watcher.id != nil { deliver(response, to: watcher) }
+    /// An answer names neither its request nor a watch, and some requests get none. A Go member may send it after it has created a later watch,
+    /// about which the answer says nothing. So a watch takes it only if it has asked, and if the answer is newer than the watch or skips nothing.
+    private func announceProgress(_ response: Etcdserverpb.WatchResponse, on stream: Stream) {
+        stream.progress.answers += 1
+        let revision: Int64 = response.header?.revision ?? 0
+        for watcher in watchers where watcher.lastProgressRequest >= stream.progress.answers && watcher.stream === stream && watcher.id != nil {
+            let isNewer: Bool = stream.progress.answers > watcher.creation.progressRequests || revision > watcher.creation.revision
+            if isNewer || revision < watcher.nextRevision { deliver(response, to: watcher) }
+        }
     }
 }

@@ -32,7 +32,9 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
     private var stream: ByteStream
     private var session: HTTP2ClientSession?
     private var timer = TimerID.none
-    private var lastReadAt: Instant
+    package private(set) var lastReadAt: Instant
+    /// When the server's settings came.
+    package private(set) var readyAt = Instant.distantFuture
     private var pingSentAt: Instant?
     /// When the first call was opened after which nothing has been read. Calls that time out one after the other add up to one silence.
     private var awaitedSince: Instant?
@@ -153,6 +155,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
     func established() {
         guard state == .handshaking else { return }
         state = .ready
+        readyAt = loop.now
         loop.cancel(timer)
         delegate?.ready(self)
     }

@@ -6,8 +6,13 @@ struct CertificateFile {
     private let contents: Bytes
     private static let bytesMax = 16 << 20
 
-    init(_ path: String) throws(TLSError) {
+    /// If `texts` has the path, no file is read.
+    init(_ path: String, texts: [String: String] = [:]) throws(TLSError) {
         self.path = path
+        if let text = texts[path] {
+            contents = Bytes(Array(text.utf8))
+            return
+        }
         do throws(FileError) { contents = try Files.read(path, bytesMax: Self.bytesMax) } catch { throw TLSError("\(error)") }
     }
 

@@ -37,13 +37,13 @@ package final class TLSContext: @unchecked Sendable {
         try unsafe TLSContext.setProtocols(context, settings)
         var certificate: Certificate?
         if let identity = settings.identity {
-            certificate = try unsafe TLSContext.use(identity, context)
+            certificate = try unsafe TLSContext.use(identity, settings.texts, context)
         } else if role == .server {
             throw TLSError("a server needs a certificate and its key")
         }
         expiry = certificate.map { Clock.now + .seconds($0.secondsLeft) }
         subject = certificate?.subject.text ?? ""
-        trusted = CertificatePool(settings.verifiesPeer ? try unsafe TLSContext.authorities(settings.authoritiesFile, context, role) : [])
+        trusted = CertificatePool(settings.verifiesPeer ? try unsafe TLSContext.authorities(settings, context, role) : [])
         if settings.verifiesPeer {
             unsafe SSL_CTX_set_verify(context, role == .server ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_PEER, nil)
         }
@@ -100,10 +100,10 @@ package final class TLSContext: @unchecked Sendable {
         }
     }
 
-    private static func use(_ identity: TLSSettings.Identity, _ context: OpaquePointer) throws(TLSError) -> Certificate {
-        let file = try CertificateFile(identity.certificateFile)
+    private static func use(_ identity: TLSSettings.Identity, _ texts: [String: String], _ context: OpaquePointer) throws(TLSError) -> Certificate {
+        let file = try CertificateFile(identity.certificateFile, texts: texts)
         let (certificates, leaf) = (try file.certificates(), try file.leaf())
-        let key = try CertificateFile(identity.keyFile).privateKey()
+        let key = try CertificateFile(identity.keyFile, texts: texts).privateKey()
         if let reason = leaf.keyKind.refusal { throw TLSError("the certificate in \(identity.certificateFile) cannot be used: \(reason)") }
         unsafe copenssl_ignore_key_usage(certificates[0].pointer)
         guard unsafe SSL_CTX_use_certificate(context, certificates[0].pointer) == 1 else {
@@ -124,9 +124,11 @@ package final class TLSContext: @unchecked Sendable {
         return leaf
     }
 
-    private static func authorities(_ path: String?, _ context: OpaquePointer, _ role: Role) throws(TLSError) -> [Certificate] {
-        guard let path else { return SystemAuthorities.load { name in unsafe getenv(name).map { unsafe String(cString: $0) } } }
-        let authorities = try CertificateFile(path).authorities()
+    private static func authorities(_ settings: TLSSettings, _ context: OpaquePointer, _ role: Role) throws(TLSError) -> [Certificate] {
+        guard let path = settings.authoritiesFile else {
+            return SystemAuthorities.load { name in unsafe getenv(name).map { unsafe String(cString: $0) } }
+        }
+        let authorities = try CertificateFile(path, texts: settings.texts).authorities()
         // Clients with several certificates choose one by these names.
         for authority in authorities.compactMap(\.decoded) where role == .server { unsafe _ = SSL_CTX_add_client_CA(context, authority.pointer) }
         ERR_clear_error()

@@ -26,6 +26,8 @@ package struct TLSSettings: Sendable, Equatable {
     package var authoritiesFile: String?
     /// Certificate revocation lists, PEM or DER. A certificate whose serial number is in one of them is refused, whoever signed it.
     package var revocationsFile: String?
+    /// PEM texts from memory. Each is used in place of the file whose name it has here.
+    package var texts: [String: String] = [:]
     /// A server: every client needs a valid certificate. A client: the server's certificate must be valid, and for the name that was
     /// connected to.
     package var verifiesPeer = true
@@ -47,5 +49,7 @@ package struct TLSSettings: Sendable, Equatable {
     package init() {}
 
     /// All files that the settings name, in this order.
-    package var files: [String] { [identity?.certificateFile, identity?.keyFile, authoritiesFile, revocationsFile].compactMap { $0 } }
+    package var files: [String] {
+        [identity?.certificateFile, identity?.keyFile, authoritiesFile, revocationsFile].compactMap { $0 }.filter { texts[$0] == nil }
+    }
 }

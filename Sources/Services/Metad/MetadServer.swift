@@ -54,6 +54,7 @@ struct MetadServer {
         guard var cluster = settings.cluster else { return MemoryBackend(store) }
         do throws(ClientError) { cluster.dialer = try cluster.security.makeDialer(application: "h2") } catch { throw StartError("\(error)") }
         cluster.redialPauseMax = .seconds(1)
+        cluster.silence = SilenceLimits()
         return ClusterBackend(Channel(loop, cluster), settings.keys, store, metrics, logger)
     }
 

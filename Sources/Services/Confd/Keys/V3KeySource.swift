@@ -25,6 +25,7 @@ final class V3KeySource: KeySource {
         configuration.security = settings.security
         configuration.dialer = try settings.dialer(application: "h2")
         configuration.dialTimeout = settings.dialTimeout.seconds
+        configuration.silence = SilenceLimits()
         channel = Channel(loop, configuration)
         self.settings = settings
         channel.onReady = { [unowned self] _ in unreachableSince = nil }

@@ -22,6 +22,15 @@ extension EtcdClient {
         public var metadata: [String: String] = [:]
         /// Gets what happens in the background. It is called from any thread, one call at a time, and must not block.
         public var log: (@Sendable (LogLevel, String) -> Void)?
+        /// Is called in the caller's task before each request that has one response. It can add metadata, such as `traceparent`. The function
+        /// that it returns is called when the request has ended, with its error if it has failed.
+        public var trace: (@Sendable (inout TracedCall) -> (EtcdError?) -> Void)?
+
+        /// The defaults for a list of addresses.
+        @_disfavoredOverload
+        public init(endpoints: some Sequence<some StringProtocol>, tls: TLS? = nil, credentials: Credentials? = nil) {
+            self.init(endpoints: Endpoints(endpoints.map { String($0) }), tls: tls, credentials: credentials)
+        }
 
         /// The defaults for these endpoints.
         public init(endpoints: Endpoints, tls: TLS? = nil, credentials: Credentials? = nil) {
@@ -50,7 +59,7 @@ extension EtcdClient {
         }
     }
 
-    /// The files for TLS, in PEM format. When they change, later connections use the new ones.
+    /// The certificates and the key for TLS, in PEM format. When their files change, later connections use the new ones.
     public struct TLS: Hashable, Sendable {
         /// The authorities that may sign the servers' certificates; nil: those that the system trusts.
         public var authoritiesFile: String?
@@ -60,6 +69,23 @@ extension EtcdClient {
         public var keyFile: String?
         /// False accepts any server, so that others can read and change the traffic. For tests.
         public var verifiesServer = true
+        /// The name for which the servers' certificates must be valid; nil: the host of each endpoint.
+        public var serverName: String?
+        /// In place of the files.
+        var texts: PEMTexts = PEMTexts()
+
+        /// Takes the certificates and the key from memory: each is the text of a PEM file. Give both or neither of `certificate` and `key`.
+        public static func pem(authorities: String? = nil, certificate: String? = nil, key: String? = nil, serverName: String? = nil) -> TLS {
+            var tls: TLS = TLS()
+            (tls.texts, tls.serverName) = (PEMTexts(authorities: authorities, certificate: certificate, key: key), serverName)
+            return tls
+        }
+
+        /// The same as the other initializer, for servers whose certificates have this name.
+        public init(authoritiesFile: String? = nil, certificateFile: String? = nil, keyFile: String? = nil, serverName: String?) {
+            self.init(authoritiesFile: authoritiesFile, certificateFile: certificateFile, keyFile: keyFile)
+            self.serverName = serverName
+        }
 
         /// Give both or neither of `certificateFile` and `keyFile`.
         public init(authoritiesFile: String? = nil, certificateFile: String? = nil, keyFile: String? = nil) {
@@ -85,6 +111,14 @@ extension EtcdClient {
         public var customMirror: Swift.Mirror { Swift.Mirror(self, children: []) }
     }
 
+    /// A request that is about to be sent. See ``Configuration/trace``.
+    public struct TracedCall: Sendable {
+        /// The gRPC method, such as `/etcdserverpb.KV/Put`.
+        public let method: String
+        /// Header fields for this request alone, with the rules of ``Configuration/metadata``.
+        public var metadata: [String: String]
+    }
+
     /// How much a message to ``Configuration/log`` matters.
     public enum LogLevel: Comparable, Sendable {
         /// Connections come and go.
@@ -96,12 +130,55 @@ extension EtcdClient {
     }
 }
 
-extension EtcdClient.Configuration {
-    var fields: GRPCMetadata {
-        var fields = GRPCMetadata()
-        for (name, value) in metadata.sorted(by: { $0.key < $1.key }) { fields.append(name, value) }
-        return fields
+/// Printing it shows no key.
+struct PEMTexts: Hashable, Sendable, CustomReflectable {
+    var authorities: String?
+    var certificate: String?
+    var key: String?
+
+    var customMirror: Swift.Mirror { Swift.Mirror(self, children: []) }
+}
+
+extension EtcdClient.TLS {
+    func security() throws(EtcdError) -> ClientSecurity {
+        var security: ClientSecurity = ClientSecurity()
+        // Messages name a text where they would name its file.
+        func place(_ part: String, _ file: String?, _ text: String?) throws(EtcdError) -> String? {
+            guard let text else { return file }
+            if let file { throw EtcdError(.invalidArgument, "the TLS settings have the \(part) as a text and as the file \(file): give one") }
+            security.texts["the text of the \(part)"] = text
+            return "the text of the \(part)"
+        }
+        let authorities: String? = try place("authorities", authoritiesFile, texts.authorities)
+        let (certificate, key) = (try place("certificate", certificateFile, texts.certificate), try place("key", keyFile, texts.key))
+        (security.authoritiesFile, security.certificateFile, security.keyFile) = (authorities, certificate, key)
+        security.trustsAnyServer = !verifiesServer
+        guard serverName != "" else { throw EtcdError(.invalidArgument, "serverName is empty: give a name, or leave it out") }
+        return security
     }
+}
+
+extension EtcdClient.Credentials {
+    func check() throws(EtcdError) {
+        guard user != "", !secret.isEmpty else {
+            throw EtcdError(.invalidArgument, "the credentials have an empty name, password or token: complete them, or leave them out")
+        }
+    }
+
+    func apply(to settings: inout ClientConfiguration) {
+        (settings.user, settings.password, settings.token) = user.map { ($0, secret, nil) } ?? ("", "", secret)
+    }
+}
+
+extension GRPCMetadata {
+    init(sorting metadata: [String: String]) {
+        self.init()
+        for (name, value) in metadata.sorted(by: { $0.key < $1.key }) { append(name, value) }
+    }
+}
+
+extension EtcdClient.Configuration {
+    var fields: GRPCMetadata { GRPCMetadata(sorting: metadata) }
 
     /// Checks the settings and loads the files for TLS.
     func channelConfiguration() throws(EtcdError) -> ClientConfiguration {
@@ -116,19 +193,14 @@ extension EtcdClient.Configuration {
         result.dialTimeout = Interval(connectTimeout).seconds
         result.leaderPatience = .infinity
         result.redialPauseMax = .seconds(1)
-        if let credentials {
-            guard credentials.user != "", !credentials.secret.isEmpty else {
-                throw EtcdError(.invalidArgument, "the credentials have an empty name, password or token: complete them, or leave them out")
-            }
-            if let user = credentials.user { (result.user, result.password) = (user, credentials.secret) } else { result.token = credentials.secret }
-        }
-        result.security.authoritiesFile = tls?.authoritiesFile
-        result.security.certificateFile = tls?.certificateFile
-        result.security.keyFile = tls?.keyFile
-        result.security.trustsAnyServer = tls?.verifiesServer == false
+        result.silence = SilenceLimits()
+        try credentials?.check()
+        credentials?.apply(to: &result)
+        if let tls { result.security = try tls.security() }
         result.security.isDefault = tls != nil || result.endpoints.first?.isTLS == true
         let logger = Logger(level: .warn, format: .console, outputs: [.function { [log] in log?(.warning, $0) }])
         do { result.dialer = try result.security.makeDialer(application: "h2", logger: logger) } catch { throw EtcdError(error) }
+        if let name = tls?.serverName { result.dialer = result.dialer?.expecting(name) }
         return result
     }
 

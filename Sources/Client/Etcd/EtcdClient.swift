@@ -16,9 +16,10 @@ import EtcdWire
 /// Calls go to the reachable members in turn, and wait while there is none or the cluster has no leader. A read is repeated until its timeout.
 /// A write is repeated only if it certainly had no effect, so that none is applied twice. Every call can be cancelled.
 ///
-/// The client has one thread of its own, and connects at the first call. It ends with ``close()``, or when nothing refers to it any more.
+/// The client has one thread of its own, and a second one from its first lease on. It connects at the first call. It ends with ``close()``, or when
+/// nothing refers to it any more.
 public struct EtcdClient: Sendable {
-    let thread: ClientThread
+    private(set) var thread: ClientThread
     private(set) var namespace = KeyNamespace()
     private(set) var timeout: Interval
 
@@ -31,6 +32,19 @@ public struct EtcdClient: Sendable {
     /// A client with the default settings.
     public init(endpoints: Endpoints, tls: TLS? = nil, credentials: Credentials? = nil) throws(EtcdError) {
         try self.init(Configuration(endpoints: endpoints, tls: tls, credentials: credentials))
+    }
+
+    /// A client with the default settings, for a list of addresses.
+    @_disfavoredOverload
+    public init(endpoints: some Sequence<some StringProtocol>, tls: TLS? = nil, credentials: Credentials? = nil) throws(EtcdError) {
+        try self.init(Configuration(endpoints: endpoints, tls: tls, credentials: credentials))
+    }
+
+    /// The same client on its thread for leases.
+    func forLeases() throws(EtcdError) -> EtcdClient {
+        var client: EtcdClient = self
+        client.thread = try thread.forLeases()
+        return client
     }
 
     /// The same client, confined to the keys that begin with `prefix`. It adds the prefix to the keys of all reads, writes, watches, locks
@@ -52,7 +66,18 @@ public struct EtcdClient: Sendable {
     public func setEndpoints(_ addresses: [String]) async throws(EtcdError) {
         guard !addresses.isEmpty else { throw EtcdError(.invalidArgument, "there is no endpoint: give the address of a member") }
         let endpoints = try addresses.map(thread.configuration.endpoint)
-        try await thread.perform { engine, request in request.finish(.success(engine.channel.setEndpoints(endpoints))) }
+        try await thread.perform { engine, request in request.finish(.success(engine.endpoints.set(endpoints))) }
+    }
+
+    /// Replaces the password, the user or the token, also for derived clients. Calls, watches and leases that are under way continue.
+    ///
+    /// A new password is used from the next login on. So it can be given before it is changed in the cluster.
+    public func setCredentials(_ credentials: Credentials) async throws(EtcdError) {
+        try credentials.check()
+        try await thread.perform { [leases = thread.leases] engine, request in
+            leases.use(credentials)
+            request.finish(.success(engine.channel.login.use(user: credentials.user, secret: credentials.secret)))
+        }
     }
 
     /// Ends all calls, watches and mirrors with the reason `closed`, cancels the bodies that hold a lease, and closes the connections. It waits
@@ -78,36 +103,56 @@ public nonisolated(nonsending) func withEtcdClient<Result>(
         return result
     } catch {
         await client.close()
-        throw error
+        throw untyped(error)
     }
 }
 
 extension EtcdClient {
     var deadline: Instant { Clock.now + timeout }
 
-    /// Sends a request and waits for its response. `needsLeader`, `repeatable`: see `Channel.unary`. With `address`, only that member is asked.
+    /// Sends a request and waits for its response. `needsLeader`, `repeatable`, `patience`: see `Channel.unary`. With `address`, only that member is asked.
     func call<Response: WireMessage>(
         _ method: GRPCMethod, _ message: some WireMessage, returning: Response.Type = Response.self, needsLeader: Bool = true,
-        repeatable: Bool = false, at address: String? = nil
+        repeatable: Bool = false, patience: Interval? = nil, at address: String? = nil
     ) async throws(EtcdError) -> Response {
+        let trace: Trace? = beginTrace(method)
         let (bytes, deadline, repeatable) = (message.encoded(), deadline, repeatable || method.isRepeatable)
-        let outcome: Result<Bytes, GRPCStatus> = try await thread.perform { engine, request throws(EtcdError) in
-            let channel = try engine.channel(to: address)
-            engine.noteCalls(1)
-            let call = channel.unary(method, bytes, deadline: deadline, needsLeader: needsLeader, repeatable: repeatable) { outcome in
-                engine.noteCalls(-1)
-                engine.release(channel)
-                request.finish(.success(outcome.mapError(engine.endpoints.explain)))
+        do throws(EtcdError) {
+            let outcome: Result<Bytes, GRPCStatus> = try await thread.perform { [fields = trace?.fields] engine, request throws(EtcdError) in
+                let channel = try engine.channel(to: address)
+                engine.noteCalls(1)
+                let call = channel.unary(
+                    method, bytes, deadline: deadline, needsLeader: needsLeader, repeatable: repeatable, patience: patience, fields: fields
+                ) { outcome in
+                    engine.noteCalls(-1)
+                    engine.release(channel)
+                    request.finish(.success(outcome.mapError(engine.endpoints.explain)))
+                }
+                request.onAbort {
+                    engine.noteCalls(-1)
+                    engine.release(channel)
+                    defer { call.cancel() }
+                    return call.isAtMember && !repeatable ? .unknown : .notDone
+                }
             }
-            request.onAbort {
-                engine.noteCalls(-1)
-                engine.release(channel)
-                defer { call.cancel() }
-                return call.isAtMember && !repeatable ? .unknown : .notDone
-            }
+            // In the caller's task, so that large responses do not hold up the client's thread.
+            let response: Response
+            do throws(ClientError) { response = try Response(answer: outcome) } catch { throw EtcdError(error, writes: !repeatable) }
+            trace?.end(nil)
+            return response
+        } catch {
+            trace?.end(error)
+            throw error
         }
-        // In the caller's task, so that large responses do not hold up the client's thread.
-        do { return try Response(answer: outcome) } catch { throw EtcdError(error, writes: !repeatable) }
+    }
+
+    typealias Trace = (fields: GRPCMetadata?, end: (EtcdError?) -> Void)
+
+    func beginTrace(_ method: GRPCMethod) -> Trace? {
+        guard let trace = thread.configuration.trace else { return nil }
+        var call: TracedCall = TracedCall(method: method.path, metadata: [:])
+        let end: (EtcdError?) -> Void = trace(&call)
+        return (call.metadata.isEmpty ? nil : GRPCMetadata(sorting: call.metadata), end)
     }
 
     /// The same for a response that says nothing but success.

@@ -5,7 +5,8 @@ import EtcdWire
 /// Why a call failed, and whether it may have had an effect.
 ///
 /// ```swift
-/// do { try await etcd.put("job", "done") } catch where error.outcome == .unknown {
+/// do { try await etcd.put("job", "done") } catch {
+///     guard error.outcome == .unknown else { throw error }
 ///     // The put may have been applied, or may still be. Read the key, or repeat the write under a condition.
 /// }
 /// ```
@@ -62,12 +63,16 @@ public struct EtcdError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The cluster could not be reached or had no quorum in time. A later attempt may succeed.
     public var isTransient: Bool { code == .unavailable || code == .deadlineExceeded }
 
+    /// The task was cancelled. A call that is declared with `throws(EtcdError)` cannot throw `CancellationError`, as all others do.
+    public var isCancellation: Bool { code == .cancelled && message == Self.cancelled.message }
+
     /// The message, and a warning if the outcome is unknown.
     public var description: String { outcome == .unknown ? "\(message) (the outcome is unknown)" : message }
 }
 
 extension EtcdError {
-    init(_ code: Code, _ message: String, reason: Reason? = nil, outcome: Outcome = .notDone) {
+    /// For a stand-in to throw.
+    public init(_ code: Code, _ message: String, reason: Reason? = nil, outcome: Outcome = .notDone) {
         self.init(code: code, reason: reason, message: message, outcome: outcome)
     }
 
@@ -93,10 +98,20 @@ extension EtcdError {
     /// The login or the permission is refused, which waiting does not mend.
     var isDenial: Bool { [.permissionDenied, .unauthenticated, .invalidArgument].contains(code) }
 
+    /// Other credentials may mend it.
+    var isOfCredentials: Bool { reason == .authenticationFailed || code == .unauthenticated }
+
     static let cancelled = EtcdError(.cancelled, "the task was cancelled")
     static let closed = EtcdError(.cancelled, "the client is closed", reason: .closed)
     static let leaseNotFound = EtcdError(ClientError(GRPCError.leaseNotFound))
 
     /// The body has run for a while, so that nothing is known about its effects.
     static func lost(_ why: String) -> EtcdError { EtcdError(.aborted, why, reason: .leaseLost, outcome: .unknown) }
+}
+
+/// What a function throws that is not declared with `throws(EtcdError)`: a cancellation is a `CancellationError` there.
+func untyped(_ error: any Error) -> any Error { (error as? EtcdError)?.isCancellation == true ? CancellationError() : error }
+
+nonisolated(nonsending) func untyped<Value>(_ body: nonisolated(nonsending) () async throws -> Value) async throws -> Value {
+    do { return try await body() } catch { throw untyped(error) }
 }

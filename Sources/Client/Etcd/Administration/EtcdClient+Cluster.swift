@@ -14,6 +14,11 @@ public struct ClusterMember: Hashable, Sendable {
     /// It receives the log but has no vote.
     public let isLearner: Bool
 
+    /// For tests.
+    public init(id: MemberID, name: String, peerURLs: [String] = [], clientURLs: [String] = [], isLearner: Bool = false) {
+        (self.id, self.name, self.peerURLs, self.clientURLs, self.isLearner) = (id, name, peerURLs, clientURLs, isLearner)
+    }
+
     init(_ message: Etcdserverpb.Member) {
         id = MemberID(rawValue: message.id)
         name = message.name

@@ -29,6 +29,18 @@ public struct MemberStatus: Hashable, Sendable {
     /// Its problems as text, such as alarms or a missing leader.
     public let errors: [String]
 
+    /// For tests.
+    public init(
+        member: MemberID, cluster: ClusterID, leader: MemberID?, version: String = "3.6.0", revision: Revision = 1, databaseBytes: Int64 = 0,
+        databaseBytesInUse: Int64 = 0, quotaBytes: Int64? = nil, raftTerm: UInt64 = 1, raftIndex: UInt64 = 1, raftAppliedIndex: UInt64 = 1,
+        isLearner: Bool = false, errors: [String] = []
+    ) {
+        (self.member, self.cluster, self.leader, self.version, self.revision) = (member, cluster, leader, version, revision)
+        (self.databaseBytes, self.databaseBytesInUse, self.quotaBytes) = (databaseBytes, databaseBytesInUse, quotaBytes)
+        (self.raftTerm, self.raftIndex, self.raftAppliedIndex) = (raftTerm, raftIndex, raftAppliedIndex)
+        (self.isLearner, self.errors) = (isLearner, errors)
+    }
+
     init(_ message: Etcdserverpb.StatusResponse) {
         member = MemberID(rawValue: message.header?.memberID ?? 0)
         cluster = ClusterID(rawValue: message.header?.clusterID ?? 0)
@@ -79,4 +91,7 @@ public struct KeyHash: Hashable, Sendable {
     public let value: UInt32
     /// Where the history begins; nil if it was never compacted.
     public let compactRevision: Revision?
+
+    /// For tests.
+    public init(value: UInt32, compactRevision: Revision? = nil) { (self.value, self.compactRevision) = (value, compactRevision) }
 }

@@ -10,35 +10,45 @@ extension EtcdClient {
     ///
     /// - Parameters:
     ///   - name: The lock's keys begin with it.
-    ///   - timeToLive: How long others wait for the lock if this process dies. The body outlasts an outage of at least 45 % of it.
+    ///   - timeToLive: How long others wait for the lock if this process dies. The body outlasts an outage of 55 % of it, less one second.
     ///   - waitAtMost: After this time the call throws the reason `lockHeld`. Zero tries once; nil waits until the task is cancelled.
-    ///   - body: What to do with the lock.
+    ///   - body: What to do with the lock. It runs on the caller's actor.
     @discardableResult
-    public func withLock<Result: Sendable>(
+    public nonisolated(nonsending) func withLock<Result: Sendable>(
         _ name: some ByteStringConvertible, timeToLive: Duration = .seconds(10), waitAtMost: Duration? = nil,
-        _ body: @escaping @Sendable (HeldLock) async throws -> Result
+        _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
         let deadline = waitAtMost.map { Clock.now + Interval($0) }
-        return try await LockQueue(self, name.byteString, value: "", deadline: deadline).hold(timeToLive, body)
+        let queue: LockQueue = LockQueue(try forLeases(), name.byteString, value: "", deadline: deadline)
+        return try await LentBody.lend(body) { try await queue.hold(timeToLive, $0) }
     }
 
     /// Waits until this client has won an election, runs `body`, and resigns. Observers see `value` meanwhile. It competes with `etcdctl elect`
     /// and with Go's `concurrency.Election`, and has the guarantees of ``withLock(_:timeToLive:waitAtMost:_:)``.
     @discardableResult
-    public func withLeadership<Result: Sendable>(
+    public nonisolated(nonsending) func withLeadership<Result: Sendable>(
         of election: some ByteStringConvertible, as value: some ByteStringConvertible, timeToLive: Duration = .seconds(10),
-        _ body: @escaping @Sendable (HeldLock) async throws -> Result
+        _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
-        try await LockQueue(self, election.byteString, value: value.byteString, deadline: nil).hold(timeToLive, body)
+        let queue: LockQueue = LockQueue(try forLeases(), election.byteString, value: value.byteString, deadline: nil)
+        return try await LentBody.lend(body) { try await queue.hold(timeToLive, $0) }
     }
 
     /// The leader of an election; nil if there is no candidate.
     public func leader(of election: some ByteStringConvertible) async throws(EtcdError) -> ElectedLeader? {
-        try await get(.prefix(election.byteString + "/"), ReadOptions(limit: 1, order: .ascending(.createRevision))).first.map(ElectedLeader.init)
+        try await get(.prefix(election.byteString + "/"), .oldest).first.map(ElectedLeader.init)
     }
 
     /// The leader of an election now and after each change; nil while there is no candidate.
     public func observeLeader(of election: some ByteStringConvertible) async throws(EtcdError) -> MirrorUpdates<ElectedLeader?> {
-        try await mirror(.prefix(election.byteString + "/")).updates { $0.min { $0.createRevision < $1.createRevision }.map(ElectedLeader.init) }
+        try await mirror(.prefix(election.byteString + "/")).leaders
     }
+}
+
+extension ReadOptions {
+    static let oldest: ReadOptions = ReadOptions(limit: 1, order: .ascending(.createRevision))
+}
+
+extension KeyMirror {
+    var leaders: MirrorUpdates<ElectedLeader?> { updates { $0.min { $0.createRevision < $1.createRevision }.map(ElectedLeader.init) } }
 }

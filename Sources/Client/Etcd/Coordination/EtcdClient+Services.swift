@@ -12,12 +12,12 @@ extension EtcdClient {
             throw EtcdError(.invalidArgument, "the name or the address of a service is empty: give both")
         }
         let registration = Registration(
-            client: self, key: "\(service.byteString)/\(address)", value: ServiceInstance(address: address, metadata: metadata).stored,
+            client: try forLeases(), key: "\(service.byteString)/\(address)", value: ServiceInstance(address: address, metadata: metadata).stored,
             timeToLive: timeToLive)
-        let first = try await registration.enter()
+        let first = try await untyped { try await registration.enter() }
         let keeper = Task { await registration.keep(first) }
         let result: Swift.Result<Result, any Error>
-        do { result = .success(try await body()) } catch { result = .failure(error) }
+        do { result = .success(try await body()) } catch { result = .failure(untyped(error)) }
         keeper.cancel()
         await keeper.value
         return try result.get()
@@ -45,7 +45,8 @@ private struct Registration: Sendable {
 
     func enter() async throws(EtcdError) -> Entry {
         let lease = try await client.grant(timeToLive, isOwned: true)
-        do { return (lease, try await client.put(key, value, lease: lease.id).revision) } catch {
+        // A second put has the same effect as the first, or fails because its lease has ended.
+        do { return (lease, try await client.repeatableTransaction(if: [], then: [.put(key, value, lease: lease.id)]).revision) } catch {
             await client.release(lease, waits: false)
             throw error
         }

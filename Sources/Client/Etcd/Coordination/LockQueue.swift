@@ -44,8 +44,9 @@ final class LockQueue: Sendable {
         stage.withLock { $0 = .queued }
         let keyWatch = Task { [client] in
             do throws(EtcdError) {
-                try await client.waitForDeletion(of: lock.key, after: lock.fencingRevision)
-                tenure.lose(.lost("the key \(lock.key) has been deleted"))
+                try await client.waitForDeletion(of: lock.key, after: lock.fencingRevision) {
+                    tenure.lose(.lost("the key \(lock.key) has been deleted"))
+                }
             } catch {
                 if !Task.isCancelled, error.reason != .closed { tenure.lose(.lost("the key \(lock.key) cannot be watched: \(error)")) }
             }
@@ -62,7 +63,7 @@ final class LockQueue: Sendable {
     private func enqueue(_ tenure: Tenure) async throws(EtcdError) -> HeldLock {
         let key: ByteString = "\(name)/\(tenure.lease)"
         let result = try await client.persistently(until: deadline) { () throws(EtcdError) in
-            try await client.transaction(if: [.absent(key)], then: [.put(key, value, lease: tenure.lease)], else: [.get(key)])
+            try await client.repeatableTransaction(if: [.absent(key)], then: [.put(key, value, lease: tenure.lease)], else: [.get(key)])
         }
         return HeldLock(client: client, tenure: tenure, key: key, fencingRevision: result.reads.first?.first?.createRevision ?? result.revision)
     }
@@ -72,7 +73,7 @@ final class LockQueue: Sendable {
         let earlier = 0...Revision(rawValue: lock.fencingRevision.rawValue - 1)
         let options = ReadOptions(limit: 1, order: .descending(.createRevision), keysOnly: true, created: earlier)
         let result = try await client.persistently(until: deadline) { () throws(EtcdError) in
-            try await client.transaction(if: [.holds(lock)], then: [.get(.prefix(name + "/"), options)])
+            try await client.repeatableTransaction(if: [.holds(lock)], then: [.get(.prefix(name + "/"), options)])
         }
         guard result.succeeded else { throw .lost("the key \(lock.key) has been deleted") }
         return result.reads.first?.first.map { ($0.key, result.revision) }

@@ -25,9 +25,11 @@ extension EtcdClient {
     ) async throws {
         var pages = RangePages(ReadOptions(revision: revision, limit: max(size, 1), keysOnly: keysOnly).request(namespace.stored(range)))
         while pages.hasMore {
-            let page: Etcdserverpb.RangeResponse = try await call(.range, pages.request)
-            try await body(ReadResult(page, for: pages.request, in: namespace))
-            pages.advance(past: page)
+            try await untyped {
+                let page: Etcdserverpb.RangeResponse = try await call(.range, pages.request)
+                try await body(ReadResult(page, for: pages.request, in: namespace))
+                pages.advance(past: page)
+            }
         }
     }
 
@@ -84,7 +86,7 @@ extension EtcdClient {
     }
 }
 
-struct Put: Sendable {
+struct Put: Equatable, Sendable {
     var key: ByteString
     /// Nil: the key keeps its value.
     var value: ByteString?

@@ -11,6 +11,11 @@ public struct ReadResult: Hashable, Sendable {
     /// The number of keys in the range, whatever the limit and the bounds on revisions.
     public let total: Int
 
+    /// For tests. Without `total`, it is the number of these keys.
+    public init(keyValues: [KeyValue], revision: Revision = 1, hasMore: Bool = false, total: Int? = nil) {
+        (self.keyValues, self.revision, self.hasMore, self.total) = (keyValues, revision, hasMore, total ?? keyValues.count)
+    }
+
     init(_ message: Etcdserverpb.RangeResponse, for request: Etcdserverpb.RangeRequest, in namespace: KeyNamespace) {
         keyValues = message.kvs.map { KeyValue($0, in: namespace) }
         revision = request.revision > 0 ? Revision(rawValue: request.revision) : Revision(message.header)
@@ -35,6 +40,9 @@ public struct PutResult: Hashable, Sendable {
     /// The key as it was before, if that was requested and the key existed.
     public let previous: KeyValue?
 
+    /// For tests.
+    public init(revision: Revision, previous: KeyValue? = nil) { (self.revision, self.previous) = (revision, previous) }
+
     init(_ message: Etcdserverpb.PutResponse, in namespace: KeyNamespace) {
         revision = Revision(message.header)
         previous = message.prevKv.map { KeyValue($0, in: namespace) }
@@ -49,6 +57,11 @@ public struct DeleteResult: Hashable, Sendable {
     public let deleted: Int
     /// The deleted keys with their values, if they were requested.
     public let previous: [KeyValue]
+
+    /// For tests.
+    public init(revision: Revision, deleted: Int, previous: [KeyValue] = []) {
+        (self.revision, self.deleted, self.previous) = (revision, deleted, previous)
+    }
 
     init(_ message: Etcdserverpb.DeleteRangeResponse, in namespace: KeyNamespace) {
         revision = Revision(message.header)
@@ -76,6 +89,11 @@ public struct TransactionResult: Hashable, Sendable {
 
     /// The results of the steps that read, in their order.
     public var reads: [ReadResult] { steps.compactMap { if case .get(let read) = $0 { read } else { nil } } }
+
+    /// For tests.
+    public init(succeeded: Bool, revision: Revision, steps: [StepResult] = []) {
+        (self.succeeded, self.revision, self.steps) = (succeeded, revision, steps)
+    }
 
     /// A nested transaction has no header of its own, and takes that of the `outer` one.
     init(

@@ -4,7 +4,7 @@ import EtcdWire
 /// A condition of a transaction, such as `.value(of: "state", is: "idle")` or `.version(of: "job", .isLessThan(3))`.
 ///
 /// A key that does not exist has the version and the revisions 0. Every condition on its value is false.
-public struct TransactionCondition: Sendable {
+public struct TransactionCondition: Equatable, Sendable {
     /// How an attribute of a key has to relate to an operand.
     public enum Relation<Operand: Sendable>: Sendable {
         case `is`(Operand)
@@ -39,7 +39,7 @@ public struct TransactionCondition: Sendable {
     /// The lock or the leadership has not been lost. A write under this condition is safe however long the process was paused.
     public static func holds(_ lock: HeldLock) -> Self {
         var condition = createRevision(of: lock.key, .is(lock.fencingRevision))
-        condition.ownNamespace = lock.client.namespace
+        condition.ownNamespace = lock.client?.namespace
         return condition
     }
 

@@ -1,9 +1,10 @@
+import EtcdBase
 import EtcdClientCore
 import EtcdWire
 
 /// A step of a transaction. It sees the changes of the steps before it. No key may be written by two steps of one branch.
-public struct TransactionStep: Sendable {
-    private enum Kind {
+public struct TransactionStep: Equatable, Sendable {
+    private enum Kind: Equatable {
         case get(KeyRange, ReadOptions)
         case put(Put)
         case delete(KeyRange, previous: Bool)
@@ -94,6 +95,26 @@ extension EtcdClient {
     ) async throws(EtcdError) -> TransactionResult {
         let writes = success.contains(where: \.writes) || failure.contains(where: \.writes)
         let request = TransactionStep.request(conditions, success, failure, in: namespace)
-        return TransactionResult(try await call(.txn, request, repeatable: !writes), for: request, in: namespace)
+        return TransactionResult(try await call(.txn, request.linearizable, repeatable: !writes), for: request, in: namespace)
+    }
+
+    /// For a transaction that does no harm the second time, so that it can leave a frozen member or leader.
+    func repeatableTransaction(if conditions: [TransactionCondition], then success: [TransactionStep], else failure: [TransactionStep] = [])
+        async throws(EtcdError) -> TransactionResult
+    {
+        let request = TransactionStep.request(conditions, success, failure, in: namespace)
+        return TransactionResult(try await call(.txn, request, repeatable: true, patience: .seconds(1)), for: request, in: namespace)
+    }
+}
+
+extension Etcdserverpb.TxnRequest {
+    /// A server answers from its own copy if all steps are serializable reads, and so also if there is none. One other step in either branch
+    /// prevents that. The user may read the key of a condition, and an empty transaction needs no permission.
+    fileprivate var linearizable: Self {
+        guard success.isEmpty, failure.isEmpty else { return self }
+        var request: Self = self
+        let read: Etcdserverpb.RangeRequest? = compare.first.map { first in .with { ($0.key, $0.countOnly) = (first.key, true) } }
+        request.failure = [.with { $0.request = read.map { .requestRange($0) } ?? .requestTxn(Self()) }]
+        return request
     }
 }

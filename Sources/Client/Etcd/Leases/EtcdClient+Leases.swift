@@ -9,6 +9,9 @@ public struct GrantedLease: Hashable, Sendable {
     public let id: LeaseID
     /// How long it lives after each renewal: whole seconds, and at least the server's minimum, which is 2 seconds by default.
     public let timeToLive: Duration
+
+    /// For tests.
+    public init(id: LeaseID, timeToLive: Duration) { (self.id, self.timeToLive) = (id, timeToLive) }
 }
 
 /// What the cluster knows about a lease.
@@ -19,6 +22,11 @@ public struct LeaseStatus: Hashable, Sendable {
     public let timeToLive: Duration
     /// Its keys within the client's namespace, sorted, if they were requested.
     public let keys: [ByteString]
+
+    /// For tests.
+    public init(remaining: Duration, timeToLive: Duration, keys: [ByteString] = []) {
+        (self.remaining, self.timeToLive, self.keys) = (remaining, timeToLive, keys)
+    }
 }
 
 /// A lease, and an instant that is not later than its last renewal: when the request for that was sent.
@@ -28,7 +36,8 @@ struct TimedLease: Sendable {
     let renewedAt: Instant
 
     var granted: GrantedLease { GrantedLease(id: id, timeToLive: timeToLive.duration) }
-    var renewalDue: Instant { renewedAt + timeToLive.divided(by: 3) }
+    /// So an outage may last 55 % of the time to live, less the second that it takes to find the cluster again.
+    var renewalDue: Instant { renewedAt + timeToLive.divided(by: 4) }
     /// The last fifth is left for a body to stop, and for clocks that run at different speeds.
     var safeUntil: Instant { renewedAt + timeToLive - timeToLive.divided(by: 5) }
 }
@@ -37,12 +46,12 @@ extension EtcdClient {
     /// Runs `body` with a lease that is renewed in the background, and revokes that afterwards, which deletes its keys.
     ///
     /// The body is cancelled before the lease can have expired: when four fifths of its time have passed since the last renewal that the cluster
-    /// has acknowledged was sent. The call then waits for the body, and throws the reason `leaseLost`. The client's thread calls
-    /// the body's cancellation handlers, which therefore must not block.
-    public func withLease<Result: Sendable>(
-        timeToLive: Duration = .seconds(10), _ body: @escaping @Sendable (LeaseID) async throws -> Result
+    /// has acknowledged was sent. The call then waits for the body, and throws the reason `leaseLost`. The thread that renews
+    /// leases calls the body's cancellation handlers, which therefore must not block. The body runs on the caller's actor.
+    public nonisolated(nonsending) func withLease<Result: Sendable>(
+        timeToLive: Duration = .seconds(10), _ body: nonisolated(nonsending) (LeaseID) async throws -> Result
     ) async throws -> Result {
-        try await withTenure(timeToLive) { tenure in try await body(tenure.lease) }
+        try await LentBody.lend(body) { body in try await forLeases().withTenure(timeToLive) { tenure in try await body(tenure.lease) } }
     }
 
     /// Creates a lease that nothing renews. Without an `id`, a call that fails or is cancelled leaves no lease behind.
@@ -59,13 +68,14 @@ extension EtcdClient {
 
     /// Renews a lease once.
     @discardableResult
-    public func renewLease(_ id: LeaseID) async throws(EtcdError) -> GrantedLease { try await renew(id).granted }
+    public func renewLease(_ id: LeaseID) async throws(EtcdError) -> GrantedLease { try await forLeases().renew(id).granted }
 
     /// Renews a lease until the task is cancelled, and always ends with an error. It outlasts outages, and throws the reason `leaseNotFound`
     /// only when the cluster says that the lease has ended. It does not revoke it.
     public func keepAlive(_ id: LeaseID) async throws(EtcdError) {
-        let lease = try await persistently { () throws(EtcdError) in try await renew(id) }
-        try await keepAlive(lease)
+        let client: EtcdClient = try forLeases()
+        let lease = try await persistently { () throws(EtcdError) in try await client.renew(id) }
+        try await client.keepAlive(lease)
     }
 
     /// The state of a lease; nil if it does not exist.
@@ -96,7 +106,7 @@ extension EtcdClient {
     func renew(_ id: LeaseID) async throws(EtcdError) -> TimedLease {
         let sentAt = Clock.now
         let response: Etcdserverpb.LeaseKeepAliveResponse = try await call(
-            .leaseKeepAlive, Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = id.rawValue })
+            .leaseKeepAlive, Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = id.rawValue }, patience: .seconds(1))
         guard response.ttl > 0 else { throw .leaseNotFound }
         return TimedLease(id: id, timeToLive: .seconds(response.ttl), renewedAt: sentAt)
     }

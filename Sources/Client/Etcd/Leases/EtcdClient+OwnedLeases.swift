@@ -9,12 +9,26 @@ extension EtcdClient {
     /// The client chooses the id, so that it can repeat the request, and revoke a lease of which it has not heard. After a grant with `isOwned`,
     /// `release` has to be called.
     func grant(_ timeToLive: Duration, isOwned: Bool) async throws(EtcdError) -> TimedLease {
-        let id = LeaseID(rawValue: .random(in: 1...Int64.max))
-        let (message, sentAt, deadline) = (try Self.grantRequest(id, timeToLive), Clock.now, deadline)
+        let message = try Self.grantRequest(LeaseID(rawValue: .random(in: 1...Int64.max)), timeToLive)
+        let trace: Trace? = beginTrace(.leaseGrant)
+        do {
+            let lease: TimedLease = try await grant(message, fields: trace?.fields, isOwned: isOwned)
+            trace?.end(nil)
+            return lease
+        } catch {
+            trace?.end(error)
+            throw error
+        }
+    }
+
+    private func grant(_ message: Etcdserverpb.LeaseGrantRequest, fields: GRPCMetadata?, isOwned: Bool) async throws(EtcdError) -> TimedLease {
+        let (id, sentAt, deadline) = (LeaseID(rawValue: message.id), Clock.now, deadline)
         return try await thread.perform { engine, request in
             engine.unsettleLease()
             // The id is chosen here, so the lease is recognized in the refusal of a second attempt.
-            engine.channel.unary(.leaseGrant, message.encoded(), deadline: deadline, needsLeader: true, repeatable: true) { outcome in
+            engine.channel.unary(
+                .leaseGrant, message.encoded(), deadline: deadline, needsLeader: true, repeatable: true, patience: .seconds(1), fields: fields
+            ) { outcome in
                 var seconds = message.ttl
                 do throws(ClientError) {
                     seconds = try Etcdserverpb.LeaseGrantResponse(answer: outcome.mapError(engine.endpoints.explain)).ttl
@@ -72,7 +86,7 @@ extension ClientEngine {
         let message = Etcdserverpb.LeaseRevokeRequest.with { $0.id = id.rawValue }.encoded()
         let limit = Clock.now + lifetime
 
-        // The first attempts are short, because a member that is frozen does not fail them.
+        // The first attempts are short, because a leader that is frozen does not fail them.
         func attempt(timeout: Interval) {
             // A lease that is gone is as good as a revoked one.
             channel.unary(.leaseRevoke, message, deadline: Clock.now + timeout, needsLeader: true, repeatable: true) { [self] outcome in

@@ -3,7 +3,7 @@ import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
 
-/// Renews one lease when a third of its time has passed, until the cluster refuses.
+/// Renews one lease when a quarter of its time has passed, until the cluster refuses.
 ///
 /// Each attempt is a call of its own, so that a response tells when its request was sent, and the next attempt goes to the next member without
 /// waiting for one that is frozen. Loop's thread.
@@ -57,7 +57,9 @@ final class LeaseRenewal: TimerHandler {
     }
 
     private func take(_ error: EtcdError) {
-        guard error.reason == .leaseNotFound || error.isDenial else {
+        // The application may be about to give a new password.
+        let isDenied: Bool = error.isDenial && (!error.isOfCredentials || Clock.now >= lease.safeUntil)
+        guard error.reason == .leaseNotFound || isDenied else {
             return engine.log(.debug, "the lease \(lease.id) was not renewed: \(error)")
         }
         let onRefusal = onRefusal

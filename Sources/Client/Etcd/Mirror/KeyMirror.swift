@@ -34,6 +34,21 @@ public struct KeyMirror: Sendable {
     /// Stops following the cluster. The last state stays, and iterations end without an error.
     public func cancel() { feed.cancel() }
 
+    /// For a stand-in: a mirror that has `first`, and then each state that the test gives to `show`.
+    public static func makeStream(_ first: KeySnapshot) async throws(EtcdError) -> (mirror: KeyMirror, show: @Sendable (KeySnapshot) async -> Void) {
+        // A client connects at its first call, and this one makes none.
+        let thread: ClientThread = try ClientThread(EtcdClient.Configuration(endpoints: ["unix:/dev/null"]))
+        let feed: MirrorFeed = try await thread.perform { engine, request in
+            let feed: MirrorFeed = MirrorFeed(engine, KeyNamespace())
+            feed.show(first)
+            request.finish(.success(feed))
+        }
+        let show: @Sendable (KeySnapshot) async -> Void = { snapshot in
+            try? await thread.perform { _, request in request.finish(.success(feed.show(snapshot))) }
+        }
+        return (KeyMirror(feed: LoopHandle(feed, thread)), show)
+    }
+
     /// What is made of each state, without repetitions.
     func updates<Value: Equatable>(_ transform: @escaping @Sendable (KeySnapshot) -> Value) -> MirrorUpdates<Value> {
         MirrorUpdates(mirror: self, transform: transform, isSame: { $0 == $1 })
@@ -86,8 +101,8 @@ public struct MirrorUpdates<Element: Sendable>: AsyncSequence, Sendable {
 extension EtcdClient {
     /// Loads a range of keys, and keeps the copy up to date.
     ///
-    /// Every `checkEvery` the mirror asks a quorum whether it lacks a change. That finds a member that has fallen silent and a cluster that
-    /// was restored, and gives ``KeyMirror/age`` its meaning.
+    /// Every `checkEvery` the mirror asks a quorum whether it lacks a change. That finds a member that has fallen behind, and
+    /// gives ``KeyMirror/age`` its meaning.
     public func mirror(_ range: KeyRange, checkEvery: Duration = .seconds(1)) async throws(EtcdError) -> KeyMirror {
         guard checkEvery >= .milliseconds(100) else { throw EtcdError(.invalidArgument, "checkEvery is \(checkEvery): give at least 100 ms") }
         let feed: MirrorFeed = try await thread.perform { [namespace, timeout] engine, request in

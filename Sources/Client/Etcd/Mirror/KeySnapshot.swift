@@ -9,6 +9,11 @@ public struct KeySnapshot: Sendable {
 
     private static let pageCount = 256
 
+    /// For tests. Of two with the same key, the later one counts.
+    public init(keyValues: some Sequence<KeyValue>, revision: Revision) {
+        self.init(Dictionary(keyValues.map { ($0.key, $0) }) { $1 }.values.sorted { $0.key < $1.key }, revision: revision)
+    }
+
     init(_ sorted: [KeyValue], revision: Revision) {
         self.revision = revision
         count = sorted.count

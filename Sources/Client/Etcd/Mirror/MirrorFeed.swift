@@ -15,11 +15,15 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
         var confirmedAt = Instant(nanoseconds: 0)
     }
 
+    /// More are applied to a copy, so that reading the snapshot does not wait for them.
+    private static let eventsUnderLockMax: Int = 100
+
     private let engine: ClientEngine
     private let namespace: KeyNamespace
     private let shared = Mutex(State())
-    /// Nil after the end.
+    /// Nil after the end, and for a test.
     private var mirror: RangeMirror?
+    private var isOver: Bool = false
     private var creation: LoopRequest<MirrorFeed>?
     private var timer = TimerID.none
     private var deadline = Instant.distantFuture
@@ -56,12 +60,20 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
     func wait(_ request: LoopRequest<State?>, until isAwaited: @escaping (State) -> Bool) {
         let state = state
         guard !isAwaited(state) else { return request.finish(.success(state)) }
-        guard mirror != nil else { return request.finish(.success(nil)) }
+        guard !isOver else { return request.finish(.success(nil)) }
         waiters[ObjectIdentifier(request)] = (request, isAwaited)
         request.onAbort { [self] in
             waiters[ObjectIdentifier(request)] = nil
             return .notDone
         }
+    }
+
+    /// In place of `start`, for a test.
+    func show(_ snapshot: KeySnapshot) {
+        guard !isOver else { return }
+        engine.add(self)
+        shared.withLock { $0.confirmedAt = Clock.now }
+        publish(snapshot.revision.rawValue, isChange: true) { $0 = snapshot }
     }
 
     func cancel() { end(.success(nil)) }
@@ -72,6 +84,7 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
     }
 
     private func end(_ result: Result<State?, EtcdError>) {
+        isOver = true
         mirror.take()?.cancel()
         creation = nil
         engine.loop.cancel(timer)
@@ -90,7 +103,10 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
             creation.take()?.finish(.success(self))
         case .changed(let messages, let revision):
             let events = messages.map { WatchEvent($0, in: namespace) }
-            publish(revision, isChange: true) { for event in events { $0.apply(event) } }
+            guard events.count > Self.eventsUnderLockMax else { return publish(revision, isChange: true) { for event in events { $0.apply(event) } } }
+            var snapshot: KeySnapshot = state.snapshot
+            for event in events { snapshot.apply(event) }
+            publish(revision, isChange: true) { swap(&$0, &snapshot) }
         case .confirmed(let revision): publish(revision, isChange: false) { _ in }
         case .failed(let error): take(EtcdError(error))
         }

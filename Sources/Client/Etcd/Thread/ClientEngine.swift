@@ -27,7 +27,22 @@ final class ClientEngine: TurnHandler, TimerHandler {
 
     private enum Timer: UInt64 { case early, closing }
 
-    init(_ loop: EventLoop, _ configuration: EtcdClient.Configuration, _ channelConfiguration: ClientConfiguration) {
+    /// Runs an engine on a new thread. It tells `leases` of new endpoints.
+    static func start(_ name: String, _ configuration: EtcdClient.Configuration, _ settings: ClientConfiguration, leases: LeaseThread?)
+        throws(EtcdError) -> JobQueue
+    {
+        do throws(SystemError) {
+            // The engine is not used on this thread again.
+            nonisolated(unsafe) let engine = ClientEngine(try EventLoop(), configuration, settings, leases)
+            let queue: JobQueue = unsafe engine.queue
+            try Thread.start(name: name) { unsafe engine.run() }.detach()
+            return queue
+        } catch {
+            throw EtcdError(.resourceExhausted, "the client cannot be started: \(error)")
+        }
+    }
+
+    private init(_ loop: EventLoop, _ configuration: EtcdClient.Configuration, _ channelConfiguration: ClientConfiguration, _ leases: LeaseThread?) {
         self.loop = loop
         self.configuration = configuration
         queue = JobQueue(loop)
@@ -35,7 +50,7 @@ final class ClientEngine: TurnHandler, TimerHandler {
         channel.metadata = configuration.fields
         if let log = configuration.log { channel.onConnection = { log(.debug, "\($0): \($1)") } }
         watches = WatchCall(channel)
-        endpoints = EndpointRefresh(channel, configuration)
+        endpoints = EndpointRefresh(channel, configuration, leases)
     }
 
     func run() {
@@ -59,7 +74,8 @@ final class ClientEngine: TurnHandler, TimerHandler {
         guard let address else { return channel }
         let endpoint = try configuration.endpoint(address)
         var settings = channel.configuration
-        settings.endpoints = [endpoint]
+        // No other member can take this call, which may keep its member busy for long.
+        (settings.endpoints, settings.silence) = ([endpoint], nil)
         let made = Channel(loop, settings, login: channel.login)
         (made.metadata, made.onConnection) = (channel.metadata, channel.onConnection)
         direct[ObjectIdentifier(made)] = made

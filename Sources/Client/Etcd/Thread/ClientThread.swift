@@ -2,30 +2,50 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
+import Synchronization
 
-/// The way from tasks to a client's event loop. Its thread runs until `close`, or until this object is released. Any thread.
+/// Lets the two threads call the application's log function one at a time.
+private final class LogTurn: Sendable {
+    let lock: Mutex<Void> = Mutex(())
+}
+
+/// The way from tasks to one of a client's two event loops. Their threads run until `close`, or until this object is released. Any thread.
 final class ClientThread: Sendable {
     let configuration: EtcdClient.Configuration
     let queue: JobQueue
+    let leases: LeaseThread
+    /// In the way to the thread for leases: the way to the first thread, whose release would close both.
+    private let owner: ClientThread?
 
-    init(_ configuration: EtcdClient.Configuration) throws(EtcdError) {
-        self.configuration = configuration
-        let channelConfiguration = try configuration.channelConfiguration()
-        do throws(SystemError) {
-            // The engine is not used on this thread again.
-            nonisolated(unsafe) let engine = ClientEngine(try EventLoop(), configuration, channelConfiguration)
-            queue = unsafe engine.queue
-            try Thread.start(name: "etcd-client") { unsafe engine.run() }.detach()
-        } catch {
-            throw EtcdError(.resourceExhausted, "the client cannot be started: \(error)")
+    init(_ given: EtcdClient.Configuration) throws(EtcdError) {
+        var configuration: EtcdClient.Configuration = given
+        if let log = given.log {
+            let turn: LogTurn = LogTurn()
+            configuration.log = { level, message in turn.lock.withLock { _ in log(level, message) } }
         }
+        let settings: ClientConfiguration = try configuration.channelConfiguration()
+        let leases: LeaseThread = LeaseThread(configuration, settings)
+        queue = try ClientEngine.start("etcd-client", configuration, settings, leases: leases)
+        (self.configuration, self.leases, owner) = (configuration, leases, nil)
     }
 
-    deinit { queue.post { $0.close {} } }
+    private init(_ queue: JobQueue, of owner: ClientThread) {
+        (configuration, self.queue, leases, self.owner) = (owner.configuration, queue, owner.leases, owner)
+    }
+
+    deinit { if owner == nil { for queue in [leases.retire(), queue] { queue?.post { $0.close {} } } } }
+
+    func forLeases() throws(EtcdError) -> ClientThread { owner == nil ? ClientThread(try leases.queue(), of: self) : self }
 
     func close() async {
-        await withCheckedContinuation { continuation in
-            if !queue.post({ $0.close { continuation.resume() } }) { continuation.resume() }
+        await withDiscardingTaskGroup { group in
+            for case let queue? in [leases.retire(), queue] {
+                group.addTask {
+                    await withCheckedContinuation { continuation in
+                        if !queue.post({ $0.close { continuation.resume() } }) { continuation.resume() }
+                    }
+                }
+            }
         }
     }
 

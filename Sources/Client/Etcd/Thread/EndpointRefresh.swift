@@ -12,13 +12,15 @@ final class EndpointRefresh: TimerHandler {
 
     private let channel: Channel
     private let configuration: EtcdClient.Configuration
+    private let leases: LeaseThread?
     private var resolver: Resolver?
     private var call: UnaryCall?
     /// Why the last lookup has found no endpoint.
-    private var lookupFailure: String?
+    var lookupFailure: String?
     private var hasMemberList = false
 
-    init(_ channel: Channel, _ configuration: EtcdClient.Configuration) {
+    init(_ channel: Channel, _ configuration: EtcdClient.Configuration, _ leases: LeaseThread?) {
+        self.leases = leases
         self.channel = channel
         self.configuration = configuration
     }
@@ -31,6 +33,12 @@ final class EndpointRefresh: TimerHandler {
     func stop() {
         resolver = nil
         call?.cancel()
+    }
+
+    /// For both threads of the client.
+    func set(_ endpoints: [Endpoint]) {
+        channel.setEndpoints(endpoints)
+        leases?.use(endpoints, lookupFailure: lookupFailure)
     }
 
     /// Adds the reason why there is no endpoint to the status of a call that has waited for one.
@@ -51,7 +59,10 @@ final class EndpointRefresh: TimerHandler {
             guard let self, !channel.isClosed else { return }
             let found = usable(records.urls)
             lookupFailure = found.isEmpty ? "the SRV records list no usable endpoint (\(records.seen)): check the domain and the TLS settings" : nil
-            if let lookupFailure { configuration.log?(.warning, lookupFailure) }
+            if let lookupFailure {
+                configuration.log?(.warning, lookupFailure)
+                set(channel.configuration.endpoints)
+            }
             if !hasMemberList || !channel.hasMember { use(found) }
             schedule(.records, in: .seconds(found.isEmpty || !channel.hasMember ? 2 : 30))
         }
@@ -80,6 +91,6 @@ final class EndpointRefresh: TimerHandler {
     private func use(_ endpoints: [Endpoint]) {
         guard !endpoints.isEmpty, endpoints != channel.configuration.endpoints else { return }
         configuration.log?(.info, "the endpoints are now \(endpoints.map(\.text).joined(separator: ", "))")
-        channel.setEndpoints(endpoints)
+        set(endpoints)
     }
 }

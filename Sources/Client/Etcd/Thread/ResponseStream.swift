@@ -101,15 +101,17 @@ extension EtcdClient {
     nonisolated(nonsending) func download<Response: WireMessage>(
         _ method: GRPCMethod, _ message: some WireMessage, at address: String? = nil, _ take: nonisolated(nonsending) (Response) async throws -> Void
     ) async throws {
-        let (bytes, deadline) = (message.encoded(), deadline)
-        let stream: ResponseStream = try await thread.perform { engine, request throws(EtcdError) in
-            request.finish(.success(ResponseStream(engine, try engine.channel(to: address), method, bytes, deadline: deadline)))
-        }
-        defer { thread.queue.post { _ in stream.abort(.cancelled) } }
-        while let piece = try await thread.perform({ _, request in stream.next(request) }) {
-            let response: Response
-            do throws(ClientError) { response = try Response(answer: .success(piece)) } catch { throw EtcdError(error) }
-            try await take(response)
-        }
+        do {
+            let (bytes, deadline) = (message.encoded(), deadline)
+            let stream: ResponseStream = try await thread.perform { engine, request throws(EtcdError) in
+                request.finish(.success(ResponseStream(engine, try engine.channel(to: address), method, bytes, deadline: deadline)))
+            }
+            defer { thread.queue.post { _ in stream.abort(.cancelled) } }
+            while let piece = try await thread.perform({ _, request in stream.next(request) }) {
+                let response: Response
+                do throws(ClientError) { response = try Response(answer: .success(piece)) } catch { throw EtcdError(error) }
+                try await take(response)
+            }
+        } catch { throw untyped(error) }
     }
 }

@@ -6,8 +6,8 @@ public struct ByteString: Hashable, Sendable {
     /// Takes an array, a slice or Foundation's `Data`.
     public init(_ bytes: some Sequence<UInt8>) { self.bytes = Array(bytes) }
 
-    /// The UTF-8 of a text.
-    public init(_ text: some StringProtocol) { bytes = Array(text.utf8) }
+    /// The UTF-8 of a text. A byte string that was interpolated into the text has its own bytes again.
+    public init(_ text: some StringProtocol) { bytes = ByteEscape.restore(Array(text.utf8)) }
 
     init(bytes: [UInt8]) { self.bytes = bytes }
 
@@ -54,12 +54,15 @@ extension ByteString: ExpressibleByStringInterpolation {
         public mutating func appendLiteral(_ literal: String) { bytes += literal.utf8 }
         /// Appends bytes.
         public mutating func appendInterpolation(_ value: ByteString) { bytes += value.bytes }
+        /// Appends bytes.
+        public mutating func appendInterpolation(_ value: Slice<ByteString>) { bytes += value }
         /// Appends a description.
-        public mutating func appendInterpolation<Value>(_ value: Value) { bytes += String(describing: value).utf8 }
+        public mutating func appendInterpolation<Value>(_ value: Value) { bytes += ByteString(String(describing: value)).bytes }
     }
 }
 
-/// What can be given as a key or a value: `String`, `Substring`, `[UInt8]`, ``ByteString``, and your own types.
+/// What can be given as a key or a value: `String`, `Substring`, `[UInt8]`, ``ByteString``, and your own types. A value can also be any
+/// collection of bytes, such as `Data`.
 public protocol ByteStringConvertible {
     /// The bytes that are stored.
     var byteString: ByteString { get }

@@ -1,7 +1,7 @@
 import EtcdClientCore
 
 /// The prefix that a client adds to the keys of its requests, and removes from those of the responses.
-struct KeyNamespace: Sendable {
+struct KeyNamespace: Equatable, Sendable {
     var prefix: [UInt8] = []
 
     /// An empty key stays empty, so that the server refuses it.

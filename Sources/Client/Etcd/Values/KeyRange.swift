@@ -25,6 +25,12 @@ public struct KeyRange: Hashable, Sendable {
 
     /// All keys.
     public static let all = KeyRange(.all)
+
+    /// Whether the key is in this range.
+    public func contains(_ key: some ByteStringConvertible) -> Bool {
+        let key: ByteString = key.byteString
+        return end.isEmpty ? key == start : key >= start && (end == "\0" || key < end)
+    }
 }
 
 extension KeyRange {

@@ -15,6 +15,15 @@ public struct KeyValue: Hashable, Sendable {
     /// The lease with which it ends.
     public let lease: LeaseID?
 
+    /// For tests. Without `modRevision`, the key has not changed since it was created.
+    public init(
+        key: some ByteStringConvertible, value: some ByteStringConvertible, createRevision: Revision = 1, modRevision: Revision? = nil,
+        version: Int64 = 1, lease: LeaseID? = nil
+    ) {
+        (self.key, self.value, self.version, self.lease) = (key.byteString, value.byteString, version, lease)
+        (self.createRevision, self.modRevision) = (createRevision, modRevision ?? createRevision)
+    }
+
     init(_ message: Mvccpb.KeyValue, in namespace: KeyNamespace) {
         key = namespace.visible(message.key)
         value = ByteString(bytes: message.value)

@@ -11,21 +11,36 @@ import Synchronization
 /// ```
 ///
 /// An element has all changes that have arrived since the one before. When about 1 MiB waits for a slow reader, the watch stops receiving,
-/// and later continues where it was. Iteration throws ``WatchCanceled`` if the server cannot continue, mostly because of a compaction, and
-/// ``EtcdError`` if the task is cancelled or the client is closed.
+/// and later continues where it was. Iteration throws ``WatchCanceled`` if the server cannot continue, mostly because of a compaction,
+/// `CancellationError` if the task is cancelled, and ``EtcdError`` if the client is closed.
 ///
 /// The watch ends with ``cancel()``, or when nothing refers to it any more. Two tasks that iterate over it share its elements.
 public struct Watch: AsyncSequence, Sendable {
-    private let feed: LoopHandle<WatchBuffer>
-    private let namespace: KeyNamespace
+    private enum Source {
+        case cluster(LoopHandle<WatchBuffer>, KeyNamespace)
+        case test(AsyncThrowingStream<WatchResponse, any Error>, AsyncThrowingStream<WatchResponse, any Error>.Continuation)
+    }
+
+    private let source: Source
     fileprivate let unread = UnreadEvents()
     /// The first revision whose changes it delivers.
     public let startRevision: Revision
 
     fileprivate init(_ feed: LoopHandle<WatchBuffer>, _ namespace: KeyNamespace, startRevision: Revision) {
-        self.feed = feed
-        self.namespace = namespace
+        self.init(.cluster(feed, namespace), startRevision)
+    }
+
+    private init(_ source: Source, _ startRevision: Revision) {
+        self.source = source
         self.startRevision = startRevision
+    }
+
+    /// For a stand-in: a watch that delivers what the test yields to the continuation, and ends when the test finishes that.
+    public static func makeStream(startRevision: Revision = 1) -> (
+        watch: Watch, continuation: AsyncThrowingStream<WatchResponse, any Error>.Continuation
+    ) {
+        let (stream, continuation) = AsyncThrowingStream<WatchResponse, any Error>.makeStream()
+        return (Watch(.test(stream, continuation), startRevision), continuation)
     }
 
     /// The same changes one by one.
@@ -33,11 +48,14 @@ public struct Watch: AsyncSequence, Sendable {
 
     /// Asks for an element without events, whose revision says how far the watch has come. A member that is still sending earlier changes does
     /// not answer. Before 3.5.13 it may answer too early.
-    public func requestProgress() { feed.post { $0.requestProgress() } }
+    public func requestProgress() { if case .cluster(let feed, _) = source { feed.post { $0.requestProgress() } } }
 
     /// Ends the watch. Iteration ends without an error, also one that is waiting.
     public func cancel() {
-        feed.cancel()
+        switch source {
+        case .cluster(let feed, _): feed.cancel()
+        case .test(_, let continuation): continuation.finish()
+        }
         _ = unread.takeAll()
     }
 
@@ -51,11 +69,21 @@ public struct Watch: AsyncSequence, Sendable {
         /// The next changes; nil after ``Watch/cancel()``.
         public mutating func next() async throws -> WatchResponse? {
             if let rest = watch.unread.takeAll() { return rest }
-            let feed = watch.feed.object
-            defer { withExtendedLifetime(watch) {} }
-            switch try await watch.feed.thread.perform({ _, request in feed.next(request) }) {
+            switch watch.source {
+            case .cluster(let feed, let namespace): do { return try await next(of: feed, in: namespace) } catch { throw untyped(error) }
+            case .test(let stream, _):
+                var responses = stream.makeAsyncIterator()
+                let response: WatchResponse? = try await responses.next()
+                if response == nil { try Task.checkCancellation() }
+                return response
+            }
+        }
+
+        private func next(of feed: LoopHandle<WatchBuffer>, in namespace: KeyNamespace) async throws -> WatchResponse? {
+            defer { withExtendedLifetime(feed) {} }
+            switch try await feed.thread.perform({ [buffer = feed.object] _, request in buffer.next(request) }) {
             case .changes(let events, let revision):
-                return WatchResponse(events: events.map { WatchEvent($0, in: watch.namespace) }, revision: Revision(rawValue: revision))
+                return WatchResponse(events: events.map { WatchEvent($0, in: namespace) }, revision: Revision(rawValue: revision))
             case .canceled(let canceled): throw canceled
             case .end: return nil
             }
@@ -116,6 +144,13 @@ extension EtcdClient {
     public func watch(
         _ range: KeyRange, from revision: Revision? = nil, only kind: WatchEvent.Kind? = nil, previous: Bool = false, progress: Bool = false
     ) async throws(EtcdError) -> Watch {
+        try await watch(range, from: revision, only: kind, previous: previous, progress: progress, onEvent: nil)
+    }
+
+    /// The loop calls `onEvent`, so that it does not wait for the application's threads.
+    private func watch(
+        _ range: KeyRange, from revision: Revision?, only kind: WatchEvent.Kind?, previous: Bool, progress: Bool, onEvent: (@Sendable () -> Void)?
+    ) async throws(EtcdError) -> Watch {
         let (stored, deadline) = (namespace.stored(range), deadline)
         let message = Etcdserverpb.WatchCreateRequest.with {
             ($0.key, $0.rangeEnd) = (stored.key, stored.end)
@@ -126,26 +161,27 @@ extension EtcdClient {
             $0.progressNotify = true
         }
         let (feed, start): (WatchBuffer, Int64) = try await thread.perform { engine, request in
-            WatchBuffer(engine, message, reportsProgress: progress).start(request, deadline: deadline)
+            WatchBuffer(engine, message, reportsProgress: progress, onEvent: onEvent).start(request, deadline: deadline)
         }
         return Watch(LoopHandle(feed, thread), namespace, startRevision: Revision(rawValue: start))
     }
 
-    /// Returns when the key that existed at `revision` has been deleted. It outlasts outages and compactions.
-    func waitForDeletion(of key: ByteString, after revision: Revision) async throws(EtcdError) {
+    /// Returns when the key that existed at `revision` has been deleted. It outlasts outages, compactions and a change of the password.
+    /// `onDeletion` is called as early as possible, perhaps twice.
+    func waitForDeletion(of key: ByteString, after revision: Revision, onDeletion: (@Sendable () -> Void)? = nil) async throws(EtcdError) {
         var seen = revision
         while true {
-            let watch = try await persistently { () throws(EtcdError) in try await self.watch(key, from: seen.next, only: .delete) }
-            do {
-                for try await _ in watch { return }
-            } catch let error as EtcdError {
-                throw error
+            do throws(EtcdError) {
+                let watch = try await watch(.key(key), from: seen.next, only: .delete, previous: false, progress: false, onEvent: onDeletion)
+                do { for try await _ in watch { return } } catch { if let error = error as? EtcdError { throw error } }
+                try await EtcdClient.pause()
+                let read = try await get(.key(key), ReadOptions(keysOnly: true))
+                guard let present = read.first, present.createRevision <= revision else { return onDeletion?() ?? () }
+                seen = read.revision
             } catch {
+                guard error.isTransient || error.isOfCredentials else { throw error }
                 try await EtcdClient.pause()
             }
-            let read = try await persistently { () throws(EtcdError) in try await get(.key(key), ReadOptions(keysOnly: true)) }
-            guard let present = read.first, present.createRevision <= revision else { return }
-            seen = read.revision
         }
     }
 }

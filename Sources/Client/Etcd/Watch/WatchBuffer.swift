@@ -22,6 +22,9 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     private let engine: ClientEngine
     private var message: Etcdserverpb.WatchCreateRequest
     private let reportsProgress: Bool
+    private let onEvent: (() -> Void)?
+    /// The revision of the last element. A member that lags may report a lower one.
+    private var reached: Int64 = 0
     private var isProgressRequested = false
     /// Nil while the watch is suspended, and after its end.
     private var watcher: WatchCall.Watcher?
@@ -35,7 +38,8 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     /// Follows the events that are kept.
     private var end: Result<Item, EtcdError>?
 
-    init(_ engine: ClientEngine, _ message: Etcdserverpb.WatchCreateRequest, reportsProgress: Bool) {
+    init(_ engine: ClientEngine, _ message: Etcdserverpb.WatchCreateRequest, reportsProgress: Bool, onEvent: (() -> Void)?) {
+        self.onEvent = onEvent
         self.engine = engine
         self.message = message
         self.reportsProgress = reportsProgress
@@ -65,7 +69,7 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
 
     func requestProgress() {
         isProgressRequested = true
-        engine.watches.requestProgress()
+        if let watcher { engine.watches.requestProgress(of: watcher) }
     }
 
     func cancel() {
@@ -127,13 +131,15 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
             return creation == nil ? finish(.success(.canceled(canceled))) : abort(EtcdError(refusalOfWatch: canceled.reason))
         }
         if let last = response.events.last {
+            onEvent?()
             events += response.events
             bytes += response.encodedSize + response.events.count * Self.eventBytes
             revision = last.kv?.modRevision
         } else if reportsProgress || isProgressRequested {
             isProgressRequested = false
-            revision = max(revision ?? 0, response.header?.revision ?? 0)
+            revision = max(reached, response.header?.revision ?? 0)
         }
+        reached = revision ?? reached
         deliver()
         if bytes > Self.bufferBytesMax { suspend() }
     }

@@ -19,6 +19,16 @@ public struct WatchEvent: Hashable, Sendable {
     /// A put or a deletion.
     public var kind: Kind { current == nil ? .delete : .put }
 
+    /// A put, for tests.
+    public init(put current: KeyValue, previous: KeyValue? = nil) {
+        (key, revision, self.current, self.previous) = (current.key, current.modRevision, current, previous)
+    }
+
+    /// A deletion, for tests.
+    public init(delete key: some ByteStringConvertible, revision: Revision, previous: KeyValue? = nil) {
+        (self.key, self.revision, current, self.previous) = (key.byteString, revision, nil, previous)
+    }
+
     init(_ message: Mvccpb.Event, in namespace: KeyNamespace) {
         let keyValue = KeyValue(message.kv ?? .init(), in: namespace)
         key = keyValue.key
@@ -34,6 +44,9 @@ public struct WatchResponse: Hashable, Sendable {
     public let events: [WatchEvent]
     /// All changes up to this revision have been delivered. Another watch can continue at the next one.
     public let revision: Revision
+
+    /// For tests.
+    public init(events: [WatchEvent], revision: Revision) { (self.events, self.revision) = (events, revision) }
 }
 
 /// The server has ended a watch. After a compaction, read the keys again and watch from the next revision, or let a ``KeyMirror`` do that.
@@ -48,6 +61,9 @@ public struct WatchCanceled: Error, Hashable, Sendable, CustomStringConvertible 
 
     /// The reason and the revision.
     public var description: String { compactRevision.map { "\(reason): the history begins at revision \($0)" } ?? reason }
+
+    /// For a stand-in to throw.
+    public init(reason: String, compactRevision: Revision? = nil) { (self.reason, self.compactRevision) = (reason, compactRevision) }
 
     init(_ response: Etcdserverpb.WatchResponse) {
         compactRevision = response.compactRevision > 0 ? Revision(rawValue: response.compactRevision) : nil

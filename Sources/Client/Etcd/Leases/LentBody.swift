@@ -1,0 +1,28 @@
+/// The body of a lock or a lease. It runs in a task of its own, which can be cancelled alone, but on the caller's actor.
+///
+/// Unchecked, because it is called at most once, on that actor, while the caller waits for it.
+final class LentBody<Input: Sendable, Value: Sendable>: @unchecked Sendable {
+    typealias Body = nonisolated(nonsending) (Input) async throws -> Value
+
+    private var body: Body?
+
+    private init(_ body: @escaping Body) { self.body = body }
+
+    /// `use` must not return while its argument runs.
+    static func lend(
+        _ body: nonisolated(nonsending) (Input) async throws -> Value, isolation: isolated (any Actor)? = #isolation,
+        to use: @Sendable (@escaping @Sendable (Input) async throws -> Value) async throws -> Value
+    ) async throws -> Value {
+        try await withoutActuallyEscaping(body) { body in
+            let (lent, actor): (LentBody, (any Actor)?) = (LentBody(body), isolation)
+            // The task may be released after this has returned.
+            defer { lent.body = nil }
+            do { return try await use { try await lent.run($0, on: actor) } } catch { throw untyped(error) }
+        }
+    }
+
+    private func run(_ input: Input, on isolation: isolated (any Actor)?) async throws -> Value {
+        guard let body else { preconditionFailure("a body runs after its call has returned") }
+        return try await body(input)
+    }
+}

@@ -1,0 +1,91 @@
+/// What an application does with a client. Code that takes this protocol can be tested with a stand-in, without a cluster.
+///
+/// The application calls it as it calls ``EtcdClient``: `get("key")`, `withLock("name") { … }` and so on. These calls lead to the few
+/// requirements. A stand-in implements those that its test needs, and the others throw the code `unimplemented`.
+///
+/// Every call throws `CancellationError` if its task is cancelled. A write may then have been applied.
+public protocol EtcdClientProtocol: Sendable {
+    /// Reads a range of keys.
+    func get(range: KeyRange, options: ReadOptions) async throws -> ReadResult
+
+    /// Sets a key.
+    func put(key: ByteString, value: ByteString, lease: LeaseID?, previous: Bool) async throws -> PutResult
+
+    /// Deletes a range of keys.
+    func delete(range: KeyRange, previous: Bool) async throws -> DeleteResult
+
+    /// Carries out a transaction.
+    func transaction(conditions: [TransactionCondition], success: [TransactionStep], failure: [TransactionStep]) async throws -> TransactionResult
+
+    /// Watches a range of keys.
+    func watch(range: KeyRange, from revision: Revision?, only kind: WatchEvent.Kind?, previous: Bool, progress: Bool) async throws -> Watch
+
+    /// Keeps a copy of a range of keys.
+    func mirror(range: KeyRange, checkEvery: Duration) async throws -> KeyMirror
+
+    /// Runs `body` with a lease.
+    nonisolated(nonsending) func withLease<Result: Sendable>(
+        lasting timeToLive: Duration, body: nonisolated(nonsending) (LeaseID) async throws -> Result
+    ) async throws -> Result
+
+    /// Runs `body` with a lock.
+    nonisolated(nonsending) func withLock<Result: Sendable>(
+        name: ByteString, timeToLive: Duration, waitAtMost: Duration?, body: nonisolated(nonsending) (HeldLock) async throws -> Result
+    ) async throws -> Result
+
+    /// Runs `body` as the leader of an election.
+    nonisolated(nonsending) func withLeadership<Result: Sendable>(
+        election: ByteString, value: ByteString, timeToLive: Duration, body: nonisolated(nonsending) (HeldLock) async throws -> Result
+    ) async throws -> Result
+
+    /// Lists an instance of a service while `body` runs.
+    nonisolated(nonsending) func withRegistration<Result>(
+        service: ByteString, instance: ServiceInstance, timeToLive: Duration, body: nonisolated(nonsending) () async throws -> Result
+    ) async throws -> Result
+}
+
+extension EtcdClientProtocol {
+    private func missing(_ name: String = #function) -> EtcdError { EtcdError(.unimplemented, "\(Self.self) does not implement \(name): add it") }
+
+    /// Throws the code `unimplemented`.
+    public func get(range: KeyRange, options: ReadOptions) async throws -> ReadResult { throw missing() }
+
+    /// Throws the code `unimplemented`.
+    public func put(key: ByteString, value: ByteString, lease: LeaseID?, previous: Bool) async throws -> PutResult { throw missing() }
+
+    /// Throws the code `unimplemented`.
+    public func delete(range: KeyRange, previous: Bool) async throws -> DeleteResult { throw missing() }
+
+    /// Throws the code `unimplemented`.
+    public func transaction(conditions: [TransactionCondition], success: [TransactionStep], failure: [TransactionStep]) async throws
+        -> TransactionResult
+    { throw missing() }
+
+    /// Throws the code `unimplemented`.
+    public func watch(range: KeyRange, from revision: Revision?, only kind: WatchEvent.Kind?, previous: Bool, progress: Bool) async throws -> Watch {
+        throw missing()
+    }
+
+    /// Throws the code `unimplemented`.
+    public func mirror(range: KeyRange, checkEvery: Duration) async throws -> KeyMirror { throw missing() }
+
+    /// Throws the code `unimplemented`.
+    public nonisolated(nonsending) func withLease<Result: Sendable>(
+        lasting timeToLive: Duration, body: nonisolated(nonsending) (LeaseID) async throws -> Result
+    ) async throws -> Result { throw missing() }
+
+    /// Throws the code `unimplemented`.
+    public nonisolated(nonsending) func withLock<Result: Sendable>(
+        name: ByteString, timeToLive: Duration, waitAtMost: Duration?, body: nonisolated(nonsending) (HeldLock) async throws -> Result
+    ) async throws -> Result { throw missing() }
+
+    /// Throws the code `unimplemented`.
+    public nonisolated(nonsending) func withLeadership<Result: Sendable>(
+        election: ByteString, value: ByteString, timeToLive: Duration, body: nonisolated(nonsending) (HeldLock) async throws -> Result
+    ) async throws -> Result { throw missing() }
+
+    /// Throws the code `unimplemented`.
+    public nonisolated(nonsending) func withRegistration<Result>(
+        service: ByteString, instance: ServiceInstance, timeToLive: Duration, body: nonisolated(nonsending) () async throws -> Result
+    ) async throws -> Result { throw missing() }
+}

@@ -1,0 +1,62 @@
+import EtcdClientCore
+import Synchronization
+
+/// A client's second thread, for leases, locks and registrations. It has its own connections and its own token, so that a renewal and the
+/// cancellation of a body wait behind nothing else that the client does.
+///
+/// It starts with the first lease, and takes its endpoints from the first thread. Any thread.
+final class LeaseThread: Sendable {
+    private struct State {
+        var settings: ClientConfiguration
+        var lookupFailure: String?
+        var queue: JobQueue?
+        var isClosed: Bool = false
+    }
+
+    private let configuration: EtcdClient.Configuration
+    private let state: Mutex<State>
+
+    init(_ configuration: EtcdClient.Configuration, _ settings: ClientConfiguration) {
+        var own: EtcdClient.Configuration = configuration
+        (own.endpoints, own.memberListInterval) = ([], nil)
+        self.configuration = own
+        state = Mutex(State(settings: settings))
+    }
+
+    /// Starts the thread if need be.
+    func queue() throws(EtcdError) -> JobQueue {
+        try state.withLock { state throws(EtcdError) in
+            guard !state.isClosed else { throw .closed }
+            if let queue = state.queue { return queue }
+            let queue: JobQueue = try ClientEngine.start("etcd-leases", configuration, state.settings, leases: nil)
+            queue.post { [failure = state.lookupFailure] in $0.endpoints.lookupFailure = failure }
+            state.queue = queue
+            return queue
+        }
+    }
+
+    func use(_ endpoints: [Endpoint], lookupFailure: String?) {
+        state.withLock { state in
+            (state.settings.endpoints, state.lookupFailure) = (endpoints, lookupFailure)
+            state.queue?.post { engine in
+                engine.endpoints.lookupFailure = lookupFailure
+                engine.channel.setEndpoints(endpoints)
+            }
+        }
+    }
+
+    func use(_ credentials: EtcdClient.Credentials) {
+        state.withLock { state in
+            credentials.apply(to: &state.settings)
+            state.queue?.post { $0.channel.login.use(user: credentials.user, secret: credentials.secret) }
+        }
+    }
+
+    /// It does not start after this. Returns its queue if it has started.
+    func retire() -> JobQueue? {
+        state.withLock { state in
+            state.isClosed = true
+            return state.queue
+        }
+    }
+}

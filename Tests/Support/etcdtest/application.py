@@ -1,13 +1,16 @@
 """A package outside the checkout that depends on the library by a git URL, as an application does. Its programs are the recipes of the library's
-documentation, as they are printed there, and the scenarios of Tests/LibraryTests. With `OTHER_PACKAGES=1` it also depends on
+documentation, as they are printed there, and the scenarios of Tests/LibraryTests. Its tests are those of the manual. With `OTHER_PACKAGES=1` it also depends on
 swift-system, which has to be downloaded."""
 
+import fcntl
+import hashlib
 import os
 import pathlib
 import queue
 import re
 import shutil
 import subprocess
+import tempfile
 import threading
 
 from . import paths
@@ -26,7 +29,7 @@ let package = Package(
     dependencies: [.package(url: "file://{repository}", from: "1.0.0")]
         + (usesOthers ? [.package(url: "https://github.com/apple/swift-system", from: "1.4.0")] : []),
     targets: {recipes}.map {{ .executableTarget(name: $0, dependencies: [etcd]) }}
-        + [.executableTarget(name: "Scenarios", dependencies: [etcd] + others)]
+        + [.executableTarget(name: "Scenarios", dependencies: [etcd] + others), .testTarget(name: "ManualTests", dependencies: [etcd])]
 )
 """
 # The headers of the C libraries that only the servers and tools need. The application gets versions that stop a compiler.
@@ -35,6 +38,11 @@ FORBIDDEN = ["lmdb.h", "yaml.h", "pcre2.h", "zstd.h", "crypt.h"]
 
 def recipe(name: str) -> str:
     return re.search(r"```swift\n(.*?)```", (CATALOG / f"{name}.md").read_text(), re.S).group(1)
+
+
+def manual_tests() -> str:
+    section = (paths.ROOT / "docs/library.md").read_text().partition("\n## Test an application\n")[2].partition("\n## ")[0]
+    return "\n".join(re.findall(r"```swift\n(.*?)```", section, re.S))
 
 
 def _git(folder: pathlib.Path, *words: str) -> str:
@@ -57,6 +65,8 @@ def build(folder: pathlib.Path, configuration="debug", product=None) -> pathlib.
     package = folder / "application"
     _publish(folder / "etcd")
     shutil.copytree(paths.ROOT / "Tests/LibraryTests/Scenarios", package / "Sources/Scenarios")
+    (package / "Tests/ManualTests").mkdir(parents=True)
+    (package / "Tests/ManualTests/ManualTests.swift").write_text(manual_tests())
     for name in RECIPES:
         (package / "Sources" / name).mkdir()
         (package / "Sources" / name / "main.swift").write_text(recipe(name))
@@ -66,10 +76,28 @@ def build(folder: pathlib.Path, configuration="debug", product=None) -> pathlib.
         (folder / "include" / header).write_text("#error an application does not have this library\n")
     words = ["swift", "build", "-c", configuration, "-debug-info-format", "none", "--disable-dependency-cache", "-Xcc", f"-I{folder}/include"]
     # SwiftPM remembers the commit of each version that it has seen, and the next run has another.
-    words += ["--security-path", str(folder / "security"), *(["--product", product] if product else [])]
+    words += ["--security-path", str(folder / "security"), *(["--product", product] if product else ["--build-tests"])]
     done = subprocess.run(words, cwd=package, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     assert done.returncode == 0, done.stdout[-6000:]
     return package / ".build" / configuration
+
+
+def kept_scenarios(programs: pathlib.Path | None = None) -> pathlib.Path:
+    """The program Scenarios of the present sources, which is kept between runs. It is taken from `programs`, or else built if need be."""
+    if built := os.environ.get("APPLICATION"):
+        return pathlib.Path(built) / "Scenarios"
+    digest = hashlib.sha256()
+    for source in sorted(file for name in ("Sources", "Tests/LibraryTests") for file in (paths.ROOT / name).rglob("*.swift")):
+        digest.update(source.read_bytes())
+    kept = paths.BUILD / "scenarios" / digest.hexdigest()
+    with (paths.BUILD / "scenarios.lock").open("w") as lock, tempfile.TemporaryDirectory(prefix="etcd-application-") as folder:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not kept.exists():
+            shutil.rmtree(kept.parent, ignore_errors=True)
+            kept.parent.mkdir()
+            shutil.copy((programs or build(pathlib.Path(folder), product="Scenarios")) / "Scenarios", kept.with_suffix(".new"))
+            kept.with_suffix(".new").rename(kept)
+    return kept
 
 
 class Program:

@@ -17,7 +17,10 @@ def programs():
         return
     folder = pathlib.Path(tempfile.mkdtemp(prefix="etcd-application-"))
     try:
-        yield application.build(folder)
+        built = application.build(folder)
+        # For the bad day.
+        application.kept_scenarios(built)
+        yield built
     finally:
         shutil.rmtree(folder)
 

@@ -1,5 +1,6 @@
 """The library as an application gets it: its build, its documentation, and the five recipes."""
 
+import os
 import re
 import subprocess
 
@@ -20,6 +21,13 @@ def test_the_documentation_builds_without_a_warning(programs, tmp_path):
     assert done.returncode == 0, done.stdout + done.stderr
     for page in ["etcdclient", "heldlock", *(name.lower() for name in application.RECIPES)]:
         assert (tmp_path / f"docs/documentation/etcd/{page}/index.html").exists(), page
+
+
+def test_the_tests_of_the_manual_pass(programs, kind):
+    folder = (paths.OURS if kind == "ours" else paths.REFERENCE).parent
+    words = [programs / "applicationPackageTests.xctest", "--testing-library", "swift-testing"]
+    done = subprocess.run(words, env={**os.environ, "PATH": f"{folder}:{os.environ['PATH']}"}, capture_output=True, text=True, timeout=PATIENCE)
+    assert done.returncode == 0 and "Test run with 2 tests" in done.stdout + done.stderr, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("name", application.RECIPES)

@@ -2,7 +2,9 @@
 
 import contextlib
 import hashlib
+import itertools
 import os
+import queue
 import random
 import shutil
 import subprocess
@@ -21,6 +23,7 @@ from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE, until
 
 KILLS = int(os.environ.get("KILLS", "6"))
+HOLDS = int(os.environ.get("HOLDS", "12"))
 
 
 def addresses(members) -> str:
@@ -31,7 +34,9 @@ def relay_before(member):
     return contextlib.closing(Relay(member.client_port))
 
 
-@pytest.mark.parametrize("name", ["namespaces", "transactions", "watches", "mirrors", "leases", "locks", "elections", "services", "users", "closing"])
+@pytest.mark.parametrize("name", [
+    "namespaces", "transactions", "watches", "mirrors", "leases", "locks", "elections", "services", "users", "closing", "bytes", "ordinary-code",
+    "earlier-code", "credentials"])
 def test_scenario(start, member, name):
     start("Scenarios", name, member.address).passes()
 
@@ -40,6 +45,14 @@ def test_keys(start, member, kind):
     program = start("Scenarios", "keys", member.address)
     program.expect("streams" if kind == "ours" else "does not stream")
     program.passes()
+
+
+def test_a_stand_in_needs_no_cluster(start):
+    start("Scenarios", "stand-ins", "unix:/dev/null").passes()
+
+
+def test_a_transaction_without_steps_sees_every_acknowledged_write(start, clusters, kind):
+    start("Scenarios", "bare-conditions", addresses(clusters(kind, kind, kind).members)).passes()
 
 
 def test_mistakes_in_the_settings_are_named(start, clusters):
@@ -80,6 +93,10 @@ def test_an_error_tells_not_done_from_unknown(start, clusters, kind):
     with relay_before(member) as relay:
         relay.trap = Trap((b"trap",))
         program = start("Scenarios", "outcomes", relay.address)
+        program.expect("connected")
+        # The client would replace the silent connection.
+        relay.refuse()
+        program.tell()
         program.expect("wait for the write")
         until(lambda: member.get(b"trap"), "the write")
         program.tell()
@@ -130,13 +147,57 @@ def test_a_holder_that_is_cut_off_is_cancelled_before_its_key_ends(start, member
         program.passes()
 
 
-def test_a_caller_of_one_call_at_a_time_leaves_a_frozen_member(start, clusters):
-    cluster = clusters("ours", "ours", "ours")
+def test_calls_watches_and_mirrors_leave_a_frozen_member(start, clusters, kind):
+    cluster = clusters(kind, kind, kind)
     program = start("Scenarios", "frozen-member", addresses(cluster.members))
     program.expect("freeze")
-    cluster.followers()[0].freeze()
+    healthy, frozen = cluster.followers()
+    frozen.freeze()
+    program.tell(healthy.address)
+    # 2 s on a machine that is not busy. Keep-alive pings alone take 16 s.
+    assert float(program.line()) < float(os.environ.get("LEAVE_SECONDS", "10"))
+    program.passes()
+
+
+def test_locks_outlast_frozen_members_expiring_tokens_and_a_busy_mirror(start, clusters, kind, tmp_path):
+    (tmp_path / "key").write_text(os.urandom(32).hex())
+    cluster = clusters(kind, kind, kind, flags=["--bcrypt-cost=4", f"--auth-token=jwt,sign-method=HS256,priv-key={tmp_path}/key,ttl=4s"])
+    leader, followers = cluster.leader(), cluster.followers()
+    leader.call("UserAdd", name="root", password="root")
+    leader.call("UserGrantRole", user="root", role="root")
+    leader.call("AuthEnable")
+    program = start("Scenarios", "holds", addresses(cluster.members), str(HOLDS), ETCD_USER="root")
+    program.expect("holding")
+    for victim in itertools.cycle([followers[0], leader, followers[1]]):
+        victim.freeze()
+        try:
+            line = program.lines.get(timeout=5)
+            break
+        except queue.Empty:
+            pass
+        finally:
+            victim.resume()
+        # Two members that are behind are no quorum.
+        until(lambda victim=victim: victim.call("Authenticate", name="root", password="root", timeout=2), "the member's return")
+    assert line == "done"
     program.tell()
     program.passes()
+
+
+def test_a_lock_outlasts_an_outage_after_which_its_connection_stays_silent(start, member):
+    def remaining():
+        return member.call("LeaseTimeToLive", ID=lease).TTL
+    with relay_before(member) as relay:
+        program = start("Scenarios", "outage", relay.address)
+        program.expect("holding")
+        lease = member.call("LeaseLeases").leases[0].ID
+        relay.refuse()
+        relay.trap = Trap((b"",), loses_request=True)
+        until(lambda: remaining() < 8, "an outage of 7 s after the renewal was due")
+        relay.listen()
+        until(lambda: remaining() > 8, "a renewal")
+        program.tell()
+        program.passes()
 
 
 def test_leases_are_renewed_through_the_official_proxy(start, clusters, tmp_path):
@@ -235,6 +296,25 @@ def test_a_mirror_says_its_age_and_follows_a_restored_cluster(start, member, tmp
     program.passes()
 
 
+def test_a_mirror_does_not_mix_its_state_with_a_restored_cluster_that_has_overtaken_it(start, member, tmp_path):
+    member.stop()
+    shutil.copytree(member.data, tmp_path / "saved")
+    member.start()
+    with relay_before(member) as relay:
+        program = start("Scenarios", "overtaken", relay.address)
+        program.expect("restore")
+        relay.close()
+        member.kill()
+        shutil.rmtree(member.data)
+        shutil.copytree(tmp_path / "saved", member.data)
+        member.start()
+        for number in range(5):
+            until(lambda number=number: member.put(b"r/%d" % number), "a put")
+        relay.listen()
+        program.tell(member.revision)
+        program.passes()
+
+
 def test_watch_mirror_and_lock_outlast_their_token(start, member):
     def token():
         return [("token", member.call("Authenticate", name="root", password="root").token)]
@@ -260,6 +340,13 @@ def test_tls_with_a_client_certificate(start, clusters, kind):
         files = {"CERTIFICATE": user.certificate, "KEY": user.key}
         start("Scenarios", "elections", member.address, AUTHORITIES=authority.certificate, **files).passes()
         assert "certificate" in start("Scenarios", "reach", member.address, AUTHORITIES=stranger.certificate, TIMEOUT=3, **files).line()
+
+
+def test_tls_with_texts_and_a_server_name(start, clusters):
+    with contextlib.closing(Authority()) as authority:
+        user = authority.issue("user")
+        member = clusters("ours", secure=lambda name: Security(authority, authority.issue(name, hosts=("127.0.0.1", "etcd.test")), client=user)).any()
+        start("Scenarios", "tls-texts", member.address, AUTHORITIES=authority.certificate, CERTIFICATE=user.certificate, KEY=user.key).passes()
 
 
 def test_the_member_list_replaces_the_endpoints(start, clusters, tmp_path):

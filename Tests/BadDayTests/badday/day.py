@@ -6,6 +6,7 @@ import traceback
 
 from . import repair
 from .clients import Clients
+from .library import Application
 from .operation import EFFECT_SECONDS, Operation
 from .rules import complete, honest, last_copy, recovering, serving
 from .table import TABLE, Plan
@@ -25,6 +26,7 @@ class Day:
             clients = self.morning()
             self.trouble()
             self.evening()
+            self.application.check_serving()
             clients.stop()
         except Exception:
             self.verdict.violate(Rule.SCRIPT, "the day was broken off", traceback.format_exc(limit=-6))
@@ -44,6 +46,8 @@ class Day:
             world.make_leader(world.founders[0 if world.shape.official_leads else 1])
         clients = Clients(world)
         clients.start()
+        self.application = Application(world, clients.ending)
+        self.application.start()
         world.look()
         if backup := complete.check_backup(world, is_current=False):
             self.copies.backups.append(backup)

@@ -31,18 +31,31 @@ extension Scenario {
         if await ask("reached") == "again" { try await etcd.put("reached", "2") }
     }
 
-    /// The test freezes one of three members. Its calls time out, one after the other, until the client has left it.
+    /// The test freezes one of three members. The clients begin at different ones, and half of them are idle then. Prints the longest wait.
     func frozenMember() async throws {
-        try await etcd.setEndpoints(endpoints.reversed())
-        for _ in 0..<30 { try await etcd.put("k", "v") }
-        await ask("freeze")
-        var successes = 0
-        while successes < 30 { successes = (try? await etcd.with(timeout: .seconds(2)).put("k", "v")) == nil ? 0 : successes + 1 }
+        let clients = try (0..<6).map { try EtcdClient(endpoints: endpoints[($0 % 3)...] + endpoints[..<($0 % 3)]).with(timeout: .seconds(60)) }
+        var followers: [(Watch, KeyMirror)] = []
+        for client in clients.prefix(3) { followers.append((try await client.watch("k"), try await client.mirror(.key("k")))) }
+        for client in clients { for _ in 0..<30 { try await client.put("other", "v") } }
+        let healthy = try EtcdClient(endpoints: [await ask("freeze")])
+        let began = ContinuousClock.now
+        let revision = try await healthy.put("k", "v").revision
+        try await withThrowingDiscardingTaskGroup { group in
+            for (watch, mirror) in followers {
+                group.addTask { same(try await watch.events.first { _ in true }?.revision, revision) }
+                group.addTask { _ = try await mirror.snapshot(atLeast: revision) }
+            }
+            for client in clients.prefix(3) { group.addTask { for _ in 0..<6 { same(try await client.get("k")?.value, "v") } } }
+        }
+        say("\(began.duration(to: .now) / .seconds(1))")
+        try await until { began.duration(to: .now) > .seconds(2) }
+        for client in clients { for _ in 0..<6 { try await client.put("other", "v") } }
     }
 
     /// The test's relay loses the response to a request with the text "trap".
     func outcomes() async throws {
         try await etcd.put("k", "0")
+        await ask("connected")
         let hasty = etcd.with(timeout: .milliseconds(500))
         let write = Task { try await etcd.put("trap", "1") }
         await ask("wait for the write")
@@ -74,6 +87,8 @@ extension Scenario {
     /// Cancels calls of every kind, before, during and after their way to the server.
     func cancellation() async throws {
         try await etcd.put("k", "v")
+        // Leases have a connection of their own.
+        try await etcd.withLease { _ in }
         let descriptors = try await openDescriptors()
         let calls: [@Sendable () async throws -> Void] = [
             { _ = try await etcd.get("k") }, { try await etcd.put("p", "v") }, { for try await _ in try await etcd.watch("w") {} },

@@ -74,7 +74,7 @@ extension Scenario {
             let impatient = Task { try await etcd.withLock("lock") { _ in check(false, "twice") } }
             try await until { try await etcd.count(.prefix("lock/")) == 2 }
             impatient.cancel()
-            same(await failure { try await impatient.value }.code, .cancelled)
+            await expectCancellation { try await impatient.value }
             same(try await etcd.count(.prefix("lock/")), 1)
             let patient = Task { try await etcd.withLock("lock") { $0.isHeld } }
             try await until { try await etcd.count(.prefix("lock/")) == 2 }

@@ -30,7 +30,7 @@ extension Scenario {
 
         let reader = Task { try await deletions.first { _ in true } }
         reader.cancel()
-        same(await failure { try await reader.value }.code, .cancelled)
+        await expectCancellation { try await reader.value }
         try await etcd.put("w/a", "2")
         let again = try await etcd.delete("w/a").revision
         same(try await deletions.first { _ in true }?.revision, again)
@@ -129,7 +129,19 @@ extension Scenario {
         }
         for task in [states, versions] {
             task.cancel()
-            same(await failure { try await task.value }.code, .cancelled)
+            guard case .failure(let error) = await task.result else { return check(false, "no error") }
+            check(error is CancellationError || (error as? EtcdError)?.isCancellation == true, "\(error)")
+        }
+    }
+
+    /// The test restores the cluster, and writes past the mirror's revision before the client can reach it again.
+    func overtaken() async throws {
+        try await etcd.put("r/lost", "")
+        let mirror = try await etcd.mirror(.prefix("r/"), checkEvery: .seconds(3600))
+        let last = Revision(rawValue: Int64(await ask("restore"))!)
+        for try await keys in mirror.updates {
+            check(keys["r/lost"] == nil || keys.count == 1, "two histories: \(keys.map(\.key))")
+            if keys.revision >= last { return same(Array(keys), try await etcd.get(.prefix("r/")).keyValues) }
         }
     }
 

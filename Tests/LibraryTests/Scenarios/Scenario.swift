@@ -18,6 +18,9 @@ struct Scenario: Sendable {
             "settings": scenario.settings, "outcomes": scenario.outcomes, "cancellation": scenario.cancellation, "closing": scenario.closing,
             "cut-off": scenario.cutOff, "churn": scenario.churn, "tokens": scenario.tokens, "reach": scenario.reach, "restore": scenario.restore,
             "other-locks": scenario.otherLocks, "frozen-member": scenario.frozenMember, "load": scenario.load,
+            "bytes": scenario.bytes, "ordinary-code": scenario.ordinaryCode, "stand-ins": scenario.standIns, "earlier-code": scenario.earlierCode,
+            "credentials": scenario.credentials, "tls-texts": scenario.tlsTexts, "bare-conditions": scenario.bareConditions, "holds": scenario.holds,
+            "outage": scenario.outage, "overtaken": scenario.overtaken, "bad-day": scenario.badDay,
         ]
         try await all[CommandLine.arguments[1]]!()
         await scenario.etcd.close()
@@ -70,6 +73,15 @@ func failure<Value>(file: String = #fileID, line: Int = #line, _ body: () async 
         check(false, "another error: \(error)", file: file, line: line)
     }
     fatalError()
+}
+
+func expectCancellation<Value>(file: String = #fileID, line: Int = #line, _ body: () async throws -> Value) async {
+    do {
+        let value = try await body()
+        check(false, "no error, but \(value)", file: file, line: line)
+    } catch {
+        check(error is CancellationError, "another error: \(error)", file: file, line: line)
+    }
 }
 
 /// For states of which there is no event. The test bounds the time.

@@ -123,12 +123,12 @@ def test_a_holder_that_is_cut_off_is_cancelled_before_its_key_ends(start, member
         lease = member.call("LeaseLeases").leases[0].ID
         program.tell()
         # A renewal whose response comes late. Counted from that response, the lease would seem to last longer than it does.
-        until(lambda: status() < 8, "some of the lease's time")
+        relay.refuse()
+        until(lambda: status() < 9, "some of the lease's time")
         relay.delay = 1.2
         until(lambda: status() >= 9, "a renewal")
         relay.delay = 0
         relay.trap = Trap((b"",), loses_request=True)
-        relay.refuse()
         last_seen = 0
 
         def is_gone():

@@ -49,6 +49,21 @@ import Testing
         call.cancel()
     }
 
+    /// A member passes a grant on to its leader, which may be frozen.
+    @Test func `a request with patience is sent again although its member answers probes`() throws {
+        let fixture = try ClientFixture(silence: SilenceLimits())
+        var grants: Int = 0
+        fixture.members[0].answer = { path, _ in
+            grants += path == GRPCMethod.leaseGrant.path ? 1 : 0
+            return path == GRPCMethod.leaseGrant.path && grants == 1 ? .silence : .message([])
+        }
+        var outcomes: [Bool] = []
+        fixture.client.channel.unary(.leaseGrant, Bytes(), deadline: .distantFuture, repeatable: true, patience: .milliseconds(50)) {
+            outcomes.append((try? $0.get()) != nil)
+        }
+        #expect(fixture.run { outcomes == [true] })
+    }
+
     @Test func `a silent connection to the only member is replaced by a new one`() throws {
         let fixture = try ClientFixture(silence: SilenceLimits())
         let member: ScriptedMember = fixture.members[0]

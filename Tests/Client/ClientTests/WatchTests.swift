@@ -184,17 +184,22 @@ import Testing
         late.cancel()
     }
 
-    @Test func `a mirror reads its keys again when its member has restarted, because it may have been restored`() throws {
+    @Test(arguments: [false, true])
+    func `a mirror whose member has restarted continues only if its revision is still the same`(isRestored: Bool) throws {
         let fixture = try ClientFixture()
         let store = Store(fixture.members[0])
-        fixture.members[0].answer = { _, _ in .message(Etcdserverpb.RangeResponse.with { $0.header = .with { $0.revision = store.revision } }.bytes) }
+        var row = Mvccpb.KeyValue.with { ($0.key, $0.value) = ([1], [1]) }
+        fixture.members[0].answer = { _, _ in
+            .message(Etcdserverpb.RangeResponse.with { ($0.header, $0.kvs) = (.with { $0.revision = store.revision }, [row]) }.bytes)
+        }
         var loads: [Int64] = []
         let mirror = RangeMirror(fixture.client.channel, .all, confirmEvery: .seconds(3600)) { if case .loaded(_, let at) = $0 { loads.append(at) } }
         #expect(fixture.run { store.requests.count == 1 })
         fixture.members[0].stop()
-        store.revision = 20
+        (store.revision, row.value) = (20, [isRestored ? 2 : 1])
         try fixture.members[0].start()
-        #expect(fixture.run { loads == [10, 20] })
+        #expect(fixture.run { store.requests.count == 3 })
+        #expect(loads == (isRestored ? [10, 20] : [10]) && store.requests[2].startRevision == (isRestored ? 21 : 11))
         mirror.cancel()
     }
 

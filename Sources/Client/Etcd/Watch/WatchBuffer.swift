@@ -6,7 +6,7 @@ import EtcdWire
 
 /// The loop's side of a `Watch`: keeps its changes until a task takes them.
 ///
-/// Decides backpressure. All watches of a client share one stream, which must not wait for one reader. So a watch whose reader is slow is
+/// Decides backpressure. The watches of a client share a stream, which must not wait for one reader. So a watch whose reader is slow is
 /// cancelled at the server, and created again at its next revision. Unchecked, because tasks only pass it to the loop.
 final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unchecked Sendable {
     enum Item {

@@ -19,12 +19,12 @@ package final class RangeLoad {
     private var pages: RangePages
     private var keys: [Mvccpb.KeyValue] = []
 
-    /// `done` is called once after `start`, unless the load is cancelled.
-    package init(_ channel: Channel, _ range: KeyRange, _ done: @escaping (Outcome) -> Void) {
+    /// `done` is called once after `start`, unless the load is cancelled. If the cluster does not have `revision`, the newest is read.
+    package init(_ channel: Channel, _ range: KeyRange, at revision: Int64 = 0, _ done: @escaping (Outcome) -> Void) {
         self.channel = channel
         self.range = range
         self.done = done
-        pages = RangePages(.with { ($0.key, $0.rangeEnd, $0.limit) = (range.key, range.end, 512) })
+        pages = RangePages(.with { ($0.key, $0.rangeEnd, $0.limit, $0.revision) = (range.key, range.end, 512, revision) })
     }
 
     package func start() {
@@ -33,7 +33,7 @@ package final class RangeLoad {
             // A member that has started since the last page may have another history.
             if case .success = outcome, hasKeys, (call?.connectedAt ?? sentAt) > sentAt { return startAgain() }
             do throws(ClientError) { take(try .init(answer: outcome), bytes: (try? outcome.get().count) ?? 0) } catch {
-                guard error.isCompacted else { return done(.failure(error)) }
+                guard error.isCompacted || error.known == .futureRev else { return done(.failure(error)) }
                 // Fewer pages may be done before the next compaction.
                 pages.request.limit = saturatingSum(pages.request.limit, pages.request.limit)
                 startAgain()

@@ -27,8 +27,10 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     /// The number of the token that the present attempt carries.
     private var tokenNumber = 0
     private var tokensReplaced = 0
-    /// How long the present attempt may take; nil: until the deadline.
-    fileprivate var patience: Interval?
+    /// After this time without an answer the request is sent once more, by `twin`. The first answer counts.
+    private var patience: Interval = .zero
+    private var twinTimer: TimerID?
+    private var twin: UnaryCall?
     fileprivate var fields: GRPCMetadata?
     /// When the connection of the last attempt was made.
     private(set) var connectedAt: Instant = .distantFuture
@@ -55,7 +57,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         if method.needsUser, channel.login.mustSignInFirst { return replaceToken() }
         let head: GRPCRequestHead =
             if let fields { channel.head(method, needsLeader: needsLeader, adding: fields) } else { channel.head(method, needsLeader: needsLeader) }
-        let call = GRPCClientCall(head, deadline: patience.map { min(deadline, Clock.now + $0) } ?? deadline, self)
+        let call = GRPCClientCall(head, deadline: deadline, self)
         self.call = call
         call.send(request)
         if !method.staysOpen { call.closeSend() }
@@ -70,6 +72,8 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         done = nil
         call?.cancel()
         channel.loop.cancel(timer)
+        if let twinTimer { channel.loop.cancel(twinTimer) }
+        twin.take()?.cancel()
     }
 
     package func received(_ message: Bytes, on call: GRPCClientCall) {
@@ -107,9 +111,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         }
         channel.onAttemptFailed?(attempt, status)
         let mayRepeat = isRepeatable || !status.mayHaveRun
-        let isPassing: Bool = patience == nil ? status.code == GRPCCode.unavailable : status.isPassing
-        guard isPassing, mayRepeat, Clock.now < deadline else { return finish(.failure(status)) }
-        if status.code == GRPCCode.deadlineExceeded, connection != nil { patience = patience?.scaled(by: 2) }
+        guard status.code == GRPCCode.unavailable, mayRepeat, Clock.now < deadline else { return finish(.failure(status)) }
         attempt += 1
         earlierMayHaveRun = earlierMayHaveRun || status.mayHaveRun
         pause()
@@ -133,10 +135,23 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         timer = channel.loop.schedule(Clock.now + .milliseconds(12 + spread), self)
     }
 
-    package func timerFired(_ tag: UInt64, now: Instant) { start() }
+    fileprivate func sendAgain(after patience: Interval) {
+        self.patience = patience
+        if Clock.now + patience < deadline { twinTimer = channel.loop.schedule(Clock.now + patience, self, tag: 1) }
+    }
+
+    package func timerFired(_ tag: UInt64, now: Instant) {
+        guard tag == 1 else { return start() }
+        guard isAtMember else { return sendAgain(after: patience) }
+        earlierMayHaveRun = true
+        twin = channel.unary(
+            method, request, deadline: deadline, needsLeader: needsLeader, repeatable: true, patience: patience.scaled(by: 2), fields: fields
+        ) { [weak self] in self?.finish($0) }
+    }
 
     private func finish(_ outcome: Result<Bytes, GRPCStatus>) {
         guard let done = done.take() else { return }
+        if twinTimer != nil { cancel() }
         guard earlierMayHaveRun, case .failure(var status) = outcome else { return done(outcome) }
         status.mayHaveRun = true
         done(.failure(status))
@@ -148,14 +163,14 @@ extension Channel {
     /// before processing it, and the next one is asked. `repeatable`: the method may write, but this request does no harm the second time.
     ///
     /// `patience` is for a repeatable request that a member passes on to its leader, and that is lost if the leader is frozen. A channel that
-    /// leaves silent members sends it again after this time, which then doubles. `fields` are added to the metadata.
+    /// leaves silent members also sends it again after this time, which then doubles. `fields` are added to the metadata.
     @discardableResult
     package func unary(
         _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool = false, repeatable: Bool = false,
         patience: Interval? = nil, fields: GRPCMetadata? = nil, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
     ) -> UnaryCall {
         let call = UnaryCall(self, method, request, deadline: deadline, needsLeader: needsLeader, repeatable: repeatable, done)
-        if let patience, configuration.silence != nil, repeatable || method.isRepeatable { call.patience = patience }
+        if let patience, configuration.silence != nil, repeatable || method.isRepeatable { call.sendAgain(after: patience) }
         call.fields = fields
         call.start()
         return call

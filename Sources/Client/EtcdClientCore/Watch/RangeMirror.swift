@@ -9,7 +9,8 @@ import EtcdWire
 /// keeps no keys itself, and never gives up. Loop's thread.
 ///
 /// A restored cluster gives out the same revisions again, so that no revision shows a restore. But a restore restarts every member. So a broken
-/// watch continues only over a connection that was already there when the copy was last known to be right. Otherwise the keys are read again.
+/// watch continues only over a connection that was already there when the copy was last known to be right. Otherwise the copy is first
+/// compared with what the cluster has at its revision.
 package final class RangeMirror: WatchReceiver, TimerHandler {
     package enum Update {
         /// All keys in ascending order. They replace the copy. The revision is lower than the last one if the cluster was restored.
@@ -39,6 +40,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     private var call: UnaryCall?
     private var timer = TimerID.none
     private var keyCount: Int64 = 0
+    private var digest: RangeDigest = RangeDigest()
     /// The revision of the copy when a check last found that it lacks changes.
     private var behindAt: Int64?
     /// The cluster's revision in the last check that found the copy behind, and when that check began.
@@ -98,13 +100,24 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
 
     // MARK: Loading
 
-    private func reload() {
+    private func reload() { read(at: 0, watchingFrom: 0) }
+
+    private func verify() { read(at: revision, watchingFrom: min(watcher?.nextRevision ?? .max, revision + 1)) }
+
+    /// With `known`, the copy stays if it is the cluster's state at that revision.
+    private func read(at known: Int64, watchingFrom next: Int64) {
+        let target: Int64 = wanted
         halt()
         let began = Clock.now
-        let load = RangeLoad(channel, range) { [weak self] outcome in
+        let load = RangeLoad(channel, range, at: known) { [weak self] outcome in
+            guard let self else { return }
             switch outcome {
-            case .success(let (keys, revision)): self?.loaded(keys, revision, began: began)
-            case .failure(let error): self?.failed(error)
+            case .success(let (keys, revision)) where known == 0 || revision != known: loaded(keys, revision, began: began)
+            case .success(let (keys, _)):
+                guard RangeDigest(keys) == digest else { return reload() }
+                follow(from: next)
+                catchUp(to: target)
+            case .failure(let error): failed(error)
             }
         }
         self.load = load
@@ -112,16 +125,19 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     }
 
     private func loaded(_ keys: [Mvccpb.KeyValue], _ revision: Int64, began: Instant) {
-        load = nil
         self.revision = revision
-        (confirmedAt, vouchedAt) = (began, Clock.now)
-        keyCount = Int64(keys.count)
-        (behindAt, awaited) = (nil, nil)
+        confirmedAt = began
+        (keyCount, digest) = (Int64(keys.count), RangeDigest(keys))
+        follow(from: revision + 1)
+        report?(.loaded(keys, revision: revision))
+    }
+
+    private func follow(from next: Int64) {
+        (load, behindAt, awaited, vouchedAt) = (nil, nil, nil, Clock.now)
         var options = WatchOptions()
-        options.revision = revision + 1
+        options.revision = next
         wait(confirmEvery)
         watcher = stream.watch(options.request(range), self)
-        report?(.loaded(keys, revision: revision))
     }
 
     package func failed(_ error: ClientError) {
@@ -135,7 +151,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
 
     /// The same connection proves nothing if it leads to a proxy.
     package func established() {
-        guard let connection = watcher?.connection, connection !== followed, connection.readyAt <= vouchedAt else { return reload() }
+        guard let connection = watcher?.connection, connection !== followed, connection.readyAt <= vouchedAt else { return verify() }
         followed = connection
     }
 
@@ -147,6 +163,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         if events.count < response.events.count { onOvertaken?(Array(response.events.dropLast(events.count))) }
         guard let last = events.last?.kv?.modRevision else { return }
         for event in events { keyCount += event.type == .delete ? -1 : event.kv?.version == 1 ? 1 : 0 }
+        for event in events { digest.apply(event) }
         revision = last
         failures = 0
         if let awaited, last >= awaited.revision { confirmedAt = max(confirmedAt ?? awaited.since, awaited.since) }
@@ -241,7 +258,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         call = channel.unary(method, request.encoded(), deadline: Clock.now + .seconds(3), repeatable: true) { [self] outcome in
             if case .success = outcome {
                 if let connection = watcher?.connection { vouchedAt = max(vouchedAt, min(sentAt, connection.lastReadAt)) }
-                guard watcher?.connection != nil || (call?.connectedAt ?? .distantFuture) <= vouchedAt else { return reload() }
+                guard watcher?.connection != nil || (call?.connectedAt ?? .distantFuture) <= vouchedAt else { return verify() }
             }
             do throws(ClientError) { take(try Response(answer: outcome)) } catch {
                 // A cluster that was away as a whole may come back restored, with another history for the same revisions.

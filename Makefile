@@ -124,7 +124,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	.ci/earlier.sh
 	KILLS=$${KILLS:-500} $(PYTEST) Tests/ProcessTests/Cluster/test_failover*.py
 	KILLS=$${KILLS:-200} $(PYTEST) Tests/ProcessTests/Services/test_confd_faults.py Tests/ProcessTests/Services/test_metad_cluster.py
-	KILLS=$${KILLS:-200} $(PYTEST) Tests/LibraryTests -k kills
+	KILLS=$${KILLS:-200} HOLDS=$${HOLDS:-200} $(PYTEST) Tests/LibraryTests -k "kills or busy_mirror"
 	HISTORIES=$${HISTORIES:-300} $(PYTEST) Tests/ProcessTests/Services/test_backup_continuous.py -k random_revision
 	HISTORIES=$${HISTORIES:-300} $(PYTEST) --noconftest -n 3 --dist load Tests/BadDayTests/test_backup_histories.py
 	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/Member/test_tls_chains.py

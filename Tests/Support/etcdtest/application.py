@@ -1,6 +1,6 @@
 """A package outside the checkout that depends on the library by a git URL, as an application does. Its programs are the recipes of the library's
-documentation, as they are printed there, and the scenarios of Tests/LibraryTests. Its tests are those of the manual. With `OTHER_PACKAGES=1` it also depends on
-swift-system, which has to be downloaded."""
+documentation, as they are printed there, and the scenarios of Tests/LibraryTests. Its tests are those of the manual.
+With `OTHER_PACKAGES=1` it also depends on swift-system, which has to be downloaded."""
 
 import fcntl
 import hashlib

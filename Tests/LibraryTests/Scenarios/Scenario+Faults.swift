@@ -91,7 +91,7 @@ extension Scenario {
             switch command {
             case "put": if let put = try? await etcd.put(words[1], words[2]) { answer = "\(put.revision)" }
             case "lock":
-                answer = (try? await etcd.withLock("library/other", timeToLive: .seconds(5), waitAtMost: .seconds(2)) { _ in "held" }) ?? answer
+                answer = (try? await etcd.with(timeout: .seconds(15)).withLock("library/other", waitAtMost: .seconds(15)) { _ in "held" }) ?? answer
             case "overlaps": answer = "\(holders.state.withLock { $0.overlaps })"
             default:
                 let keys = mirror.snapshot

@@ -6,7 +6,7 @@ import EtcdWire
 
 /// The loop's side of a `Watch`: keeps its changes until a task takes them.
 ///
-/// Decides backpressure. All watches of a client share one stream, which must not wait for one reader. So a watch whose reader is slow is
+/// Decides backpressure. The watches of a client share a stream, which must not wait for one reader. So a watch whose reader is slow is
 /// cancelled at the server, and created again at its next revision. Unchecked, because tasks only pass it to the loop.
 final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unchecked Sendable {
     enum Item {
@@ -22,6 +22,9 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     private let engine: ClientEngine
     private var message: Etcdserverpb.WatchCreateRequest
     private let reportsProgress: Bool
+    private let onEvent: (() -> Void)?
+    /// The revision of the last element. A member that lags may report a lower one.
+    private var reached: Int64 = 0
     private var isProgressRequested = false
     /// Nil while the watch is suspended, and after its end.
     private var watcher: WatchCall.Watcher?
@@ -35,7 +38,8 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     /// Follows the events that are kept.
     private var end: Result<Item, EtcdError>?
 
-    init(_ engine: ClientEngine, _ message: Etcdserverpb.WatchCreateRequest, reportsProgress: Bool) {
+    init(_ engine: ClientEngine, _ message: Etcdserverpb.WatchCreateRequest, reportsProgress: Bool, onEvent: (() -> Void)?) {
+        self.onEvent = onEvent
         self.engine = engine
         self.message = message
         self.reportsProgress = reportsProgress
@@ -65,7 +69,7 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
 
     func requestProgress() {
         isProgressRequested = true
-        engine.watches.requestProgress()
+        if let watcher { engine.watches.requestProgress(of: watcher) }
     }
 
     func cancel() {
@@ -127,13 +131,15 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
             return creation == nil ? finish(.success(.canceled(canceled))) : abort(EtcdError(refusalOfWatch: canceled.reason))
         }
         if let last = response.events.last {
+            onEvent?()
             events += response.events
             bytes += response.encodedSize + response.events.count * Self.eventBytes
             revision = last.kv?.modRevision
         } else if reportsProgress || isProgressRequested {
             isProgressRequested = false
-            revision = max(revision ?? 0, response.header?.revision ?? 0)
+            revision = max(reached, response.header?.revision ?? 0)
         }
+        reached = revision ?? reached
         deliver()
         if bytes > Self.bufferBytesMax { suspend() }
     }

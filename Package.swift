@@ -113,7 +113,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "EtcdClientCore", "MemberFlags",
             "MVCC", "Auth", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
-            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console",
+            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console", "Kubernetes",
         ]
     ),
     (

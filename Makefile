@@ -2,7 +2,7 @@
 # reference etcd under .build) and says so.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-arm64 test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate references screenshots library-docs check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-arm64 test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate kubernetes-fields references screenshots library-docs check-generated clean setup
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
@@ -94,7 +94,7 @@ test-helm: ## render the Helm chart, and check it against the schemas of Kuberne
 	$(PYTEST) --noconftest Tests/HelmTests
 
 test-kubernetes: release ## run a real kube-apiserver on a member, decode its snapshot, and bring deleted objects back
-	@Sources/Scripts/setup.sh tests
+	@Sources/Scripts/setup.sh tests kubernetes-api
 	@.ci/kubernetes.sh
 	$(PYTEST) Tests/KubernetesTests
 
@@ -188,6 +188,11 @@ generate: ## make Sources/Core/EtcdWire/Generated from Sources/Core/EtcdWire/Pro
 	@Sources/Scripts/setup.sh packages
 	@Sources/Scripts/build.sh wire-generator --product wire-generator
 	Sources/Executables/wire-generator/generate.sh
+
+kubernetes-fields: ## renew the table of the fields of Kubernetes' objects from the packages of Debian sid
+	@rm -rf .build/kubernetes-api
+	@Sources/Scripts/setup.sh packages kubernetes-api
+	python3 Sources/Scripts/kubernetes_fields.py
 
 references: ## write the manual's pages of flags and metrics from the built programs
 	@Sources/Scripts/setup.sh packages venv

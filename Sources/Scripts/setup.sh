@@ -12,6 +12,7 @@
 #   setup.sh venv         .build/venv alone, which also has the linter and the type checker
 #   setup.sh for-ARCH     what a release for amd64 or arm64 needs: .build/trixie/ARCH with the newest C libraries of Debian trixie, and for
 #                         another processor than this machine's .build/cross, with Swift of Debian sid and an emulator
+#   setup.sh kubernetes-api   .build/kubernetes-api: the sources of Kubernetes' API, from Debian sid
 #   setup.sh docker       Docker Engine, and the compose plugin in the user's ~/.docker where the machine has none
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -228,6 +229,15 @@ reference() {
     say "reference: $("$reference/bin/etcd" --version | head -n 1)"
 }
 
+kubernetes_api() {
+    tree=$build/kubernetes-api
+    [ -d "$tree" ] && return
+    say "unpacking Kubernetes' API of Debian sid into .build/kubernetes-api"
+    begin_apt "$tree.work" sid "$(dpkg --print-architecture)"
+    private_apt download golang-k8s-api-dev golang-k8s-apimachinery-dev
+    end_apt "$tree"
+}
+
 # Debian's package would also start a server if it were installed.
 prometheus() {
     [ -x "$build/prometheus" ] && [ -x "$build/promtool" ] && return
@@ -299,6 +309,7 @@ plugin() {
 for step in "$@"; do
     case $step in
     packages | programs | tests | docker | venv | debian | lintian | zookeeper) $step ;;
+    kubernetes-api) kubernetes_api ;;
     for-amd64) release_for amd64 x86_64 ;;
     for-arm64) release_for arm64 aarch64 ;;
     for-*) echo "setup.sh: ARCH is \"${step#for-}\": write amd64 or arm64" >&2; exit 2 ;;

@@ -8,7 +8,10 @@ extension FuzzTarget {
     static let kubernetes = FuzzTarget(
         name: "kubernetes",
         seeds: {
-            ["secret.protobuf", "widget.cbor", "widget.json", "configmap.protobuf", "deployment.protobuf", "secret.encrypted"].map {
+            [
+                "secret.protobuf", "widget.cbor", "widget.json", "configmap.protobuf", "deployment.protobuf", "secret.encrypted",
+                "kubectl/pod.protobuf",
+            ].map {
                 try! Files.read(Files.directory(of: #filePath) + "/../Fixtures/kubernetes/" + $0).array
             }
         },
@@ -19,6 +22,7 @@ extension FuzzTarget {
             guard let value = KubernetesValue(key: Array(key.utf8), value: input) else { return }
             try require(value.isSecret || !key.contains("secrets"), "a value under the key of a Secret is no secret")
             try require(isJSON(value.json(showsSecrets: false)), "the JSON is not valid")
+            try require(isJSON(value.numberedJSON(showsSecrets: false)), "the numbered JSON is not valid")
             let text = value.text(showsSecrets: true) + [value.apiVersion, value.kind, value.namespace, value.name].compactMap { $0 }.joined()
             let hasControls = text.unicodeScalars.contains { ($0.value < 0x20 && $0 != "\n") || (0x7F...0x9F).contains($0.value) }
             try require(!hasControls, "the text has a control character")

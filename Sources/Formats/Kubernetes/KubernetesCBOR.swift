@@ -39,10 +39,14 @@ struct KubernetesCBOR {
             let name: String
             switch try field(depth + 1) {
             case .text(let text), .literal(let text): name = text
-            case .bytes(let bytes): name = String(decoding: bytes, as: UTF8.self)
-            case .list, .object: throw Malformed()
+            case .bytes(let bytes), .data(let bytes): name = String(decoding: bytes, as: UTF8.self)
+            case .list, .object, .masked: throw Malformed()
             }
-            if isBrief, !KubernetesField.isInBrief(name, depth: depth) { try skip(depth + 1) } else { members.append((name, try field(depth + 1))) }
+            if isBrief, !KubernetesField.isInBrief(name, depth: depth) {
+                try skip(depth + 1)
+            } else {
+                members.append(.init(name, try field(depth + 1)))
+            }
         }
     }
 
@@ -63,7 +67,7 @@ struct KubernetesCBOR {
             try read(head, into: &members, depth: depth)
             return .object(members)
         case 6 where head.argument == 22 && position < bytes.count && bytes[position] >> 5 == 2:
-            return .text(KubernetesField.base64(Array(try string(self.head()))))
+            return .data(Array(try string(self.head())))
         case 6: return try field(depth + 1)
         default: return Self.simple(head)
         }

@@ -1,15 +1,39 @@
 import CommandLine
 
 /// A decoded value, or a part of it, in any of the encodings.
-enum KubernetesField: Sendable {
-    typealias Members = [(name: String, field: KubernetesField)]
+enum KubernetesField: Equatable, Sendable {
+    typealias Members = [Member]
+
+    struct Member: Equatable, Sendable {
+        var name: String
+        var field: KubernetesField
+        /// The schema does not know the field, and the name is its number.
+        var isUnknown = false
+
+        init(_ name: String, _ field: KubernetesField) { (self.name, self.field) = (name, field) }
+
+        init(number: UInt32, _ field: KubernetesField) { (name, self.field, isUnknown) = ("\(number)", field, true) }
+
+        func with(_ field: KubernetesField) -> Member {
+            var member = self
+            member.field = field
+            return member
+        }
+    }
 
     case text(String)
+    /// What Kubernetes declares as bytes, and shows as text in base64.
+    case data([UInt8])
+    /// What was expected to be text or a message, and is not.
     case bytes([UInt8])
     /// A number, true, false or null, as JSON writes it.
     case literal(String)
     case list([KubernetesField])
-    case object([(name: String, field: KubernetesField)])
+    case object([Member])
+    /// It is compared, but never written.
+    indirect case masked(KubernetesField)
+
+    static let null = literal("null")
 
     /// These bound the stack and the memory of a decoder. What is beyond them is shown as bytes.
     static let depthMax = 100
@@ -19,7 +43,7 @@ enum KubernetesField: Sendable {
     init(_ bytes: ArraySlice<UInt8>) { self = String(validating: bytes, as: UTF8.self).map { .text($0) } ?? .bytes(Array(bytes)) }
 
     /// The member for what is damaged, or beyond the limits.
-    static func undecoded(_ bytes: ArraySlice<UInt8>) -> (name: String, field: KubernetesField) { ("undecoded", KubernetesField(bytes)) }
+    static func undecoded(_ bytes: ArraySlice<UInt8>) -> Member { Member("undecoded", KubernetesField(bytes)) }
 
     /// Whether a brief reading needs this member of an object that has `depth` others around it.
     static func isInBrief(_ name: String, depth: Int) -> Bool {
@@ -30,11 +54,11 @@ enum KubernetesField: Sendable {
         text.utf8.allSatisfy { $0 >= 0x20 && $0 < 0x7F } || text.unicodeScalars.allSatisfy(GoText.isPrintable)
     }
 
+    /// Empty unless it is an object.
+    var members: Members { if case .object(let members) = self { members } else { [] } }
+
     /// The first member with this name.
-    subscript(name: String) -> KubernetesField? {
-        guard case .object(let members) = self else { return nil }
-        return members.first { $0.name == name }?.field
-    }
+    subscript(name: String) -> KubernetesField? { members.first { $0.name == name }?.field }
 
     /// The text, if it is short, printable and not empty. A name whose length is damaged, so that it takes in the next fields, is not.
     var label: String? {
@@ -42,22 +66,42 @@ enum KubernetesField: Sendable {
         return text
     }
 
-    /// Without the lists of fields that each manager owns, which are often longer than the object.
-    var withShortManagedFields: KubernetesField {
-        changing("metadata") { metadata in
-            metadata.changing("managedFields") { managers in
-                guard case .list(let entries) = managers else { return managers }
-                return .list(
-                    entries.map { entry in
-                        guard case .object(let members) = entry else { return entry }
-                        return .object(members.filter { !$0.name.hasPrefix("fields") })
-                    })
-            }
+    /// The lists of the fields that each manager owns are often longer than the object, and kubectl leaves them out too.
+    var withoutManagedFields: KubernetesField {
+        changing("metadata") { $0["managedFields"] == nil ? $0 : .object($0.members.filter { $0.name != "managedFields" }) }
+    }
+
+    /// With the members of each object in kubectl's order, and the unknown ones behind them.
+    var sorted: KubernetesField {
+        switch self {
+        case .list(let elements): return .list(elements.map(\.sorted))
+        case .object(let members):
+            let known = members.filter { !$0.isUnknown }.sorted { Self.precedes($0.name, $1.name) }
+            return .object((known + members.filter(\.isUnknown)).map { $0.with($0.field.sorted) })
+        case .text, .data, .bytes, .literal, .masked: return self
         }
     }
 
-    private func changing(_ name: String, _ change: (KubernetesField) -> KubernetesField) -> KubernetesField {
+    func changing(_ name: String, _ change: (KubernetesField) -> KubernetesField) -> KubernetesField {
         guard case .object(let members) = self else { return self }
-        return .object(members.map { $0.name == name ? (name, change($0.field)) : $0 })
+        return .object(members.map { $0.name == name ? $0.with(change($0.field)) : $0 })
+    }
+
+    /// Signs come first, then numbers by their value, then letters.
+    private static func precedes(_ first: String, _ second: String) -> Bool {
+        var (one, other) = (first.unicodeScalars[...], second.unicodeScalars[...])
+        while let left = one.first, let right = other.first {
+            let (leftDigits, rightDigits) = (one.prefix { ("0"..."9").contains($0) }, other.prefix { ("0"..."9").contains($0) })
+            if !leftDigits.elementsEqual(rightDigits) || (leftDigits.isEmpty && left != right) {
+                return rank(left, digits: leftDigits) < rank(right, digits: rightDigits)
+            }
+            (one, other) = (one.dropFirst(max(1, leftDigits.count)), other.dropFirst(max(1, leftDigits.count)))
+        }
+        return one.isEmpty && !other.isEmpty
+    }
+
+    private static func rank(_ scalar: Unicode.Scalar, digits: Substring.UnicodeScalarView) -> (Int, UInt64, Int) {
+        guard digits.isEmpty else { return (1, UInt64(String(digits)) ?? .max, digits.count) }
+        return (scalar.properties.isAlphabetic ? 2 : 0, UInt64(scalar.value), 0)
     }
 }

@@ -18,10 +18,23 @@ struct KubernetesJSON: ~Copyable {
         return isBrief ? members : members + [KubernetesField.undecoded(value[...])]
     }
 
+    /// Any value of JSON; nil if it is damaged.
+    static func document(_ text: [UInt8]) -> KubernetesField? {
+        do throws(JSONError) {
+            var tree = KubernetesJSON(reader: try JSONReader(text.rawSpan, depthMax: KubernetesField.depthMax), isBrief: false)
+            let field = try tree.field(0)
+            return tree.reader.upcoming() == nil ? field : nil
+        } catch { return nil }
+    }
+
     private mutating func read(into members: inout KubernetesField.Members, depth: Int) throws(JSONError) {
         try reader.open()
         while !(isBrief && depth == 0 && members.count == 3), let name = try reader.nextMember() {
-            if isBrief, !KubernetesField.isInBrief(name, depth: depth) { try reader.skip() } else { members.append((name, try field(depth + 1))) }
+            if isBrief, !KubernetesField.isInBrief(name, depth: depth) {
+                try reader.skip()
+            } else {
+                members.append(.init(name, try field(depth + 1)))
+            }
         }
     }
 

@@ -1,8 +1,8 @@
 import EtcdBase
 import EtcdWire
 
-/// Decodes an object in protobuf: a `runtime.Unknown` with the version, the kind and the object's own message. Fields that `ProtobufSchema` does not
-/// name get their numbers, and their types are guessed.
+/// Decodes an object in protobuf: a `runtime.Unknown` with the version, the kind and the object's own message. The result is what Kubernetes would
+/// write as JSON. Fields that the schema lacks, or that have another type than it says, get their numbers, and their types are guessed.
 struct KubernetesProtobuf {
     static let prefix: [UInt8] = [0x6B, 0x38, 0x73, 0]
 
@@ -15,27 +15,33 @@ struct KubernetesProtobuf {
         var range = 0..<0
 
         var isBytes: Bool { type == 2 }
+        var isEmpty: Bool { value == 0 && range.isEmpty }
     }
 
     private let bytes: [UInt8]
+    private let schema: ProtobufSchema?
     private var count = 0
 
-    static func members(of value: [UInt8], isBrief: Bool) -> KubernetesField.Members {
-        var tree = KubernetesProtobuf(bytes: value)
+    /// 9999-12-31T23:59:59Z, with which a certificate says that it never expires.
+    private static let secondsMax: UInt64 = 253_402_300_799
+
+    /// Without a schema only the version, the kind, the name and the namespace are read.
+    static func members(of value: [UInt8], schema: ProtobufSchema?) -> KubernetesField.Members {
+        var tree = KubernetesProtobuf(bytes: value, schema: schema)
         let (outer, rest) = tree.fields(in: prefix.count..<value.count)
         func part(_ number: UInt32, of fields: [Field]) -> Range<Int> { fields.first { $0.number == number && $0.isBytes }?.range ?? 0..<0 }
         let type = tree.fields(in: part(1, of: outer)).fields
         var members: KubernetesField.Members = []
         for (number, name) in [(1 as UInt32, "apiVersion"), (2, "kind")] where !part(number, of: type).isEmpty {
-            members.append((name, KubernetesField(value[part(number, of: type)])))
+            members.append(.init(name, KubernetesField(value[part(number, of: type)])))
         }
-        if isBrief {
+        guard let schema else {
             let metadata = tree.fields(in: part(1, of: tree.fields(in: part(2, of: outer), upTo: 1).fields), upTo: 3).fields
-            let names = [("name", KubernetesField(value[part(1, of: metadata)])), ("namespace", KubernetesField(value[part(3, of: metadata)]))]
-            return metadata.isEmpty ? members : members + [("metadata", .object(names))]
+            let (name, namespace) = (KubernetesField(value[part(1, of: metadata)]), KubernetesField(value[part(3, of: metadata)]))
+            return metadata.isEmpty ? members : members + [.init("metadata", .object([.init("name", name), .init("namespace", namespace)]))]
         }
-        let isSecret = value[part(2, of: type)].elementsEqual("Secret".utf8)
-        members += tree.members(in: part(2, of: outer), isSecret ? ProtobufSchema.secret : ProtobufSchema.object, depth: 0)
+        let message = schema.object(apiVersion: tree.text(part(1, of: type)), kind: tree.text(part(2, of: type)))
+        members += tree.members(in: part(2, of: outer), message, depth: 0)
         let isWhole = rest.isEmpty && outer.contains { $0.number == 2 && $0.isBytes }
         return isWhole || members.last?.name == "undecoded" ? members : members + [KubernetesField.undecoded(value[...])]
     }
@@ -71,13 +77,13 @@ struct KubernetesProtobuf {
         return (field, cursor.position)
     }
 
-    private mutating func members(in range: Range<Int>, _ schema: ProtobufSchema.Message, depth: Int) -> KubernetesField.Members {
+    private mutating func members(in range: Range<Int>, _ message: ProtobufSchema.Message, depth: Int) -> KubernetesField.Members {
         let (fields, rest) = fields(in: range)
-        return members(fields, schema, depth: depth) + (rest.isEmpty ? [] : [KubernetesField.undecoded(bytes[rest])])
+        return members(fields, message, depth: depth) + (rest.isEmpty ? [] : [KubernetesField.undecoded(bytes[rest])])
     }
 
     /// Fields with the same number become one member.
-    private mutating func members(_ fields: [Field], _ schema: ProtobufSchema.Message, depth: Int) -> KubernetesField.Members {
+    private mutating func members(_ fields: [Field], _ message: ProtobufSchema.Message, depth: Int) -> KubernetesField.Members {
         count += fields.count
         var (groups, places) = ([[Field]](), [UInt32: Int]())
         for field in fields {
@@ -89,52 +95,100 @@ struct KubernetesProtobuf {
             }
         }
         var members: KubernetesField.Members = []
-        for group in groups {
-            if let (name, type) = schema[group[0].number], let field = typed(group, type, depth: depth + 1) {
-                if case .omitted = type { continue }
-                // Kubernetes writes the fields that are not set too.
-                if group.count > 1 || group[0].value != 0 || !group[0].range.isEmpty { members.append((name, field)) }
-            } else {
-                let values = group.map { guessed($0, depth: depth + 1) }
-                members.append(("\(group[0].number)", values.count == 1 ? values[0] : .list(values)))
-            }
+        for group in groups { members += self.members(of: group, message[group[0].number], depth: depth + 1) }
+        let missing = message.filter { $0.value.isNullIfMissing && places[$0.key] == nil }
+        count += missing.count
+        return members + missing.map { .init($0.value.name, .null) }
+    }
+
+    private mutating func members(of group: [Field], _ known: ProtobufSchema.Field?, depth: Int) -> KubernetesField.Members {
+        guard let known, let field = typed(group, known.type, depth: depth) else {
+            let values = group.map { guessed($0, depth: depth) }
+            return [.init(number: group[0].number, values.count == 1 ? values[0] : .list(values))]
         }
-        return members
+        if case .scalar(.omitted) = known.type { return [] }
+        // Kubernetes writes the fields that are not set too.
+        if known.omitsEmpty, group.count == 1, group[0].isEmpty { return [] }
+        guard known.name.isEmpty else { return [.init(known.name, field)] }
+        // The numbers of the inner struct could be those of the outer one.
+        return field.members.map { member in
+            var member = member
+            if member.isUnknown { member.name = "\(group[0].number).\(member.name)" }
+            return member
+        }
     }
 
     /// Nil if the fields do not have this type.
     private mutating func typed(_ group: [Field], _ type: ProtobufSchema.FieldType, depth: Int) -> KubernetesField? {
-        let only = group.count == 1 ? group[0] : nil
         switch type {
-        case .number: return only?.type == 0 ? guessed(group[0], depth: depth) : nil
-        case .flag: return only?.type == 0 ? .literal("\(group[0].value != 0)") : nil
-        case _ where !group.allSatisfy(\.isBytes): return nil
-        case .text: return only.map { KubernetesField(bytes[$0.range]) }
-        case .time: return only.flatMap(time)
-        case .message(let schema): return only.map { .object(members(in: $0.range, schema, depth: depth)) }
-        case .list(let element): return .list(group.compactMap { typed([$0], element, depth: depth) })
-        case .map: return map(group)
-        case .omitted: return .literal("null")
+        case .scalar(let scalar): return group.count == 1 ? value(of: group[0], scalar) : nil
+        case .message(let name):
+            guard group.count == 1, group[0].isBytes, let message = schema?[name] else { return nil }
+            return .object(members(in: group[0].range, message, depth: depth))
+        case .list(let element):
+            let elements = group.compactMap { typed([$0], element, depth: depth) }
+            return elements.count == group.count ? .list(elements) : nil
+        case .map(let element):
+            let members = group.compactMap { entry($0, element, depth: depth) }
+            return members.count == group.count ? .object(members) : nil
         }
     }
 
-    private func map(_ entries: [Field]) -> KubernetesField? {
-        var members: KubernetesField.Members = []
-        for entry in entries {
-            let (parts, rest) = fields(in: entry.range)
-            guard rest.isEmpty, parts.allSatisfy(\.isBytes), parts.map(\.number) == [1, 2] || parts.map(\.number) == [1] else { return nil }
-            members.append((String(decoding: bytes[parts[0].range], as: UTF8.self), KubernetesField(parts.count == 2 ? bytes[parts[1].range] : [])))
-        }
-        return .object(members)
+    private mutating func entry(_ entry: Field, _ type: ProtobufSchema.FieldType, depth: Int) -> KubernetesField.Member? {
+        guard let parts = parts(of: entry, types: [2, 2]), let name = parts[0] else { return nil }
+        return typed([parts[1] ?? Field(number: 2, type: 2)], type, depth: depth).map { .init(text(name.range), $0) }
     }
 
-    /// Seconds since 1970, and nanoseconds that Kubernetes ignores.
-    private func time(_ field: Field) -> KubernetesField? {
-        let (parts, rest) = fields(in: field.range)
-        let seconds = parts.first { $0.number == 1 }?.value ?? 0
-        guard rest.isEmpty, parts.allSatisfy({ $0.type == 0 }), seconds < UInt64(Int64.max / 1_000_000_000) else { return nil }
-        return .text(WallTime.shortest(Int64(seconds) * 1_000_000_000))
+    private func value(of field: Field, _ scalar: ProtobufSchema.Scalar) -> KubernetesField? {
+        switch scalar {
+        case .int: return field.type == 0 ? .literal("\(Int64(bitPattern: field.value))") : nil
+        case .bool: return field.type == 0 ? .literal("\(field.value != 0)") : nil
+        case .string, .omitted: return field.isBytes ? KubernetesField(bytes[field.range]) : nil
+        case .bytes: return field.isBytes ? .data(Array(bytes[field.range])) : nil
+        case .time, .microtime: return time(field, hasFraction: scalar == .microtime)
+        case .quantity: return parts(of: field, types: [2]).map { $0[0].map { KubernetesField(bytes[$0.range]) } ?? .text("0") }
+        case .intorstring:
+            guard let parts = parts(of: field, types: [0, 0, 2]) else { return nil }
+            return parts[0]?.value == 1 ? KubernetesField(bytes[parts[2]?.range ?? 0..<0]) : .literal("\(Int64(bitPattern: parts[1]?.value ?? 0))")
+        case .json:
+            guard let parts = parts(of: field, types: [2]) else { return nil }
+            guard let raw = parts[0], !raw.isEmpty else { return .null }
+            let document = Array(bytes[raw.range])
+            if document.starts(with: KubernetesCBOR.prefix) { return .object(KubernetesCBOR.members(of: document, isBrief: false)) }
+            return KubernetesJSON.document(document) ?? KubernetesField(document[...])
+        case .strings:
+            let (items, rest) = fields(in: field.range)
+            guard field.isBytes, rest.isEmpty, items.allSatisfy({ $0.number == 1 && $0.isBytes }) else { return nil }
+            return .list(items.map { KubernetesField(bytes[$0.range]) })
+        }
     }
+
+    /// The fields 1, 2, … of a small message, which have these wire types. Nil if it has anything else.
+    private func parts(of message: Field, types: [UInt8]) -> [Field?]? {
+        let (fields, rest) = fields(in: message.range)
+        guard message.isBytes, rest.isEmpty else { return nil }
+        var parts = [Field?](repeating: nil, count: types.count)
+        for field in fields {
+            let index = Int(field.number) - 1
+            guard types.indices.contains(index), types[index] == field.type, parts[index] == nil else { return nil }
+            parts[index] = field
+        }
+        return parts
+    }
+
+    /// Seconds since 1970, and nanoseconds.
+    private func time(_ field: Field, hasFraction: Bool) -> KubernetesField? {
+        guard let parts = parts(of: field, types: [0, 0]) else { return nil }
+        guard !field.isEmpty else { return .null }
+        let (seconds, nanoseconds) = (parts[0]?.value ?? 0, parts[1]?.value ?? 0)
+        guard seconds <= Self.secondsMax, nanoseconds < 1_000_000_000 else { return nil }
+        var digits = [UInt8](repeating: 0, count: WallTime.microsecondsTextBytes)
+        var span = digits.mutableSpan
+        WallTime.write(microseconds: Int64(seconds * 1_000_000 + nanoseconds / 1000), to: &span)
+        return .text(String(decoding: digits.dropLast(hasFraction ? 1 : 8), as: UTF8.self) + "Z")
+    }
+
+    private func text(_ range: Range<Int>) -> String { String(decoding: bytes[range], as: UTF8.self) }
 
     private mutating func guessed(_ field: Field, depth: Int) -> KubernetesField {
         if field.type == 0 { return .literal("\(Int64(bitPattern: field.value))") }

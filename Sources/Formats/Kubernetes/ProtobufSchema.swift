@@ -1,38 +1,81 @@
-/// The few messages whose fields are shown by name. The numbers are those of generated.proto in k8s.io/apimachinery/pkg/apis/meta/v1 and
-/// k8s.io/api/core/v1, which never change.
-enum ProtobufSchema {
-    typealias Message = [UInt32: (name: String, type: FieldType)]
+/// The names and types of the fields of Kubernetes' messages. A table is one text, which is parsed when the first object is decoded.
+///
+/// A message is its name, `API_VERSION.NAME`, and a word `NUMBER:NAME:TYPE` for each field. A field without a name is a struct whose fields count
+/// as those of the message. After the name, `?` says that an empty value is left out, and `!` that a missing one is null. Before the type, `[]` makes
+/// a list and `{}` a map. A type is a case of `Scalar` or a message, whose name begins with the dot if it is of the same version.
+struct ProtobufSchema: Sendable {
+    typealias Message = [UInt32: Field]
 
-    indirect enum FieldType: Sendable {
-        case text, number, flag, time
-        /// From text to text or bytes.
-        case map
-        case message(Message)
-        case list(FieldType)
+    enum Scalar: String {
+        case string, bytes, int, bool, time, microtime, quantity, intorstring
+        /// A RawExtension or FieldsV1: a message with a document in it.
+        case json
+        /// A message that only wraps a list of strings.
+        case strings
         case omitted
     }
 
-    /// Every stored object begins with its metadata.
-    static let object: Message = [1: ("metadata", .message(metadata))]
+    indirect enum FieldType: Sendable {
+        case scalar(Scalar)
+        case message(String)
+        case list(FieldType)
+        case map(FieldType)
+    }
 
-    static let secret: Message = [
-        1: ("metadata", .message(metadata)), 2: ("data", .map), 3: ("type", .text), 4: ("stringData", .map), 5: ("immutable", .flag),
-    ]
+    struct Field: Sendable {
+        let name: String
+        let type: FieldType
+        var omitsEmpty = false
+        var isNullIfMissing = false
+    }
 
-    private static let metadata: Message = [
-        1: ("name", .text), 2: ("generateName", .text), 3: ("namespace", .text), 4: ("selfLink", .text), 5: ("uid", .text),
-        6: ("resourceVersion", .text), 7: ("generation", .number), 8: ("creationTimestamp", .time), 9: ("deletionTimestamp", .time),
-        10: ("deletionGracePeriodSeconds", .number), 11: ("labels", .map), 12: ("annotations", .map), 13: ("ownerReferences", .list(.message(owner))),
-        14: ("finalizers", .list(.text)), 15: ("clusterName", .text), 17: ("managedFields", .list(.message(manager))),
-    ]
+    static let named = ProtobufSchema("\(kubernetesFieldTable)")
 
-    private static let owner: Message = [
-        1: ("kind", .text), 3: ("name", .text), 4: ("uid", .text), 5: ("apiVersion", .text), 6: ("controller", .flag),
-        7: ("blockOwnerDeletion", .flag),
-    ]
+    /// Names only the metadata and a Secret. Scripts read this form, so it never changes.
+    static let numbered = ProtobufSchema(
+        """
+        meta.ObjectMeta 1:name?:string 2:generateName?:string 3:namespace?:string 4:selfLink?:string 5:uid?:string 6:resourceVersion?:string
+            7:generation?:int 8:creationTimestamp?:time 9:deletionTimestamp?:time 10:deletionGracePeriodSeconds?:int 11:labels?:{}string
+            12:annotations?:{}string 13:ownerReferences?:[].Owner 14:finalizers?:[]string 15:clusterName?:string 17:managedFields?:[].Manager
+        meta.Owner 1:kind?:string 3:name?:string 4:uid?:string 5:apiVersion?:string 6:controller?:bool 7:blockOwnerDeletion?:bool
+        meta.Manager 1:manager?:string 2:operation?:string 3:apiVersion?:string 4:time?:time 6:fieldsType:omitted 7:fieldsV1:omitted
+            8:subresource?:string
+        v1.Secret 1:metadata?:meta.ObjectMeta 2:data?:{}string 3:type?:string 4:stringData?:{}string 5:immutable?:bool
+        """)
 
-    private static let manager: Message = [
-        1: ("manager", .text), 2: ("operation", .text), 3: ("apiVersion", .text), 4: ("time", .time), 6: ("fieldsType", .omitted),
-        7: ("fieldsV1", .omitted), 8: ("subresource", .text),
-    ]
+    private var messages: [String: Message] = [:]
+
+    subscript(name: String) -> Message { messages[name] ?? [:] }
+
+    /// An object of an unknown kind begins with its metadata too.
+    func object(apiVersion: String, kind: String) -> Message {
+        messages[kind == "Secret" ? "v1.Secret" : "\(apiVersion).\(kind)"]
+            ?? [1: Field(name: "metadata", type: .message("meta.ObjectMeta"), omitsEmpty: true)]
+    }
+
+    private init(_ table: String) {
+        var (message, version) = ("", "")
+        for word in Array(table.utf8).split(whereSeparator: { $0 <= 0x20 }) {
+            let parts = word.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
+            guard parts.count == 3, let number = UInt32(Self.text(parts[0])) else {
+                (message, version) = (Self.text(word), Self.text(word[..<(word.lastIndex(of: UInt8(ascii: ".")) ?? word.endIndex)]))
+                continue
+            }
+            let (omitsEmpty, isNull) = (parts[1].last == UInt8(ascii: "?"), parts[1].last == UInt8(ascii: "!"))
+            messages[message, default: [:]][number] = Field(
+                name: Self.text(parts[1].dropLast(omitsEmpty || isNull ? 1 : 0)), type: Self.type(parts[2], in: version), omitsEmpty: omitsEmpty,
+                isNullIfMissing: isNull)
+        }
+    }
+
+    private static func type(_ word: ArraySlice<UInt8>, in version: String) -> FieldType {
+        switch word.first {
+        case UInt8(ascii: "["): .list(type(word.dropFirst(2), in: version))
+        case UInt8(ascii: "{"): .map(type(word.dropFirst(2), in: version))
+        case UInt8(ascii: "."): .message(version + text(word))
+        default: Scalar(rawValue: text(word)).map { .scalar($0) } ?? .message(text(word))
+        }
+    }
+
+    private static func text(_ bytes: ArraySlice<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
 }

@@ -1,52 +1,122 @@
+import EtcdBase
+
 /// Decides what may be shown of a Secret: its metadata, its type and the names of its data. All else is hidden, so that damage which moves data
-/// to another field does not reveal it.
+/// to another field does not reveal it. It also finds the Secrets that are inside of other objects and of text.
 enum SecretMask {
     /// Parts of the names of annotations in which kubectl, kapp, Rancher and OpenShift keep a copy of the data.
     private static let copyMarks = ["applied", "original", "token-secret"].map { Array($0.utf8) }
+    private static let (kindName, secretKind, dataName) = (Array("kind".utf8), Array("Secret".utf8), Array("ata".utf8))
+    private static let protobufType = Array("\n\u{2}v1\u{12}\u{6}Secret".utf8)
+    /// Between a name and its value there is room for quotes that are escaped several times.
+    private static let gapBytesMax = 24
+    /// Annotations are searched for so many values of the data, and for none that is as short as a common word.
+    private static let (copiesMax, copyBytesMin) = (64, 6)
 
+    /// `members` are those of a Secret.
     static func apply(to members: KubernetesField.Members, isEncrypted: Bool) -> KubernetesField.Members {
-        members.map { name, field in
-            switch name {
-            case "apiVersion", "kind", "type", "immutable", "metadata": (name, harmless(field))
-            case "encrypted" where isEncrypted: (name, field)
-            case "data", "stringData": (name, hiddenValues(field))
-            default: (shown(name), hidden(field))
+        members.map { member in
+            switch member.name {
+            case "apiVersion", "kind", "type", "immutable": member.with(harmless(member.field))
+            case "metadata": member.with(harmless(member.field).changing("annotations") { withoutCopies($0, of: members) })
+            case "encrypted" where isEncrypted: member
+            case "data", "stringData": member.with(hiddenValues(member.field))
+            default: hidden(member)
             }
         }
     }
 
+    /// Masks each Secret in an object of another kind. A reference to a Secret has no data, and stays.
+    static func apply(inside field: KubernetesField, parsesText: Bool = true) -> KubernetesField {
+        switch field {
+        case .literal, .masked: return field
+        case .text(let text): return hasSecret(Array(text.utf8), parsesText: parsesText) ? .masked(field) : field
+        case .data(let bytes), .bytes(let bytes): return hasSecret(bytes, parsesText: parsesText) ? .masked(field) : field
+        case .list(let elements): return .list(elements.map { apply(inside: $0, parsesText: parsesText) })
+        case .object(let members):
+            if field["kind"] == .text("Secret"), field["data"] != nil || field["stringData"] != nil {
+                return .object(apply(to: members, isEncrypted: false))
+            }
+            if field["kind"] == .text("SecretList"), case .list(let items)? = field["items"] {
+                return field.changing("items") { _ in .list(items.map { .object(apply(to: $0.members, isEncrypted: false)) }) }
+            }
+            return .object(members.map { $0.with(apply(inside: $0.field, parsesText: parsesText)) })
+        }
+    }
+
+    /// Whether `kind: Secret` is in the bytes, in any encoding and with any quotes. It is quick, and true for references too.
+    static func mentionsKind(_ bytes: [UInt8]) -> Bool {
+        bytes.has(secretKind) { start in
+            let (before, after) = (bytes[..<start].suffix(gapBytesMax + kindName.count), bytes[(start + secretKind.count)...])
+            if bytes[..<after.startIndex].suffix(protobufType.count).elementsEqual(protobufType) { return true }
+            // CBOR has the length before the text, and that looks like a letter.
+            if before.dropLast().suffix(kindName.count).elementsEqual(kindName) { return true }
+            return !isLetter(before.last) && (!isLetter(after.first) || after.starts(with: "List".utf8)) && Array(before).has(kindName)
+        }
+    }
+
+    /// Whether the bytes have a Secret with its data. That is exact for JSON. Other text counts if it has the kind and a field of that name.
+    static func hasSecret(_ bytes: [UInt8], parsesText: Bool = true) -> Bool {
+        guard mentionsKind(bytes) else { return false }
+        if parsesText, let document = KubernetesJSON.document(bytes) { return apply(inside: document, parsesText: false) != document }
+        return bytes.has(protobufType)
+            || bytes.has(dataName) { start in
+                let (before, after) = (bytes[..<start], bytes[(start + dataName.count)...].prefix(gapBytesMax))
+                func follows(_ text: String) -> Bool { before.suffix(text.utf8.count).elementsEqual(text.utf8) }
+                // The first is how CBOR writes the name.
+                return follows("Dd") || ((follows("stringD") || (follows("d") && !follows("metad"))) && !isLetter(after.first))
+            }
+    }
+
+    /// The bytes of a value of `data`, which JSON has in base64.
+    static func content(of field: KubernetesField) -> [UInt8]? {
+        switch field {
+        case .data(let bytes): bytes
+        case .text(let text): Base64.decode(Array(text.utf8))
+        case .bytes, .literal, .list, .object, .masked: nil
+        }
+    }
+
+    private static func withoutCopies(_ annotations: KubernetesField, of secret: KubernetesField.Members) -> KubernetesField {
+        guard case .object(let members) = annotations else { return annotations }
+        let values = secret.filter { $0.name == "data" || $0.name == "stringData" }.flatMap(\.field.members).prefix(copiesMax)
+        let contents = values.flatMap { [content(of: $0.field), $0.field.label.map { Array($0.utf8) }] }.compactMap { $0 }
+        let copies = contents.filter { $0.count >= copyBytesMin }.flatMap { [$0, Array(KubernetesField.base64($0).utf8)] }
+        return .object(
+            members.map { member in
+                guard let text = member.field.label.map({ Array($0.utf8) }), copies.contains(where: { text.has($0) }) else { return member }
+                return hidden(member)
+            })
+    }
+
     private static func hiddenValues(_ field: KubernetesField) -> KubernetesField {
-        guard case .object(let members) = field else { return hidden(field) }
-        return .object(members.map { (shown($0.name), hidden($0.field)) })
+        guard case .object(let members) = field else { return .masked(field) }
+        return .object(members.map(hidden))
     }
 
     /// Keeps names and short words, and nothing that may hold an object.
     private static func harmless(_ field: KubernetesField) -> KubernetesField {
         switch field {
-        case .literal: field
-        case .bytes: hidden(field)
-        case .text(let text): isWord(text) ? field : hidden(field)
+        case .literal, .masked: field
+        case .bytes, .data: .masked(field)
+        case .text(let text): isWord(text) ? field : .masked(field)
         case .list(let elements): .list(elements.map(harmless))
-        case .object(let members): .object(members.map { (shown($0.name), mayHoldData($0.name) ? hidden($0.field) : harmless($0.field)) })
+        case .object(let members): .object(members.map { mayHoldData($0.name) ? hidden($0) : $0.with(harmless($0.field)) })
         }
     }
 
     /// A field that has only a number is none of the metadata.
     private static func mayHoldData(_ name: String) -> Bool {
-        Int(name) != nil || name == "data" || name == "stringData" || name == "undecoded" || copyMarks.contains(where: Array(name.utf8).has)
+        !isWord(name) || Int(name) != nil || name == "data" || name == "stringData" || name == "undecoded"
+            || copyMarks.contains { Array(name.utf8).has($0) }
     }
 
     private static func isWord(_ text: String) -> Bool {
         text.isEmpty || (KubernetesField.text(text).label != nil && !text.utf8.contains { $0 == UInt8(ascii: "{") || $0 == UInt8(ascii: "\"") })
     }
 
-    private static func shown(_ name: String) -> String { isWord(name) ? name : "(hidden)" }
+    private static func isLetter(_ byte: UInt8?) -> Bool { byte.map { (0x61...0x7A).contains($0 | 0x20) } ?? false }
 
-    private static func hidden(_ field: KubernetesField) -> KubernetesField {
-        switch field {
-        case .text(let text): .text("(hidden, \(text.utf8.count) bytes)")
-        case .bytes(let bytes): .text("(hidden, \(bytes.count) bytes)")
-        case .literal, .list, .object: .text("(hidden)")
-        }
+    private static func hidden(_ member: KubernetesField.Member) -> KubernetesField.Member {
+        isWord(member.name) ? member.with(.masked(member.field)) : .init("(hidden)", .masked(member.field))
     }
 }

@@ -27,9 +27,15 @@ import Testing
         return out.span.array + content
     }
 
-    private func protobuf(_ message: [UInt8]) -> [UInt8] {
-        [bytes("k8s\0"), field(1, field(1, bytes("v1")) + field(2, bytes("Thing"))), field(2, message)].flatMap { $0 }
+    private func protobuf(_ message: [UInt8], kind: String = "Thing") -> [UInt8] {
+        [bytes("k8s\0"), field(1, field(1, bytes("v1")) + field(2, bytes(kind))), field(2, message)].flatMap { $0 }
     }
+
+    private func numbered(_ value: KubernetesValue, showsSecrets: Bool = false) -> String {
+        String(decoding: value.numberedJSON(showsSecrets: showsSecrets), as: UTF8.self)
+    }
+
+    private func thing(_ members: String) throws -> KubernetesValue { try decoded(bytes(#"{"apiVersion":"v1","kind":"Thing",\#(members)}"#)) }
 
     @Test(arguments: [
         ("configmap.protobuf", "protobuf v1 ConfigMap shop settings"), ("deployment.protobuf", "protobuf apps/v1 Deployment shop web"),
@@ -40,20 +46,50 @@ import Testing
         #expect(!value.isSecret && !json(value).contains("undecoded"))
     }
 
-    @Test func `metadata has names, and the rest has numbers`() throws {
-        let text = try decoded(fixture("configmap.protobuf")).text(showsSecrets: false)
-        let parts = [
-            "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: settings\n  namespace: shop\n  uid: ", "\n  creationTimestamp: 20",
-            "\n  labels:\n    app: web\n  ownerReferences:\n    - kind: Deployment\n      name: web\n", "\n      controller: true\n",
-            "\n  managedFields:\n    - manager: tests\n      operation: Update\n",
-            "\n2:\n  - 1: app.conf\n    2: |\n      port = 8080\n      mode = fast\n  - 1: greeting\n    2: grüß dich\n",
-            "\n3:\n  1: logo\n  2: !!binary iVBORw0KGgoAAP8=\n",
-        ]
-        for part in parts { #expect(text.contains(part), "\(part) is not in \(text)") }
+    /// The API server has written the first file, and kubectl has printed the second.
+    @Test(arguments: ["pod", "service", "event", "controllerrevision", "certificatesigningrequest", "text"])
+    func `an object reads as in kubectl`(_ name: String) throws {
+        let expected = String(decoding: try fixture("kubectl/\(name).yaml"), as: UTF8.self)
+        #expect(try decoded(fixture("kubectl/\(name).protobuf")).text(showsSecrets: false) == expected)
+    }
+
+    @Test func `JSON has the names, bytes in base64, and the fields of the managers`() throws {
         let deployment = json(try decoded(fixture("deployment.protobuf")))
+        for part in [#""replicas":3,"#, #""image":"nginx:1.27""#, #""limits":{"cpu":"250m"}"#, #""maxSurge":"25%""#, #""fieldsV1":{"f:spec":"#] {
+            #expect(deployment.contains(part), "\(part) is not in \(deployment)")
+        }
+        #expect(json(try decoded(fixture("configmap.protobuf"))).contains(#""binaryData":{"logo":"iVBORw0KGgoAAP8="}"#))
+    }
+
+    @Test func `the numbered JSON stays as scripts know it`() throws {
+        let deployment = numbered(try decoded(fixture("deployment.protobuf")))
         for part in [#""generation":1"#, #""2":{"1":3,"#, #""1":"nginx","2":"nginx:1.27""#, #"{"1":"cpu","2":{"1":"250m"}}"#] {
             #expect(deployment.contains(part), "\(part) is not in \(deployment)")
         }
+        #expect(deployment.contains(#""managedFields":[{"manager":"tests","#) && !deployment.contains("fieldsV1"))
+        let secret = numbered(try decoded(fixture("secret.protobuf")), showsSecrets: true)
+        #expect(secret.hasSuffix(#""data":{"password":"\#(Self.password)"},"type":"Opaque"}"#))
+    }
+
+    @Test func `a field that is unknown, or of another type, keeps its number`() throws {
+        let volume = field(1, field(1, bytes("v")) + field(2, field(99, bytes("new"))))
+        let spec = [volume, field(2, field(1, bytes("web"))), field(4, bytes("soon")), field(190, bytes("later"))].flatMap { $0 }
+        let expected = "spec:\n  containers:\n  - name: web\n  volumes:\n  - name: v\n    2.99: new\n  4: soon\n  190: later\n"
+        #expect(try decoded(protobuf(field(2, spec), kind: "Pod")).text(showsSecrets: false).hasSuffix(expected))
+    }
+
+    @Test func `differences name the fields, and tell that a secret has changed but not how`() throws {
+        func differences(_ first: KubernetesValue, _ second: KubernetesValue) -> [String] {
+            first.differences(to: second, showsSecrets: false).map { difference in
+                let sides = [difference.first, difference.second].map { String(decoding: $0 ?? bytes("-"), as: UTF8.self) }
+                return "\(difference.path) \(sides[0]) \(sides[1])"
+            }
+        }
+        let first = try thing(#""metadata":{"labels":{"a/b":"x"},"managedFields":[1]},"spec":{"ports":[80],"replicas":3}"#)
+        let second = try thing(#""metadata":{"labels":{},"managedFields":[2]},"spec":{"ports":[80,443],"replicas":5}"#)
+        #expect(differences(first, second) == ["spec.ports[1] - 443", "spec.replicas 3 5", #"metadata.labels["a/b"] "x" -"#])
+        let secrets = try ["aaa", "bbb"].map { try decoded(protobuf(field(2, field(1, bytes("pin")) + field(2, bytes($0))), kind: "Secret")) }
+        #expect(differences(secrets[0], secrets[1]) == [#"data.pin "(hidden, 3 bytes)" "(hidden, 3 bytes)""#])
     }
 
     @Test(arguments: ["widget.json", "widget.cbor"]) func `a custom resource keeps its types`(_ file: String) throws {
@@ -65,7 +101,7 @@ import Testing
     @Test func `an encrypted value names its provider, and its key names the object`() throws {
         let value = try decoded(fixture("secret.encrypted"), key: Self.secretKey)
         let start = #"{"kind":"Secret","metadata":{"name":"login","namespace":"shop"},"encrypted":{"provider":"aescbc","version":"v1","key":"key1","#
-        #expect(value.isSecret && value.encoding == "encrypted" && json(value).hasPrefix(start))
+        #expect(value.isSecret && value.encoding == "encrypted" && numbered(value).hasPrefix(start))
         let keys = [
             ("/registry/minions/n1", "Node n1"), ("/registry/services/specs/a/b", "Service a b"),
             ("/kubernetes.io/networkpolicies/a/b", "NetworkPolicy a b"),
@@ -80,9 +116,41 @@ import Testing
 
     @Test func `a secret and its copy in the annotation are shown only on request`() throws {
         let value = try decoded(fixture("secret.protobuf"))
-        #expect(value.isSecret && json(value).hasSuffix(#""data":{"password":"(hidden, 21 bytes)"},"type":"Opaque"}"#))
+        #expect(value.isSecret && json(value).contains(#""data":{"password":"(hidden, 21 bytes)"},"#))
         #expect(json(value).contains(#""owner":"team-a""#) && !json(value).contains(Self.passwordBase64))
-        #expect(json(value, showsSecrets: true).contains(Self.password) && value.text(showsSecrets: true).contains(Self.passwordBase64))
+        #expect(json(value, showsSecrets: true).contains(#""data":{"password":"\#(Self.passwordBase64)"}"#))
+        #expect(value.text(showsSecrets: true).hasSuffix("# The data as text:\n#   password: \(Self.password)\n"))
+    }
+
+    @Test(arguments: [
+        "apiVersion: v1\ndata:\n  pin: PIN\nkind: Secret\n", "\u{FEFF}---\r\n'kind': 'Secret'\r\nstringData:\r\n  pin: PIN\r\n",
+        "\u{FEFF} {\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"data\":{\"pin\":\"PIN\"}}", "{'kind': 'Secret', 'data': {'pin': 'PIN'}}",
+        #"{"apiVersion":"v1","kind":"\u0053ecret","data":{"pin":"PIN"}}"#, #"[{"kind":"Secret","data":{"pin":"PIN"}}]"#,
+        #"{"apiVersion":"v1","kind":"List","items":[{"kind":"Secret","data":{"pin":"PIN"}}]}"#,
+        #"{"apiVersion":"v1","kind":"SecretList","items":[{"data":{"pin":"PIN"}}]}"#,
+        #"{"manifest":"{\"kind\":\"Secret\",\"data\":{\"pin\":\"PIN\"}}"}"#,
+        #"{"apiVersion":"v1","kind":"ConfigMap","data":{"a.yaml":"kind: Secret\nstringData:\n  pin: PIN\n"}}"#,
+        #"{"apiVersion":"v1","kind":"Secret","metadata":{"annotations":{"note":"it is PIN"}},"stringData":{"pin":"PIN"}}"#,
+        #"{"apiVersion":"v1","data":{"pin":"PIN"},"x":?,"kind":"Secret"}"#,
+    ]) func `a secret is masked in any form and under any key`(_ form: String) throws {
+        let value = try decoded(bytes(form.replacing("PIN", with: "c3dvcmRmaXNo")), key: "/app/anything")
+        #expect(value.isSecret && !(json(value) + numbered(value) + value.text(showsSecrets: false)).contains("c3dvcmRmaXNo"))
+        #expect(json(value, showsSecrets: true).contains("c3dvcmRmaXNo"))
+    }
+
+    @Test func `a secret in CBOR is masked inside of another object`() throws {
+        let parts: [[UInt8]] = [
+            [0xD9, 0xD9, 0xF7, 0xA3], bytes("JapiVersionBv1DkindAKDspec"), [0xA2], bytes("DkindFSecretDdata"), [0xA1], bytes("CpinFhunter"),
+        ]
+        #expect(json(try decoded(parts.flatMap { $0 })).hasSuffix(#""spec":{"data":{"pin":"(hidden, 6 bytes)"},"kind":"Secret"}}"#))
+    }
+
+    @Test func `a reference to a secret is no secret`() throws {
+        let copy = #""copy":"{\"data\":1,\"ref\":{\"kind\":\"Secret\"}}""#
+        #expect(try !thing(#""data":{"ref":{"kind":"Secret","name":"tls"}},\#(copy)"#).isSecret)
+        for text in ["kind: ExternalSecret\ndata: 1", "metadata: {}\nref:\n  kind: Secret", "Secret data"] {
+            #expect(KubernetesValue(key: bytes("/app/a"), value: bytes(text)) == nil)
+        }
     }
 
     @Test func `a damaged secret stays hidden`() throws {
@@ -94,7 +162,7 @@ import Testing
         for damaged in damagedCopies(of: [try fixture("secret.protobuf")], count: 700) + damagedCopies(of: [bytes(text)], count: 300)
         where !damaged.isEmpty {
             let value = try decoded(damaged, key: Self.secretKey)
-            let shown = json(value) + (value.name ?? "") + (value.kind ?? "")
+            let shown = json(value) + numbered(value) + (value.name ?? "") + (value.kind ?? "")
             #expect(value.isSecret && !shown.contains(Self.password) && !shown.contains(Self.passwordBase64), "\(damaged)")
         }
     }
@@ -114,7 +182,7 @@ import Testing
         ]
         let value = try decoded(protobuf(message.flatMap { $0 }))
         #expect(json(value).hasSuffix(#""2":"hi","3":{"1":"\#(name)"},"4":"\nline","5":{"base64":"AAE="},"6":"\u001b[0m"}"#))
-        #expect(value.text(showsSecrets: false).hasSuffix(#"6: "\x1b[0m""# + "\n"))
+        #expect(value.text(showsSecrets: false).hasSuffix(#"6: "\e[0m""# + "\n"))
     }
 
     @Test func `deep nesting ends as bytes`() throws {

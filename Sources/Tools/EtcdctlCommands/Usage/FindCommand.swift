@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import Kubernetes
 
 enum FindCommand {
     /// No other command ends with this status, so that a program can tell it from every failure.
@@ -23,13 +24,14 @@ enum FindCommand {
             flags: [
                 .bool("ignore-case", "i", "upper and lower case are the same"),
                 .string("in", default: "both", "where to search: keys, values or both"), .int("limit", "most keys to find (0: all)"),
+                .bool("show-secrets", "also print the place in the value of Kubernetes' Secrets"),
             ] + CommandContext.readFlags
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             let request = try parse(context)
             let source = try UsageSource(context, title: "searching")
             try UsageText.check(context.output)
-            var printer = Printer(output: context.output)
+            var printer = Printer(output: context.output, showsSecrets: context.bool("show-secrets"))
             try search(request, source, &printer)
             if printer.count == 0 { throw .status(nothingFound) }
         }.takingBytes.taking(atMost: 2)
@@ -53,7 +55,11 @@ enum FindCommand {
         while true {
             let part = try attempt { () throws(ClientError) in try next(request, from: source, isPinned: first.revision != 0) }
             if !part.matches.isEmpty { source.endProgress() }
-            try printer.add(part.matches)
+            var secrets: Set<[UInt8]> = []
+            if printer.masksSecrets {
+                secrets = try attempt { () throws(ClientError) in try Self.secrets(in: part, source, isSerializable: request.serializable) }
+            }
+            try printer.add(part.matches, secrets: secrets)
             if part.next.isEmpty || first.limit > 0 && printer.count >= first.limit {
                 source.endProgress()
                 return try printer.finish(part)
@@ -77,24 +83,39 @@ enum FindCommand {
         return part
     }
 
+    /// The keys whose excerpts must not be shown. Only the whole value tells that, so one that can no longer be read counts too.
+    private static func secrets(in part: Usagepb.SearchResponse, _ source: UsageSource, isSerializable: Bool) throws(ClientError) -> Set<[UInt8]> {
+        var secrets: Set<[UInt8]> = []
+        for match in part.matches where match.inValue {
+            let isWhole = match.excerpt.count == match.valueSize
+            let value = isWhole ? match.excerpt : try source.value(of: match.key, at: part.revision, isSerializable: isSerializable)
+            if value.map({ KubernetesValue(key: match.key, value: $0)?.isSecret == true }) ?? true { secrets.insert(match.key) }
+        }
+        return secrets
+    }
+
     /// Prints the matches as they come, except for a table, whose widths depend on all of them.
     private struct Printer {
         let output: Output
+        let masksSecrets: Bool
         private(set) var count: Int64 = 0
         private var rows: [[String]] = []
         /// What comes before the next match in JSON.
         private var before = Printer.opening
 
-        init(output: Output) { self.output = output }
+        init(output: Output, showsSecrets: Bool) {
+            self.output = output
+            masksSecrets = !showsSecrets && (output.format == .json || output.format == .table)
+        }
 
         private static let opening = Array("{\"matches\":[".utf8)
 
-        mutating func add(_ matches: [Usagepb.Match]) throws(ExitError) {
+        mutating func add(_ matches: [Usagepb.Match], secrets: Set<[UInt8]>) throws(ExitError) {
             var text: [UInt8] = []
             for match in matches {
                 switch output.format {
-                case .json: text += exchange(&before, with: [UInt8(ascii: ",")]) + Self.json(match)
-                case .table: rows.append(row(match))
+                case .json: text += exchange(&before, with: [UInt8(ascii: ",")]) + Self.json(match, isHidden: secrets.contains(match.key))
+                case .table: rows.append(row(match, isHidden: secrets.contains(match.key)))
                 default: text += (UsageText.shown(match.key, output) + "\n").utf8
                 }
             }
@@ -113,15 +134,15 @@ enum FindCommand {
             try StandardStreams.checkOutput()
         }
 
-        private func row(_ match: Usagepb.Match) -> [String] {
+        private func row(_ match: Usagepb.Match, isHidden: Bool) -> [String] {
             let key = UsageText.shown(match.key, output)
             guard match.inValue else { return [key, "key", ""] }
             let isCut = match.excerptOffset + Int64(match.excerpt.count) < match.valueSize
             let excerpt = (match.excerptOffset > 0 ? "..." : "") + UsageText.shown(match.excerpt, output) + (isCut ? "..." : "")
-            return [key, match.inKey ? "both" : "value", excerpt]
+            return [key, match.inKey ? "both" : "value", isHidden ? "(hidden; see --show-secrets)" : excerpt]
         }
 
-        private static func json(_ match: Usagepb.Match) -> [UInt8] {
+        private static func json(_ match: Usagepb.Match, isHidden: Bool) -> [UInt8] {
             Output.json { json in
                 json.open()
                 json.usageField("key", bytes: match.key)
@@ -129,7 +150,8 @@ enum FindCommand {
                 json.field("in_key", always: match.inKey)
                 json.field("in_value", always: match.inValue)
                 if match.inValue {
-                    json.usageField("excerpt", bytes: match.excerpt)
+                    json.usageField("excerpt", bytes: isHidden ? [] : match.excerpt)
+                    if isHidden { json.field("hidden", always: true) }
                     json.field("excerpt_offset", always: match.excerptOffset)
                     json.field("value_size", always: match.valueSize)
                 }

@@ -80,6 +80,18 @@ final class UsageSource {
         return response
     }
 
+    /// Nil if the revision is compacted, or has no such key.
+    func value(of key: [UInt8], at revision: Int64, isSerializable: Bool) throws(ClientError) -> [UInt8]? {
+        var request = Etcdserverpb.RangeRequest()
+        (request.key, request.revision, request.serializable) = (key, revision, isSerializable)
+        do throws(ClientError) {
+            return try client.call(.range, request, returning: Etcdserverpb.RangeResponse.self).kvs.first?.value
+        } catch {
+            guard error.known == .compacted else { throw error }
+            return nil
+        }
+    }
+
     /// Nil: the member lacks it.
     private func ownCall<Response: WireMessage>(_ method: GRPCMethod, _ request: some WireMessage) throws(ClientError) -> Response? {
         guard hasOwnCalls else { return nil }

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdWire
+import Kubernetes
 import Offline
 
 /// `etcdutl diff`: the first keys in which two copies differ.
@@ -30,6 +31,9 @@ enum DiffCommand {
         return status != 0 || StandardStreams.outputFailure != nil ? 2 : differs ? 1 : 0
     }.takingBytes.exitingAfterBadFlag(with: 2)
 
+    /// A table has so many of the fields in which two objects of Kubernetes differ.
+    private static let shownFieldsMax = 3
+
     private static func run(_ call: InspectionCall) throws(ToolError) -> Bool {
         let (flags, limit) = (call.input.flags, try call.limit())
         let exclusive = [("common-rev", "rev"), ("common-rev", "first-rev"), ("common-rev", "second-rev"), ("values-only", "history")]
@@ -54,10 +58,11 @@ enum DiffCommand {
         let head: ReportCell.Fields = [
             ("first_revision", .number(revisions[0])), ("second_revision", .number(revisions[1])), ("count", .count(count)),
         ]
-        var listing = ReportListing(call.format, "differences", head: head, columns: ["key", "difference", "first", "second"])
+        let columns = ["key", "difference", "first", "second"] + (call.format == .json || call.format == .fields ? ["fields"] : [])
+        var listing = ReportListing(call.format, "differences", head: head, columns: columns)
         for index in 0..<min(count, limit) {
             let (key, first, second) = try comparison.difference(index)
-            guard listing.add([.bytes(key), difference(first, second, call), cell(first, call), cell(second, call)]) else { break }
+            guard listing.add(Array(row(key, first, second, call).prefix(columns.count))) else { break }
         }
         listing.finish()
         guard count > 0, call.format != .json else { return }
@@ -65,23 +70,38 @@ enum DiffCommand {
         if count > limit { call.noteMore(summary) } else { StandardStreams.errorLine(summary) }
     }
 
+    private static func row(_ key: [UInt8], _ first: Mvccpb.KeyValue?, _ second: Mvccpb.KeyValue?, _ call: InspectionCall) -> [ReportCell] {
+        let fields = first.flatMap { one in second.map { call.value(one.value, of: key).differences(to: call.value($0.value, of: key)) } } ?? []
+        func side(_ json: (FieldDifference) -> [UInt8]?) -> ReportCell.Fields {
+            fields.prefix(shownFieldsMax).map { ($0.path, ShownValue.short(json: json($0))) }
+        }
+        let all: [ReportCell] = fields.map { field in
+            .object([
+                ("path", .text(field.path)), ("first", field.first.map { .json($0) } ?? .none), ("second", field.second.map { .json($0) } ?? .none),
+            ])
+        }
+        let what = difference(first, second, fields: fields.count, call)
+        return [.bytes(key), what, cell(first, side(\.first), call), cell(second, side(\.second), call), all.isEmpty ? .none : .list(all)]
+    }
+
     /// A table has only the beginning of a value, so it says where two begin to differ.
-    private static func difference(_ first: Mvccpb.KeyValue?, _ second: Mvccpb.KeyValue?, _ call: InspectionCall) -> ReportCell {
+    private static func difference(_ first: Mvccpb.KeyValue?, _ second: Mvccpb.KeyValue?, fields: Int, _ call: InspectionCall) -> ReportCell {
         guard let first, let second else { return .text(first != nil ? "only in first" : second != nil ? "only in second" : "history") }
         guard first.value != second.value else { return .text(first.lease != second.lease ? "lease" : first != second ? "revisions" : "history") }
+        guard fields == 0 else { return .either(.text("value, in \(fields) \(fields == 1 ? "field" : "fields")"), .text("value")) }
         let shared = zip(first.value, second.value).prefix { $0 == $1 }.count
         let isTold = shared > 0 && !call.value(first.value, of: first.key).isHidden
         return .either(.text(isTold ? "value, after \(shared) bytes" : "value"), .text("value"))
     }
 
-    private static func cell(_ pair: Mvccpb.KeyValue?, _ call: InspectionCall) -> ReportCell {
+    private static func cell(_ pair: Mvccpb.KeyValue?, _ fields: ReportCell.Fields, _ call: InspectionCall) -> ReportCell {
         guard let pair else { return .none }
         let (value, lease) = (call.value(pair.value, of: pair.key).fields(call.format), ReportCell.lease(pair.lease))
         let (created, modified, version) = (
             ReportCell.number(pair.createRevision), ReportCell.number(pair.modRevision), ReportCell.number(pair.version)
         )
         return .either(
-            .object(value + [("create", created), ("mod", modified), ("version", version), ("lease", lease)]),
+            .object((fields.isEmpty ? value : fields) + [("create", created), ("mod", modified), ("version", version), ("lease", lease)]),
             .object(value + [("create_revision", created), ("mod_revision", modified), ("version", version), ("lease", lease)]))
     }
 }

@@ -19,7 +19,7 @@ struct ShownValue {
 
     /// All of it, on as many lines as it takes.
     var text: String {
-        guard let object else { return ReportCell.lines(bytes) }
+        guard let object, isHidden || object.encoding != "unknown" else { return ReportCell.lines(bytes) }
         let text = object.text(showsSecrets: showsSecrets)
         return text.utf8.last == UInt8(ascii: "\n") ? String(text.dropLast()) : text
     }
@@ -29,7 +29,10 @@ struct ShownValue {
         guard format == .simple || format == .table else { return isHidden ? .none : .bytes(bytes) }
         var size: String { ReportCell.size(bytes.count).text }
         if let object {
-            if object.isSecret, showsSecrets { return .json(object.json(showsSecrets: true)) }
+            if object.isSecret, showsSecrets {
+                // This form has the data of a Secret as text.
+                return .json(object.kind == "Secret" ? object.numberedJSON(showsSecrets: true) : object.json(showsSecrets: true))
+            }
             let name = [object.namespace, object.name].compactMap { $0 }.filter { !$0.isEmpty }.joined(separator: "/")
             let words = [object.kind ?? object.encoding, name].filter { !$0.isEmpty }.map { ReportCell.name($0).text }
             return .text("(\(words.joined(separator: " ")), \(size))")
@@ -38,12 +41,26 @@ struct ShownValue {
     }
 
     /// The names of `cells`.
-    static func columns(_ format: ReportFormat) -> [String] { format == .simple || format == .table ? ["value"] : ["value", "kubernetes"] }
+    static func columns(_ format: ReportFormat) -> [String] { format == .simple || format == .table ? ["value"] : ["value", "kubernetes", "object"] }
 
-    /// Programs get the decoded object besides.
+    /// Programs get the decoded object besides, with numbers and with names.
     func cells(_ format: ReportFormat) -> [ReportCell] {
         guard format == .json || format == .fields else { return [cell(format)] }
-        return [cell(format), object.map { .json($0.json(showsSecrets: showsSecrets)) } ?? .none]
+        guard let object else { return [cell(format), .none, .none] }
+        return [cell(format), .json(object.numberedJSON(showsSecrets: showsSecrets)), .json(object.json(showsSecrets: showsSecrets))]
+    }
+
+    /// Empty unless both are objects of Kubernetes.
+    func differences(to other: ShownValue) -> [FieldDifference] {
+        guard let object, let second = other.object, bytes != other.bytes else { return [] }
+        return object.differences(to: second, showsSecrets: showsSecrets)
+    }
+
+    /// One side of a difference, for people.
+    static func short(json: [UInt8]?) -> ReportCell {
+        guard let json else { return .text("(none)") }
+        let text = ReportCell.lines(json).unicodeScalars
+        return .text(text.count > shortBytesMax ? String(text.prefix(shortBytesMax)) + "..." : String(text))
     }
 
     func fields(_ format: ReportFormat) -> ReportCell.Fields { zip(Self.columns(format), cells(format)).map { ($0, $1) } }

@@ -104,6 +104,7 @@ package final class Member {
         metrics.register(found.memberID, quotaBytes: configuration.quotaBytes, features: flags.featureGates)
         security.register(in: metrics.registry)
         if let settings = flags.tracing { try startTracing(settings) }
+        metrics.show(.current, isForced: flags.forceNewCluster)
         let status = SharedStatus()
         var console = ConsoleSettings(member: flags)
         if console != nil { ownConsole = MemberConsole(flags, listeners, httpListeners, found.clusterID, status, metrics, on: loop) }
@@ -211,7 +212,7 @@ package final class Member {
             directory: found.directory,
             databaseCheck: { [configuration] message, transfer in
                 ReceivedDatabase.objection(to: transfer, message, mapBytes: mapBytes, configuration)
-            }, replica: replicaInbox, shared: status, logger: logger, metrics: metrics.registry)
+            }, replica: replicaInbox, shared: status, logger: logger, metrics: metrics.registry, timeline: metrics.timeline)
     }
 
     private func startPeers(_ peers: PeerThread) throws(SystemError) {

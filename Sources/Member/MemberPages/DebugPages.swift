@@ -11,15 +11,20 @@ package struct DebugPages {
     private let replica: any ReplicaAccess
     private let memberID: MemberID
     private let counters: () -> ReplicaCounters
+    private let events: () -> [TimelineEvent]
 
-    /// `counters` returns the latest ones.
-    package init(_ replica: any ReplicaAccess, memberID: MemberID, counters: @escaping () -> ReplicaCounters) {
+    /// `counters` and `events` return the latest ones.
+    package init(_ replica: any ReplicaAccess, memberID: MemberID, counters: @escaping () -> ReplicaCounters, events: @escaping () -> [TimelineEvent])
+    {
         self.replica = replica
         self.memberID = memberID
         self.counters = counters
+        self.events = events
     }
 
-    package var routes: [HTTPRoute] { [HTTPRoute("/debug/vars") { variables($1) }, HTTPRoute("/debug/watches", watchClients)] }
+    package var routes: [HTTPRoute] {
+        [HTTPRoute("/debug/vars") { variables($1) }, HTTPRoute("/debug/watches", watchClients), HTTPRoute("/debug/timeline", timeline)]
+    }
 
     /// What etcd shows there, as far as it is not about the Go runtime. The command line is left out: this page needs no login.
     private func variables(_ reply: PageReply) {
@@ -38,6 +43,14 @@ package struct DebugPages {
         json.close()
         json.close()
         reply.send(200, "application/json; charset=utf-8", json.take())
+    }
+
+    /// It refuses nobody, because a login needs a quorum, and the timeline is needed most without one. Only root gets the details.
+    private func timeline(_ request: HTTPRequest, _ reply: PageReply) {
+        replica.ask(ReplicaQuestion(.probeRoot, token: request.token), for: reply) { answer in
+            let isRoot: Bool = if case .message = answer { true } else { false }
+            reply.send(200, "application/json", Bytes(MemberTimeline(member: memberID.rawValue, isPartial: !isRoot, events: events()).json))
+        }
     }
 
     /// Who has watches open. With users and roles, only for those who may also list the users.

@@ -10,6 +10,8 @@ package struct ClusterAnswers {
     package var reached: Set<UInt64> = []
     /// Those that have answered a linearizable read: a quorum follows their leader, and they have applied what was committed before.
     package var confirmed: Set<UInt64> = []
+    /// The ids in the member list that each of those has answered with.
+    package var lists: [UInt64: Set<UInt64>] = [:]
     /// Why a member has given no status.
     package var failures: [UInt64: String] = [:]
     /// The commit index in the first answer of a leader. Under load, a later one would make the others look behind.
@@ -19,6 +21,26 @@ package struct ClusterAnswers {
         self.clusterID = clusterID
         self.committed = committed
     }
+
+    /// Nil unless two clusters answer under one id, as after `--force-new-cluster` while the others still ran. Each has confirmed a read under a leader of
+    /// its own, and one does not list the other.
+    package var split: (sides: [UInt64], text: String)? {
+        for (one, listed) in lists.sorted(by: { $0.key < $1.key }) {
+            guard let leader = statuses[one]?.leader, leader != 0 else { continue }
+            for other in lists.keys.sorted() where !listed.contains(other) {
+                guard let second = statuses[other]?.leader, second != 0, !listed.contains(second) else { continue }
+                let text: String =
+                    "two clusters have the id \(GoText.hex(clusterID)), and both accept writes: member \(GoText.hex(leader)) leads one and member "
+                    + "\(GoText.hex(second)) the other"
+                return ([one, other], text)
+            }
+        }
+        return nil
+    }
+
+    package static let cureForSplit: String =
+        "One was started with --force-new-cluster while the other still ran. Stop one of them now, and keep its data: each has writes that the other "
+        + "lacks. See docs/recovery.md, \"Force a new cluster\"."
 }
 
 /// Decides which members are healthy, how many voters may still fail, and whether one may be stopped. Leaves the asking to its callers.

@@ -12,6 +12,7 @@ extension Diagnosis {
         if let failure = facts.listFailure {
             omit(.availability, for: nil, "without the member list, members are known by their ids, and all count as voters: " + failure)
         }
+        checkForcedCluster()
         guard hasQuorum else { return reportNoQuorum(silent) }
         var down: [Member] = []
         for member in silent where judgeSilent(member) { down.append(member) }
@@ -23,6 +24,19 @@ extension Diagnosis {
         let isLast = working <= quorum && quorum > 1 && facts.listFailure == nil
         for member in down where !(isLast && member.votes) { suspect(absence(.memberDown, .warning, [member], "")) }
         if isLast { reportNoTolerance(down.filter(\.votes), count) }
+    }
+
+    /// A forced cluster of one answers like a healthy one.
+    private mutating func checkForcedCluster() {
+        if let split = facts.answers.split {
+            return suspect(Finding(.splitCluster, .critical, split.sides, split.text, cure: ClusterAnswers.cureForSplit))
+        }
+        guard voters.count == 1, let only = voters.first, only.metrics?[.forcedNewCluster] == 1 else { return }
+        let evidence = "it was started with --force-new-cluster and is the only voter, so that its failure stops the cluster"
+        let cure =
+            "Make sure that the former members stay stopped, and remove that setting. Then add members with empty data directories. "
+            + "See docs/recovery.md, \"Force a new cluster\"."
+        findings.append(Finding(.forcedCluster, .warning, [only.id], evidence, cure: cure))
     }
 
     /// A linearizable read proves it. If the caller may not read, the members' word has to do.
@@ -51,7 +65,7 @@ extension Diagnosis {
             : "Start the missing members with their data; if they run, check their peer ports and certificates. No acknowledged write is lost "
                 + "that way. Force a new cluster only if a majority can never come back."
         let evidence = effect + missing.map { "; \($0.label): \(silence(of: $0))" }.joined()
-        let commands = missing.map { "systemctl start etcd  # on \($0.label)" } + ["etcdctl cluster status"]
+        let commands = missing.flatMap(self.commands(toStart:)) + ["etcdctl cluster status"]
         findings.append(
             Finding(.noQuorum, .critical, missing.map(\.id), evidence, cure: cure + " See docs/recovery.md, \"No leader\".", commands: commands))
     }
@@ -126,7 +140,7 @@ extension Diagnosis {
             "Start it with its data; if it runs, check whether it is frozen or cut off. If it cannot come back, remove it and add a new member "
             + "(docs/recovery.md, \"Replace a member\"). \(Advice.keepData)."
         return Finding(
-            name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.map { "systemctl start etcd  # on \($0.label)" })
+            name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.flatMap(commands(toStart:)))
     }
 
     // MARK: Members that answer
@@ -142,9 +156,10 @@ extension Diagnosis {
         let distance = behind.map { "it lags \($0.entries) entries and at least \(Self.time($0.seconds)) behind the leader" }
         guard hasLeader else {
             let evidence = "it knows no leader, although the others have one" + (distance.map { "; " + $0 } ?? "")
-            return suspect(Finding(.memberCutOff, .warning, [member.id], evidence, cure: cure(forBehind: member), commands: Self.logOf(member)))
+            return suspect(
+                Finding(.memberCutOff, .warning, [member.id], evidence, cure: cure(forBehind: member), commands: commands(forLogOf: member)))
         }
-        suspect(Finding(.memberLagging, .warning, [member.id], distance ?? "", cure: cure(forBehind: member), commands: Self.logOf(member)))
+        suspect(Finding(.memberLagging, .warning, [member.id], distance ?? "", cure: cure(forBehind: member), commands: commands(forLogOf: member)))
     }
 
     /// Compares with the leader's earlier samples only, so that load alone makes nobody look behind. Nil: it is not behind.
@@ -166,6 +181,4 @@ extension Diagnosis {
         return "Check the way between its peers and \(urls) in both directions, its peer certificate, and whether its disk or processor is "
             + "saturated. It catches up by itself once the cause is gone; its log names what fails."
     }
-
-    private static func logOf(_ member: Member) -> [String] { ["journalctl -u etcd  # on \(member.label)"] }
 }

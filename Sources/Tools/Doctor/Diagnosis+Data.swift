@@ -78,9 +78,10 @@ extension Diagnosis {
         /// Nil: there has never been one.
         let secondsSinceCompaction: Double?
         let survey: SpaceSurvey?
+        let isForConsole: Bool
 
-        init(_ member: Member, survey: SpaceSurvey?, now: Int64) {
-            self.survey = survey
+        init(_ member: Member, _ facts: DoctorFacts) {
+            (survey, isForConsole) = (facts.spaceSurvey, facts.isForConsole)
             let (status, metrics) = (member.status ?? .init(), member.metrics ?? .init())
             self.member = member.id
             size = status.dbSize
@@ -91,8 +92,10 @@ extension Diagnosis {
             compactRevision = (metrics[.compactRevision].map { Int64($0) } ?? member.hash?.compactRevision).map { max(0, $0) }
             keys = metrics[.keys].map { Int64(max(0, $0)) }
             let last = max(metrics[.lastCompaction] ?? 0, metrics[.startTime] ?? 0)
-            secondsSinceCompaction = compactRevision == 0 ? nil : Double(now) - last
+            secondsSinceCompaction = compactRevision == 0 ? nil : Double(facts.now) - last
         }
+
+        func words(_ bytes: Int64) -> String { Diagnosis.size(bytes, forConsole: isForConsole) }
 
         var share: Double { quota.map { $0 > 0 ? Double(counted) / Double($0) : 0 } ?? 0 }
         var keptRevisions: Int64 { max(0, revision - (compactRevision ?? revision)) }
@@ -101,10 +104,10 @@ extension Diagnosis {
         var isMostlyHistory: Bool { survey?.isMostlyHistory ?? (oldVersions > max(keys ?? 0, 10)) }
 
         var text: String {
-            let limit = share > 0 ? ", \(Diagnosis.count(share * 100))% of the quota of \(Diagnosis.size(quota ?? 0))" : ""
+            let limit = share > 0 ? ", \(Diagnosis.count(share * 100))% of the quota of \(words(quota ?? 0))" : ""
             let history = keys.map { "; \(keptRevisions) revisions are kept for \($0) keys" } ?? ""
-            return "the database takes \(Diagnosis.size(counted))\(limit) (\(Diagnosis.size(inUse)) in use in a file of \(Diagnosis.size(size)))"
-                + history + (survey.map { "; " + $0.text(size: Diagnosis.size, name: Diagnosis.name(ofKey:)) } ?? "")
+            return "the database takes \(words(counted))\(limit) (\(words(inUse)) in use in a file of \(words(size)))"
+                + history + (survey.map { "; " + $0.text(size: words, name: Diagnosis.name(ofKey:)) } ?? "")
         }
 
         /// None if it would give up the history for next to nothing.
@@ -126,10 +129,10 @@ extension Diagnosis {
 
     private static func name(ofKey key: [UInt8]) -> String { String(GoText.quote(key).dropFirst().dropLast()) }
 
-    private var spaces: [Space] { answering.map { Space($0, survey: facts.spaceSurvey, now: facts.now) } }
+    private var spaces: [Space] { answering.map { Space($0, facts) } }
 
     /// Whether a finding is to say what takes the space.
-    var isShortOfSpace: Bool { hasAlarm("NOSPACE") || spaces.contains { $0.share >= Self.lowSpaceShare || Self.lacksCompaction($0) } }
+    package var isShortOfSpace: Bool { hasAlarm("NOSPACE") || spaces.contains { $0.share >= Self.lowSpaceShare || Self.lacksCompaction($0) } }
 
     private var lowOnDisk: [Member] {
         answering.filter { $0.metrics?[.diskNearlyFull] == 1 || $0.status?.errors.contains(Etcdserverpb.StatusResponse.diskNearlyFull) == true }
@@ -173,7 +176,7 @@ extension Diagnosis {
             let last = space.secondsSinceCompaction.map { "no compaction for \(Self.time($0)); " } ?? "the history was never compacted; "
             findings.append(Finding(.noCompaction, .warning, [], last + space.text, cure: Self.compactRegularly, commands: space.compaction))
         } else if let space = fragmented.first {
-            let evidence = "only \(Self.size(space.inUse)) of a file of \(Self.size(space.size)) hold data"
+            let evidence = "only \(space.words(space.inUse)) of a file of \(space.words(space.size)) hold data"
             let cure = "Defragment to give the space back. A member of the official etcd serves nothing meanwhile."
             findings.append(Finding(.fragmented, .warning, fragmented.map(\.member), evidence, cure: cure, commands: [Self.defragmentation]))
         }
@@ -190,12 +193,12 @@ extension Diagnosis {
         let disk =
             space.share < Self.lowSpaceShare
             ? "The quota is not reached: check the free space of the members' disks, and whether an operator has raised the alarm. " : ""
-        let cure =
+        let cure: String =
             space.isMostlyHistory
             ? "Old revisions take the space. To keep them, raise --quota-backend-bytes on all members. Otherwise compact, which gives up the history "
                 + "before that revision, and set --auto-compaction-retention=1h on all members. Members of the official etcd then need a defragmentation."
-            : "Present keys take the space. Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed (`etcdctl du` shows "
-                + "the largest prefixes), then compact and defragment."
+            : "Present keys take the space. Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed"
+                + (facts.isForConsole ? "" : " (`etcdctl du` shows the largest prefixes)") + ", then compact and defragment."
         return disk + cure + " See docs/recovery.md, \"No space\"."
     }
 

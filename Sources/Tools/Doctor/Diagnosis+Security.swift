@@ -86,7 +86,7 @@ extension Diagnosis {
                     + "(the limit is \(Self.time(Self.clockSecondsMax)))"
                 let cure = "Synchronize the machines' clocks. Consensus does not depend on them, but certificates, signed tokens and logs do."
                 findings.append(
-                    Finding(.clockSkew, .warning, [member.id], evidence, cure: cure, commands: ["timedatectl set-ntp true  # on \(member.label)"]))
+                    Finding(.clockSkew, .warning, [member.id], evidence, cure: cure, commands: commands(toSetClockOf: member)))
             }
         }
         for member in answering where !compared.contains(member.id) {

@@ -77,7 +77,7 @@ extension Diagnosis {
         let evidence = "a round trip takes \(trips.joined(separator: ", ")) (the limit is \(Self.time(limits.roundTripSeconds)))"
         let cure =
             "Look for loss, congestion or a detour in the network. If the distance is intended, set --heartbeat-interval to the round trip and "
-            + "--election-timeout to ten times that on all members, and raise this command's --slow-link."
+            + "--election-timeout to ten times that on all members" + (facts.isForConsole ? "." : ", and raise this command's --slow-link.")
         suspect(Finding(.slowLink, .warning, common.sorted(), evidence, cure: cure))
     }
 

@@ -89,7 +89,15 @@ package struct Diagnosis {
         return seconds < 172_800 ? GoText.fixed(seconds / 3600, 0) + " hours" : GoText.fixed(seconds / 86_400, 0) + " days"
     }
 
-    static func size(_ bytes: Int64) -> String { GoText.size(UInt64(max(0, bytes))) }
+    /// In the units of the figures around it: etcdctl has those of etcd, and the console binary ones.
+    static func size(_ bytes: Int64, forConsole: Bool) -> String {
+        guard forConsole else { return GoText.size(UInt64(max(0, bytes))) }
+        var (value, unit) = (Double(max(0, bytes)), 0)
+        while value >= 1000 { (value, unit) = (value / 1024, unit + 1) }
+        let number = GoText.fixed(value, unit == 0 || value >= 100 ? 0 : 1)
+        return (number.hasSuffix(".0") ? String(number.dropLast(2)) : number) + " " + ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"][unit]
+    }
+
     static func count(_ value: Double) -> String { GoText.fixed(value, 0) }
 
     /// The lower one of two in the middle, so that one outlier among two samples does not count.

@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdPlatform
 import EtcdWire
 
@@ -86,6 +87,12 @@ package struct DoctorFacts {
     /// The caller's clock, in seconds since 1970.
     var now: Int64 = 0
     var isInContainer = false
+    /// That of the caller.
+    var processManager = ProcessManager.systemd
+    /// The findings are for the console, which has other units and no flags.
+    var isForConsole = false
+    /// The latest statuses and member lists of all that answer under the cluster's id, also of those that are not listed.
+    var answers = ClusterAnswers()
     /// Why no entry could be sent through the log to make the disks sync.
     var probeFailure: String?
 }

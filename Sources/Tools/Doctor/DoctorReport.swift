@@ -82,7 +82,7 @@ package struct DoctorReport {
     }
 
     /// Names of members, subjects of certificates and servers' errors must not control a terminal.
-    static func printable(_ text: String) -> String {
+    package static func printable(_ text: String) -> String {
         text.unicodeScalars.map { GoText.isPrintable($0) ? String($0) : String(GoText.quote(String($0)).dropFirst().dropLast()) }.joined()
     }
 

@@ -12,11 +12,14 @@ extension Examination {
     /// Asks again if a compaction came in between, and to confirm a difference.
     func compareHashes() {
         let diagnosis = Diagnosis(facts)
-        let asked = diagnosis.answering.filter(\.votes)
+        // A learner of the official etcd refuses the call.
+        let asked = diagnosis.answering.filter { $0.votes || $0.metrics?.isOurs == true }
         let current = asked.filter { !diagnosis.failed.contains($0.id) }
         for (position, member) in facts.members.enumerated() {
-            let ofVoter = asked.count > 1 ? "no hash within \(patience.text); raise --command-timeout" : "no other voter answers"
-            facts.members[position].failures[.hash] = member.votes ? ofVoter : "learners are not compared"
+            let late = "no hash within \(patience.text)" + (facts.isForConsole ? "" : "; raise --command-timeout")
+            let ofAsked = asked.count > 1 ? late : "no other member gives a hash"
+            let isAsked = asked.contains { $0.id == member.id }
+            facts.members[position].failures[.hash] = isAsked ? ofAsked : "a learner is compared only if its metrics show that it is one of ours"
         }
         guard asked.count > 1 else { return }
         let deadline = Clock.now + patience

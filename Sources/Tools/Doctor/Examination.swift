@@ -18,6 +18,7 @@ package final class Examination {
         package var dialer: Dialer
         package var showsProgress = false
         package var visitsPeerPorts = true
+        package var isForConsole = false
         /// Why an advertised client URL must not be asked; nil: it may.
         package var objection: (Endpoint) -> String? = { _ in nil }
 
@@ -84,6 +85,7 @@ package final class Examination {
         facts.identity = Self.file("--cert", client.configuration.security.certificateFile)
         facts.authorities = Self.file("--cacert", client.configuration.security.authoritiesFile)
         facts.isInContainer = ["/.dockerenv", "/run/.containerenv"].contains { Files.stamp($0) != nil }
+        (facts.processManager, facts.isForConsole) = (.current, options.isForConsole)
     }
 
     private static func file(_ flag: String, _ path: String?) -> DoctorFacts.File? {
@@ -243,6 +245,7 @@ package final class Examination {
         let sent = Clock.now
         call(.status, Etcdserverpb.StatusRequest(), .status, at: address) { [self] (status: Etcdserverpb.StatusResponse?) in
             defer { done() }
+            if let header = status?.header, header.clusterID == facts.clusterID { facts.answers.statuses[header.memberID] = status }
             guard isObserving, let status, let position = position(status.header, from: address) else { return }
             facts.members[position].statusSeconds.append((Clock.now - sent).seconds)
             facts.members[position].statuses.append(.init(at: (sent - began).seconds, value: status))
@@ -255,6 +258,12 @@ package final class Examination {
         call(.memberList, Etcdserverpb.MemberListRequest.with { $0.linearizable = true }, .read, at: address) {
             [self] (list: Etcdserverpb.MemberListResponse?) in
             defer { done() }
+            if let list, let header = list.header, header.clusterID == facts.clusterID {
+                let listed = Set(list.members.map(\.id))
+                // A member that has just been removed is no second cluster.
+                for removed in facts.answers.lists[header.memberID, default: []].subtracting(listed) { facts.answers.lists[removed] = nil }
+                (facts.answers.clusterID, facts.answers.lists[header.memberID]) = (header.clusterID, listed)
+            }
             guard isObserving, let position = position(list?.header, from: address) else { return }
             facts.members[position].reads.append(.init(at: (Clock.now - began).seconds, value: (Clock.now - sent).seconds))
         }

@@ -4,6 +4,8 @@ package struct Finding {
     package enum Name: String, CaseIterable {
         case noQuorum = "no-quorum"
         case noTolerance = "no-tolerance"
+        case splitCluster = "split-cluster"
+        case forcedCluster = "forced-cluster"
         case memberDown = "member-down"
         case memberCutOff = "member-cut-off"
         case memberLagging = "member-lagging"

@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdWire
 
 /// The few series of a /metrics page that `etcdctl doctor` and the console use. Lines that cannot be read are left out.
@@ -30,6 +31,8 @@ package struct ScrapedMetrics {
         case syncs = "etcd_disk_wal_fsync_duration_seconds_count"
         case commitSeconds = "etcd_disk_backend_commit_duration_seconds_sum"
         case commits = "etcd_disk_backend_commit_duration_seconds_count"
+        case answerSeconds = "etcd_server_request_duration_seconds_sum"
+        case answers = "etcd_server_request_duration_seconds_count"
         case roundTripSeconds = "etcd_network_peer_round_trip_time_seconds_sum"
         case roundTrips = "etcd_network_peer_round_trip_time_seconds_count"
         case activePeers = "etcd_network_active_peers"
@@ -37,6 +40,8 @@ package struct ScrapedMetrics {
         case startTime = "process_start_time_seconds"
         case diskStalled = "etcd_swift_disk_stalled"
         case diskNearlyFull = "etcd_swift_disk_nearly_full"
+        case processManager = "etcd_swift_process_manager"
+        case forcedNewCluster = "etcd_swift_forced_new_cluster"
         case databaseLost = "etcd_swift_database_lost"
         case otherOrigins = "etcd_swift_members_of_other_origin"
         case clientWatches = "etcd_swift_client_watches"
@@ -99,6 +104,14 @@ package struct ScrapedMetrics {
 
     /// It is the page of one of our members, and not of the official etcd.
     package var isOurs: Bool { self[.diskStalled] != nil }
+
+    /// Nil: the page does not tell.
+    package var processManager: ProcessManager? { labels(.processManager, "manager").first.flatMap { ProcessManager(rawValue: $0) } }
+
+    /// The sum of the series of `answers` or `answerSeconds` for reads, or for all other requests.
+    package func total(_ name: Name, ofReads: Bool) -> Double {
+        series[name, default: []].filter { ["Range", "ReadonlyTxn"].contains($0.label("type") ?? "") == ofReads }.reduce(0) { $0 + $1.value }
+    }
 
     /// Whose page this is; nil for that of a proxy.
     package var memberID: UInt64? { labels(.id, "server_id").first.flatMap { UInt64($0, radix: 16) } }

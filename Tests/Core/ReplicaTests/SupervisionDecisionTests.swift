@@ -32,7 +32,7 @@ import Testing
     private func successors(in seconds: Int) -> [[Int]] {
         (0..<seconds).compactMap { second in
             defer { now = now + .seconds(1) }
-            guard case .handOver(let member, _) = supervision.tick(raft, membership, now: now) else { return nil }
+            guard case .handOver(let member, _, _) = supervision.tick(raft, membership, now: now) else { return nil }
             return [Int(member.rawValue), second]
         }
     }

@@ -16,6 +16,11 @@ struct Leadership {
     var knownSince: Instant?
     /// Since when no leader is known. Nil while there is one.
     var lostAt: Instant?
+    /// The term of the last known leader, and the election that made it.
+    var term = Term.zero
+    var election: ReplicaStatus.Election?
+    /// Why this member expects an election, and since when. It only explains, and decides nothing.
+    var expected: (cause: ElectionCause, at: Instant)?
     /// Clients that wait until a member leads.
     var transfers: [(waiter: WaitingClient, target: MemberID, hasBegun: Bool)] = []
     /// Whether the cluster knows this member's name and client URLs.
@@ -53,7 +58,20 @@ extension Replica {
         precondition(raft.isLeader || !state.lessor.isPrimary, "only the leader keeps the deadlines of leases")
     }
 
+    private mutating func noteElection(of leader: MemberID) {
+        // A transfer that has failed explains no later election.
+        if leadership.lostAt == nil, let at = leadership.expected?.at, now - at > configuration.electionTimeout.scaled(by: 2) {
+            leadership.expected = nil
+        }
+        guard leader != .zero else { return }
+        let (expected, former) = (leadership.expected.take()?.cause, leadership.last)
+        guard exchange(&leadership.term, with: raft.term) != raft.term, former != .zero || raft.isLeader else { return }
+        let own: ElectionCause? = raft.isLeader && raft.campaignedByTransfer ? .handedOver : former == .zero ? .start : nil
+        leadership.election = .init(term: raft.term, leader: leader, former: former, cause: [expected, own].compactMap { $0 }.max())
+    }
+
     private mutating func note(_ state: SoftState) {
+        noteElection(of: state.leader)
         guard state.leader != .zero else {
             leadership.lostAt = leadership.lostAt ?? now
             return
@@ -95,6 +113,7 @@ extension Replica {
                 if !hasBegun {
                     try raft.transferLeadership(to: target)
                     supervision.noteTransfer(now: now)
+                    leadership.expected = (.requested, now)
                 }
                 leadership.transfers.append((waiter, target, hasBegun: true))
             } catch {
@@ -126,6 +145,7 @@ extension Replica {
         let candidates = raft.memberStatuses.filter { $0.id != configuration.memberID && !$0.isLearner && $0.isRecentlyActive }
         guard let best = candidates.max(by: { ($0.match, $0.report.priority) < ($1.match, $1.report.priority) }) else { return false }
         do throws(RaftError) { try raft.transferLeadership(to: best.id) } catch { return false }
+        leadership.expected = (disk.isStalled ? .stalledDisk : .stop, now)
         return true
     }
 

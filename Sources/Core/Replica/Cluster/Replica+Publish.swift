@@ -71,6 +71,7 @@ extension Replica {
         current.leader = sources.leader
         current.isLeader = sources.isLeader
         current.term = sources.term
+        current.election = leadership.election
         (current.isElecting, current.isLeaderless) = (sources.isElecting, sources.isLeaderless)
         (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
         (current.membersOfOtherOrigin, current.isOutvoted) = (sources.membersOfOtherOrigin, sources.isOutvoted)

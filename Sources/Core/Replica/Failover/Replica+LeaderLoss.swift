@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdWire
 import Raft
 
 /// When a follower gives up its leader, and when it then asks for votes. Raft's ticks are too coarse for that.
@@ -22,7 +23,7 @@ extension Replica {
     /// Part of every turn.
     mutating func watchLeader() {
         noteLeaderMessages()
-        if leaderWatch.givesUpAt <= now { giveUpLeader() }
+        if leaderWatch.givesUpAt <= now { giveUpLeader(.leaderSilent) }
         guard leaderWatch.campaignsAt <= now else { return }
         leaderWatch.campaignsAt = .distantFuture
         raft.succeedLeader()
@@ -42,11 +43,12 @@ extension Replica {
         raft.cancelTransfer(to: member)
         noteLeaderMessages()
         guard member == raft.leader else { return }
-        giveUpLeader()
+        giveUpLeader(.leaderEnded)
     }
 
-    private mutating func giveUpLeader() {
+    private mutating func giveUpLeader(_ cause: ElectionCause) {
         leaderWatch.givesUpAt = .distantFuture
+        if raft.term == leaderWatch.term, !raft.isLeader { leadership.expected = (cause, now) }
         let lost = raft.leader == .zero ? leadership.last : raft.leader
         guard raft.term == leaderWatch.term, let rank = raft.giveUp(leader: lost, mayLead: !disk.isStalled) else { return }
         // Even the first waits a moment, in which the others notice the loss too.

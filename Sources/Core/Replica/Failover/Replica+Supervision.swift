@@ -1,5 +1,6 @@
 import Cluster
 import EtcdBase
+import EtcdWire
 import Raft
 
 /// Carries out what `Supervision` decides.
@@ -17,8 +18,9 @@ extension Replica {
         guard raft.isLeader, state.appliedTerm == raft.term, let decision = supervision.tick(raft, state.membership, now: now) else { return }
         switch decision {
         case .useSpare(let step): take(step, into: &effects)
-        case .handOver(let target, let reason):
+        case .handOver(let target, let cause, let reason):
             do throws(RaftError) { try raft.transferLeadership(to: target) } catch { return }
+            leadership.expected = (cause, now)
             effects.warnings.append("this member hands the leadership over to member \(target.hex), \(reason)")
         }
     }

@@ -1,5 +1,6 @@
 import Cluster
 import EtcdBase
+import EtcdWire
 import Raft
 
 /// Decides when a leader uses a spare (`SpareRule`), and when it hands over for a priority or a slow disk (`LeaderChoice`). The members tell their
@@ -7,7 +8,7 @@ import Raft
 struct Supervision {
     enum Decision {
         case useSpare(SpareRule.Step)
-        case handOver(to: MemberID, reason: String)
+        case handOver(to: MemberID, ElectionCause, reason: String)
     }
 
     /// What the leader remembers. It begins anew with each term.
@@ -124,6 +125,6 @@ struct Supervision {
         let reason =
             faster == nil
             ? "which has a higher --leader-priority" : "because this member's disk is slow: a sync of its log takes \(own.syncTime.milliseconds) ms"
-        return .handOver(to: target, reason: reason)
+        return .handOver(to: target, faster == nil ? .priority : .slowDisk, reason: reason)
     }
 }

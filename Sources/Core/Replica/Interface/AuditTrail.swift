@@ -52,7 +52,7 @@ extension RequestMethod {
         switch self {
         case .leaseKeepAlive, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV,
             .peerDowngradeEnabled,
-            .probeLinearizable, .probeSerializable, .watchClients, .v2Statistics, .v2PasswordHash:
+            .probeLinearizable, .probeSerializable, .watchClients, .probeRoot, .v2Statistics, .v2PasswordHash:
             false
         default: true
         }

@@ -109,6 +109,21 @@ package enum JobResult: Sendable {
 
 /// What the rest of the member may know about the replica, for `/version`, `/health` and metrics.
 package struct ReplicaStatus: Sendable, Equatable {
+    package struct Election: Sendable, Equatable {
+        package var term: Term
+        package var leader: MemberID
+        /// Zero: this member has known none.
+        package var former: MemberID
+        /// Nil: this member does not know.
+        package var cause: ElectionCause?
+
+        package init(term: Term, leader: MemberID, former: MemberID, cause: ElectionCause?) {
+            (self.term, self.leader, self.former, self.cause) = (term, leader, former, cause)
+        }
+    }
+
+    /// The last one that this member has seen. A leader that it finds at its start may have been elected long before.
+    package var election: Election?
     package var leader = MemberID.zero
     package var isLeader = false
     package var term = Term.zero

@@ -48,6 +48,8 @@ package enum RequestMethod: UInt8, Sendable, CaseIterable {
     case probeLinearizable, probeSerializable
     /// `/debug/watches`: who has watches open, answered with JSON.
     case watchClients
+    /// `/debug/timeline`: answered with an empty message if the caller has the role root, or there are no users.
+    case probeRoot
     /// The v2 API; `V2Answer` says what each holds and how it is answered.
     case v2, v2Watch, v2Statistics
     /// The bytes of a password for the v2 API; answered with the hash under which it is to be stored.

@@ -76,7 +76,7 @@ extension Replica {
                 case .v2, .v2Watch: try serveV2(request, batch, responses, into: &effects)
                 case .v2PasswordHash: hashPasswordV2(request, batch, into: &effects)
                 case .v2Statistics: tellV2Statistics(request, responses)
-                case .probeSerializable: responses.finishMessage(request.ticket, from: responses.bytes.count)
+                case .probeSerializable, .probeRoot: responses.finishMessage(request.ticket, from: responses.bytes.count)
                 }
             } catch {
                 if error == .noSpace, waitsForRoom(request, batch) { continue }
@@ -94,7 +94,7 @@ extension Replica {
     /// It refuses the work of applications, which then go to a voter.
     private func checkLearner(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         switch request.method {
-        case .status, .snapshot, .watchClients, .probeLinearizable, .probeSerializable, .peerLeaseKeepAlive, .peerLeaseTimeToLive,
+        case .status, .snapshot, .watchClients, .probeRoot, .probeLinearizable, .probeSerializable, .peerLeaseKeepAlive, .peerLeaseTimeToLive,
             .peerLeaseDeadlines, .peerPromote,
             .peerHashKV, .peerDowngradeEnabled, .peerVersion, .v2, .v2Watch, .v2Statistics, .v2PasswordHash, .defragment, .hash, .hashKV:
             return

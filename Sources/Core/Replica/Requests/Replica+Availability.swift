@@ -36,7 +36,7 @@ extension Replica {
     mutating func mayServe(_ request: Request, _ batch: RequestBatch) throws(CallError) -> Bool {
         switch request.method {
         // These say nothing about the data. Whoever keeps the process alive asks whether it reads, and must not end it while it waits.
-        case .probeSerializable, .watchClients, .v2Statistics: return true
+        case .probeSerializable, .watchClients, .probeRoot, .v2Statistics: return true
         default: break
         }
         if isWithoutDatabase { throw refusing(request, .databaseLost) }

@@ -56,7 +56,7 @@ extension Replica {
         case .hashKV: try state.requireAdmin(try user(of: request, batch), or: [.monitor, .snapshot])
         case .moveLeader, .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .downgrade, .authEnable, .authDisable, .userAdd, .userList,
             .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleList, .roleDelete, .roleGrantPermission,
-            .roleRevokePermission:
+            .roleRevokePermission, .probeRoot:
             try state.requireAdmin(try user(of: request, batch))
         }
     }

@@ -66,7 +66,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         snapshots = SnapshotDownloads(link, calls, logger)
         coordinated = CoordinatedCalls(link, calls)
         pageQuestions = PageQuestions(link, shared)
-        slowLog = SlowLog(logger)
+        slowLog = SlowLog(logger, metrics)
         turnedAway = TurnedAwayLog(logger, endpoint: "client")
         answers = Mailbox(waker: loop.waker)
         commands = Mailbox(waker: loop.waker)

@@ -52,7 +52,12 @@ final class MemberConsole: TimerHandler {
         let (counters, syncs) = (metrics.replica.counters, metrics.disk.logSync)
         var sample = ClusterHistory.Counters()
         (sample.reads, sample.writes) = (Double(counters.ranges), Double(counters.puts + counters.deletes))
-        (sample.syncs, sample.syncSeconds) = (Double(syncs.bucketCounts.reduce(0, +)), syncs.sum)
+        sample.syncs = .init(count: Double(syncs.bucketCounts.reduce(0, +)), seconds: syncs.sum)
+        func times(ofReads: Bool) -> ClusterHistory.Times {
+            let rows: [RequestTimes.Row] = (counters.answers?.rows ?? []).filter { ["Range", "ReadonlyTxn"].contains($0.kind.name) == ofReads }
+            return .init(count: rows.reduce(0) { $0 + Double($1.times.total) }, seconds: rows.reduce(0) { $0 + $1.times.sum })
+        }
+        (sample.readTimes, sample.writeTimes) = (times(ofReads: true), times(ofReads: false))
         (sample.databaseBytes, sample.watchers) = (Double(counters.databaseBytes), Double(counters.watchers))
         sample.lag = Double(counters.committedIndex - min(counters.committedIndex, counters.appliedIndex))
         desk.history.note(sample, of: metrics.memberID.rawValue)

@@ -1,5 +1,6 @@
 import Console
 import EtcdBase
+import EtcdWire
 import MemberPages
 import Service
 
@@ -16,7 +17,11 @@ struct MemberRoutes {
         routes.append(.version(replica))
         // A console takes these requests before any route.
         routes += ["/ui", "/ui/"].map { HTTPRoute($0, methods: []) { _, reply in reply.send(ConsolePages.turnedOff) } }
-        routes += DebugPages(replica, memberID: metrics.memberID) { [metrics] in metrics.replica.counters }.routes
+        routes +=
+            DebugPages(
+                replica, memberID: metrics.memberID, counters: { [metrics] in metrics.replica.counters },
+                events: { [metrics] in metrics.timeline.events }
+            ).routes
         if let (clusterID, name) = settingsV2 {
             routes +=
                 PagesV2(replica, clusterID: clusterID, memberID: metrics.memberID, name: name, metrics: metrics.v2, traffic: shared.traffic).routes

@@ -25,6 +25,7 @@ final class MemberMetrics: Sendable {
     let clientTraffic: HTTPCounters
     let replica: ReplicaMetrics
     let v2: MetricsV2
+    let timeline = Timeline()
     /// `major.minor` of the cluster's version as last seen; its gauge is 1, those of former ones are 0.
     private let clusterVersion = Mutex<String?>(nil)
     private let ownID = Atomic<UInt64>(0)
@@ -77,6 +78,19 @@ final class MemberMetrics: Sendable {
                 labels: [("name", gate.rawValue), ("stage", gate.isBeta ? "BETA" : "ALPHA")]
             ).set(features[gate] ? 1 : 0)
         }
+    }
+
+    /// How this process was started. `isForced`: with `--force-new-cluster`.
+    func show(_ manager: ProcessManager, isForced: Bool) {
+        registry.gauge(
+            "etcd_swift_process_manager", help: "Always 1. The label says what runs this member: systemd, container, kubernetes or unknown.",
+            labels: [("manager", manager.rawValue)]
+        ).set(1)
+        registry.gauge("etcd_swift_forced_new_cluster", help: "1 if this process was started with --force-new-cluster, 0 otherwise.")
+            .set(isForced ? 1 : 0)
+        let name: String = TimelineEvent.member(memberID.rawValue)
+        let forced = TimelineEvent(.member, .warning, "\(name) started with --force-new-cluster, which removes all other members")
+        timeline.note(isForced ? forced : TimelineEvent(.member, .info, "\(name) started"))
     }
 
     func show(quotaBytes: Int64) {

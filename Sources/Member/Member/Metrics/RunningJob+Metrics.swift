@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdPlatform
+import EtcdWire
 import Storage
 
 /// What the background thread's jobs show of themselves.
@@ -12,13 +13,15 @@ extension RunningJob {
         if case .compaction(_, _, _, false) = self { metrics.compactionSlice.observe(time.seconds * 1000) }
     }
 
-    func noteEnd(after time: Interval, in metrics: DiskMetrics) {
+    func noteEnd(after time: Interval, in metrics: DiskMetrics, _ timeline: Timeline) {
         running(in: metrics)?.set(0)
         switch self {
         case .compaction(let compaction, _, _, _):
             metrics.compaction.observe(time.seconds * 1000)
             metrics.compactedRows.add(UInt64(compaction.deletedRows))
             metrics.lastCompaction.set(Double(Clock.wallNanoseconds / 1_000_000_000))
+            let text: String = "the history before revision \(compaction.revision) was compacted"
+            timeline.note(TimelineEvent(.compaction, .info, text, milliseconds: time.milliseconds))
         case .hashRows: metrics.hashThroughRevision.observe(time.seconds)
         case .hashBuckets: metrics.hash.observe(time.seconds)
         case .snapshot: metrics.snapshot.observe(time.seconds)

@@ -230,8 +230,8 @@ struct BackgroundThread: ~Copyable {
             let end = Clock.now
             job.running.noteSlice(end - start, in: metrics.disk)
             if case .last(let result) = step {
-                job.running.noteEnd(after: end - job.begunAt, in: metrics.disk)
-                if case .defragment = job.running { defragmentation.take()?.finished() }
+                job.running.noteEnd(after: end - job.begunAt, in: metrics.disk, metrics.timeline)
+                if case .defragment = job.running { defragmentation.take()?.finished(metrics) }
                 return finish(job.id, result)
             }
             if case .early(let result) = step { finish(job.id, result) }

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdPlatform
+import EtcdWire
 import Storage
 
 /// The log lines about one defragmentation, with etcd's first words. A client that has stopped waiting finds there whether it was done.
@@ -19,8 +20,11 @@ struct DefragmentationLog {
             ["path": .string(path), "current-db-size-bytes": .int(bytesBefore), "current-db-size": .string(GoText.size(UInt64(bytesBefore)))])
     }
 
-    func finished() {
+    func finished(_ metrics: MemberMetrics) {
         let bytes = Files.stamp(path)?.bytes ?? 0
+        let share: Int64 = max(0, bytesBefore - bytes) * 100 / max(1, bytesBefore)
+        let text: String = "\(TimelineEvent.member(metrics.memberID.rawValue)) was defragmented, which freed \(share)% of its file"
+        metrics.timeline.note(TimelineEvent(.defragmentation, .info, text, milliseconds: (Clock.now - began).milliseconds))
         logger.info(
             "finished defragmenting directory",
             [

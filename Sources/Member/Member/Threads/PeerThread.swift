@@ -51,12 +51,17 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     private var drainedAnswers: [ResponseBatch] = []
     private var deliveredBytes = 0
     private var hasNamedSpare = false
+    private let timeline: Timeline
+    /// Those that were active, and are not now.
+    private var lostPeers: Set<MemberID> = []
 
     /// `index`: which of the replica's loops this one is.
     init(
         index: UInt8, loop: EventLoop, identity: PeerIdentity, limits: PeerLimits, dialer: Dialer, directory: DataDirectory,
-        databaseCheck: @escaping DatabaseCheck, replica: ReplicaInbox, shared: SharedStatus, logger: Logger, metrics: MetricsRegistry
+        databaseCheck: @escaping DatabaseCheck, replica: ReplicaInbox, shared: SharedStatus, logger: Logger, metrics: MetricsRegistry,
+        timeline: Timeline
     ) {
+        self.timeline = timeline
         self.index = index
         self.loop = loop
         self.replica = replica
@@ -104,6 +109,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
             case .peers(let peers):
                 keeper.giveUp()
                 directories.forget(peers.removed)
+                lostPeers.subtract(peers.removed)
                 transport.update(peers)
             case .stop: loop.stop()
             }
@@ -162,6 +168,13 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     func posted(_ messages: [Message]) {
         shared.traffic.received(messages)
         posted.append(contentsOf: messages)
+    }
+
+    /// A first connection is no event.
+    func activityChanged(of id: MemberID, isActive: Bool) {
+        guard isActive ? lostPeers.remove(id) != nil : lostPeers.insert(id).inserted else { return }
+        let text: String = "the connection to \(TimelineEvent.member(id.rawValue)) \(isActive ? "is back" : "was lost")"
+        timeline.note(TimelineEvent(.connection, isActive ? .info : .warning, text))
     }
 
     func measured(_ id: MemberID, roundTrip: Interval?) { shared.traffic.measured(id, roundTrip: roundTrip) }

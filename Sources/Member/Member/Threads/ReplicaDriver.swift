@@ -75,7 +75,7 @@ struct ReplicaDriver: ~Copyable {
         self.memberID = memberID
         self.departure = departure
         effects = Effects(loops: loops.count, isAudited: audit != nil)
-        slowLog = SlowLog(logger)
+        slowLog = SlowLog(logger, metrics)
         self.onReady = onReady
         self.onRemoved = onRemoved
         self.onFatal = onFatal
@@ -122,7 +122,11 @@ struct ReplicaDriver: ~Copyable {
     private mutating func noteSyncTime() {
         let before = exchange(&syncs, with: (metrics.disk.logSync.bucketCounts.reduce(0, +), metrics.disk.logSync.sum))
         guard syncs.count > before.count else { return }
-        replica.noteSyncTime(.nanoseconds(max(1, Int64((syncs.seconds - before.seconds) / Double(syncs.count - before.count) * 1e9))))
+        let mean = Interval.nanoseconds(max(1, Int64((syncs.seconds - before.seconds) / Double(syncs.count - before.count) * 1e9)))
+        replica.noteSyncTime(mean)
+        guard mean > replica.heartbeatInterval else { return }
+        let text: String = "the disk of \(TimelineEvent.member(memberID.rawValue)) was slow to sync"
+        metrics.timeline.note(TimelineEvent(.disk, .warning, text, milliseconds: mean.milliseconds))
     }
 
     private static var busyInterval: Interval { .milliseconds(1) }
@@ -221,6 +225,7 @@ struct ReplicaDriver: ~Copyable {
         let wasLeaderless = self.status.isLeaderless
         let old = self.status.value
         for news in StatusNews.between(old, status, me: memberID) { news.write(to: logger) }
+        for event in StatusNews.events(between: old, status, me: memberID, hasBeenReady: isReady) { metrics.timeline.note(event) }
         self.status.update(status)
         // A script that looks for the leader in the metrics must not find the one before.
         if old.leader != status.leader || old.isDiskStalled != status.isDiskStalled || old.isDiskLow != status.isDiskLow {

@@ -82,6 +82,8 @@ package final class ClusterDesk: Sendable {
         case cluster(since: Int64)
         case doctor(isFresh: Bool)
         case leader(target: UInt64)
+        case defragment(target: UInt64)
+        case timeline
         case top(Usagepb.TopRequest)
         case watches
     }
@@ -139,6 +141,7 @@ package final class ClusterDesk: Sendable {
             throw GRPCStatus(code: GRPCCode.unauthenticated, message: GRPCError.invalidAuthToken.text)
         }
         if route == .watches { return .watches }
+        if route == .timeline { return .timeline }
         if route == .cluster {
             let text = request.query.split(separator: "&").first { $0.hasPrefix("since=") }?.dropFirst(6) ?? "0"
             guard let since = Int64(text) else { throw mistake("since is \"\(text)\": give the milliseconds of an earlier answer's \"at\"") }
@@ -156,7 +159,7 @@ package final class ClusterDesk: Sendable {
             }
         } catch { throw mistake("\(error)") }
         if route == .doctor { return .doctor(isFresh: isFresh) }
-        guard target != 0 else { throw mistake("\"target\" is missing: give the decimal id of the member that is to lead") }
-        return .leader(target: target)
+        guard target != 0 else { throw mistake("\"target\" is missing: give the decimal id of a member") }
+        return route == .defragment ? .defragment(target: target) : .leader(target: target)
     }
 }

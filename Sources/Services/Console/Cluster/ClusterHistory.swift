@@ -6,18 +6,30 @@ import Synchronization
 
 /// The figures of the last ten minutes, for the plots. It holds only what `/metrics` tells anyone. Any thread.
 package final class ClusterHistory: Sendable {
-    /// Of one member at one moment. The first four count from its start.
+    /// Of one member at one moment. All but the last three figures count from its start.
     package struct Counters: Sendable {
         package var reads = 0.0
         package var writes = 0.0
-        package var syncs = 0.0
-        package var syncSeconds = 0.0
+        package var syncs = Times()
+        /// How long clients have waited for their answers.
+        package var readTimes = Times()
+        package var writeTimes = Times()
         package var databaseBytes = 0.0
         package var watchers = 0.0
         package var lag = 0.0
         var at = Clock.now
 
         package init() {}
+    }
+
+    package struct Times: Sendable {
+        package var count = 0.0
+        package var seconds = 0.0
+
+        package init(count: Double = 0, seconds: Double = 0) { (self.count, self.seconds) = (count, seconds) }
+
+        /// Nil if there were none.
+        func mean(since earlier: Times) -> Double? { count > earlier.count ? max(0, seconds - earlier.seconds) / (count - earlier.count) : nil }
     }
 
     private struct Sample {
@@ -74,12 +86,13 @@ package final class ClusterHistory: Sendable {
             for (id, before, after) in sample.members {
                 // A restart begins the counts anew.
                 func rate(_ added: Double) -> Double? { added < 0 ? nil : (added / (after.at - before.at).seconds * 100).rounded() / 100 }
-                let syncs = after.syncs - before.syncs
                 json.name(String(id))
                 json.open()
                 json.field("reads", number: rate(after.reads - before.reads))
                 json.field("writes", number: rate(after.writes - before.writes))
-                json.field("sync_seconds", number: syncs > 0 ? max(0, after.syncSeconds - before.syncSeconds) / syncs : nil)
+                json.field("sync_seconds", number: after.syncs.mean(since: before.syncs))
+                json.field("read_seconds", number: after.readTimes.mean(since: before.readTimes))
+                json.field("write_seconds", number: after.writeTimes.mean(since: before.writeTimes))
                 json.field("db_size", number: after.databaseBytes)
                 json.field("lag", number: after.lag)
                 json.field("watchers", number: after.watchers)
@@ -94,7 +107,12 @@ extension ClusterHistory.Counters {
     init(_ metrics: ScrapedMetrics, lag: UInt64, at: Instant) {
         self.init()
         func value(_ name: ScrapedMetrics.Name) -> Double { metrics[name] ?? 0 }
-        (reads, writes, syncs, syncSeconds) = (value(.ranges), value(.puts) + value(.deletes), value(.syncs), value(.syncSeconds))
+        func times(ofReads: Bool) -> ClusterHistory.Times {
+            .init(count: metrics.total(.answers, ofReads: ofReads), seconds: metrics.total(.answerSeconds, ofReads: ofReads))
+        }
+        (reads, writes) = (value(.ranges), value(.puts) + value(.deletes))
+        syncs = .init(count: value(.syncs), seconds: value(.syncSeconds))
+        (readTimes, writeTimes) = (times(ofReads: true), times(ofReads: false))
         (databaseBytes, watchers, self.lag, self.at) = (value(.size), value(.watchers), Double(lag), at)
     }
 }

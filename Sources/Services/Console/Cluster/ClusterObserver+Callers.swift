@@ -110,18 +110,18 @@ extension ClusterObserver {
         }
     }
 
-    /// Calls `then` if the caller has the role root or there are no users, and answers with the refusal otherwise.
-    func requireRoot(_ caller: Caller, mayRemember: Bool, _ done: @escaping ClusterDesk.Done, then: @escaping () -> Void) {
+    /// Calls `then` if the caller has the role root or the right to monitor, or there are no users, and answers with the refusal otherwise.
+    func requireMonitor(_ caller: Caller, mayRemember: Bool, _ done: @escaping ClusterDesk.Done, then: @escaping () -> Void) {
         func refuse(_ status: GRPCStatus) {
             guard status.refusesLogin, status.code != GRPCCode.unauthenticated else { return done(status.answer) }
-            done(Failure.answer(GRPCCode.permissionDenied, GRPCError.permissionDenied.text + ": that needs the role root"))
+            done(Failure.answer(GRPCCode.permissionDenied, GRPCError.permissionDenied.text + ": that needs the role root, or the right to monitor"))
         }
         if let refusal = caller.refusal { return refuse(refusal) }
         if mayRemember, Clock.now < caller.isRootUntil { return then() }
         guard let address = informants.first else { return done(Self.noMember) }
         if settings.member != nil, let failure = caller.failure { return done(failure.answer) }
         // Our members answer that page without a quorum. The call is for all others, and tells the reason of a refusal.
-        readWatches(at: address, as: caller) { [self] result in
+        readPage("/debug/watches", at: address, as: caller) { [self] result in
             if (try? result.get())?.status == 200 { return then() }
             call(.userList, Etcdserverpb.AuthUserListRequest().encoded(), at: address, as: caller) { [self] outcome in
                 guard let failure = outcome.failure else {
@@ -136,10 +136,10 @@ extension ClusterObserver {
 
     // MARK: Requests with a token
 
-    func readWatches(at address: MemberAddress, as caller: Caller, _ done: @escaping PooledHTTPClient.Done) {
+    func readPage(_ path: String, at address: MemberAddress, as caller: Caller, _ done: @escaping PooledHTTPClient.Done) {
         if let objection = settings.objection(to: address.endpoint) { return done(.failure(HTTP1ClientFailure(.connect, objection))) }
         let token = isOwnUser(caller) ? main.login.token ?? "" : caller.token
-        send(HTTP1ClientRequest("GET", "/debug/watches", headers: token.isEmpty ? [] : [("Authorization", token)]), to: address, with: http, done)
+        send(HTTP1ClientRequest("GET", path, headers: token.isEmpty ? [] : [("Authorization", token)]), to: address, with: http, done)
     }
 
     func call(

@@ -147,6 +147,10 @@ extension ClusterObserver {
         json.field("db_size", always: status.dbSize)
         json.field("db_size_in_use", always: status.dbSizeInUse)
         if status.dbSizeQuota > 0 { json.field("quota", always: status.dbSizeQuota) }
+        json.field("is_official", always: reading.isOfficial)
+        json.field("process_manager", string: reading.metrics?.processManager?.rawValue ?? "")
+        json.field("is_forced", bool: reading.metrics?[.forcedNewCluster] == 1)
+        json.field("compact_revision", int64: Int64(max(0, reading.metrics?[.compactRevision] ?? 0)))
         json.field("sync_seconds", number: reading.sync?.seconds)
     }
 }

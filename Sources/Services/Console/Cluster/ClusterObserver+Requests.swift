@@ -9,6 +9,7 @@ import Gateway
 /// The requests that go to the members with the caller's token, so that each member checks the permissions itself.
 extension ClusterObserver {
     private static let transferPatience = Interval.seconds(10)
+    private static let defragmentationPatience = Interval.seconds(3600)
     /// For this long a caller gets the same sums, since each Top call is audited.
     private static let topPause = Interval.seconds(8)
 
@@ -26,6 +27,22 @@ extension ClusterObserver {
         }
         let request = Etcdserverpb.MoveLeaderRequest.with { $0.targetID = target }
         call(.moveLeader, request.encoded(), at: address, as: caller, deadline: Clock.now + Self.transferPatience) { [self] outcome in
+            polledAt = .never
+            done(outcome.failure?.answer ?? JSONWriter.answer { _ in })
+        }
+    }
+
+    /// A call through the gateway would reach only the member that serves the console.
+    func defragment(_ target: UInt64, as caller: Caller, _ done: @escaping ClusterDesk.Done) {
+        if let refusal = refusal(of: caller) { return done(refusal) }
+        guard let member = listed.members.first(where: { $0.id == target }) else {
+            return done(Failure.answer(GRPCCode.notFound, "the cluster has no member with the decimal id \(target)"))
+        }
+        guard let address = route(to: target) else {
+            return done(Failure.answer(GRPCCode.unavailable, "\(member.name) is out of reach from here: \(silence(of: member))"))
+        }
+        let request = Etcdserverpb.DefragmentRequest().encoded()
+        call(.defragment, request, at: address, as: caller, deadline: Clock.now + Self.defragmentationPatience) { [self] outcome in
             polledAt = .never
             done(outcome.failure?.answer ?? JSONWriter.answer { _ in })
         }
@@ -85,7 +102,7 @@ extension ClusterObserver {
                 errors[member.id] = "the official etcd does not tell who watches"
                 continue
             }
-            readWatches(at: address, as: caller) { result in
+            readPage("/debug/watches", at: address, as: caller) { result in
                 switch result {
                 case .success(let page) where page.status == 200 && Self.isJSON(page.body): clients[member.id] = page.body.string
                 case .success(let page): errors[member.id] = "/debug/watches answers with HTTP status \(page.status)"

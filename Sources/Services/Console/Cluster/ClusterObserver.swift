@@ -13,7 +13,7 @@ import Gateway
 final class ClusterObserver {
     enum Work: Sendable {
         case question(ClusterDesk.Question, token: String, ClusterDesk.Done)
-        case diagnosed(PlainAnswer)
+        case diagnosed(PlainAnswer, namesKeys: Bool)
         case endpoints([Endpoint])
     }
 
@@ -83,7 +83,7 @@ final class ClusterObserver {
             for work in batch {
                 switch work {
                 case .question(let question, let token, let done): answer(question, for: caller(token), done)
-                case .diagnosed(let report): diagnosed(report)
+                case .diagnosed(let report, let namesKeys): diagnosed(report, namesKeys: namesKeys)
                 case .endpoints(let endpoints): settings.setEndpoints(endpoints)
                 }
             }
@@ -134,10 +134,12 @@ final class ClusterObserver {
         look(as: caller) { [self] in
             switch question {
             case .cluster(let since): done(share(since: since, for: caller))
-            case .doctor(let isFresh): requireRoot(caller, mayRemember: false, done) { [self] in diagnose(as: caller, isFresh: isFresh, done) }
+            case .doctor(let isFresh): requireMonitor(caller, mayRemember: false, done) { [self] in diagnose(as: caller, isFresh: isFresh, done) }
             case .leader(let target): moveLeader(to: target, as: caller, done)
+            case .defragment(let target): defragment(target, as: caller, done)
+            case .timeline: timeline(as: caller, done)
             case .top(let request): top(request, as: caller, done)
-            case .watches: requireRoot(caller, mayRemember: true, done) { [self] in watches(as: caller, done) }
+            case .watches: requireMonitor(caller, mayRemember: true, done) { [self] in watches(as: caller, done) }
             }
         }
     }

@@ -67,6 +67,7 @@ final class ClusterSurvey {
         guard let clusterID, var answers = clusters[clusterID] else {
             throw ExitError(ExitError.Status.error, "no endpoint lists the members: " + given.map(failure).joined(separator: "; "))
         }
+        if let split = answers.split { throw ExitError(ExitError.Status.error, "\(split.text). \(ClusterAnswers.cureForSplit)") }
         for member in answers.members where !member.clientURLs.isEmpty {
             answers.failures[member.id] = member.clientURLs.map { failure(Endpoint($0)) }.joined(separator: ", ")
         }
@@ -102,6 +103,7 @@ final class ClusterSurvey {
             guard isFirst || header.clusterID == clusterID else { return }
             clusterID = header.clusterID
             if isFirst || linearizable { clusters[header.clusterID]?.members = list.members }
+            if linearizable { clusters[header.clusterID]?.lists[header.memberID] = Set(list.members.map(\.id)) }
             // The status may be from an election that has ended since.
             if linearizable, clusters[header.clusterID]?.confirmed.insert(header.memberID).inserted == true { askStatus(endpoint) }
             let advertised = list.members.flatMap(\.clientURLs).map { Endpoint($0) }

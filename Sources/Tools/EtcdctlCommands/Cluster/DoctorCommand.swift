@@ -49,12 +49,7 @@ enum DoctorCommand {
         let client = try context.client()
         // The report names each failure once.
         if !context.bool("debug") { client.channel.onAttemptFailed = nil }
-        var dialer: Dialer
-        do throws(ClientError) { dialer = try client.configuration.security.makeDialer(application: nil) } catch {
-            throw .arguments(error.description)
-        }
-        if !context.text("discovery-srv").isEmpty, !context.bool("insecure-discovery") { dialer = dialer.expecting(context.text("discovery-srv")) }
-        var options = Examination.Options(patience: context.invocation.duration("command-timeout"), dialer: dialer)
+        var options = Examination.Options(patience: context.invocation.duration("command-timeout"), dialer: try context.httpDialer(client))
         options.showsProgress = true
         return Examination(client, options)
     }

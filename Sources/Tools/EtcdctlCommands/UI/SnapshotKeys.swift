@@ -73,6 +73,7 @@ struct SnapshotKeys {
     func children(_ request: Usagepb.ChildrenRequest) throws -> Usagepb.ChildrenResponse {
         try ClientError.refuse(namespace: request.namespace)
         let revision = try kept(request.revision)
+        guard request.order != .history else { throw ClientError(code: GRPCCode.unimplemented, message: "the history of a file is not summed") }
         var tally = try ChildTally(request)
         for position in index.positions(of: KeySelection(prefix: request.prefix)) {
             guard let change = index.change(at: position, revision: revision) else { continue }

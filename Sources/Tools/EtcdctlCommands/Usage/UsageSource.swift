@@ -52,6 +52,9 @@ final class UsageSource {
 
     func children(_ request: Usagepb.ChildrenRequest) throws(ClientError) -> Usagepb.ChildrenResponse {
         if let response: Usagepb.ChildrenResponse = try ownCall(.children, request) { return response }
+        guard request.order != .history else {
+            throw ClientError(code: GRPCCode.unimplemented, message: "the official etcd does not sum its history")
+        }
         var tally: ChildTally
         do throws(UsageRefusal) { tally = try ChildTally(request, isPaged: isWanted != nil) } catch { throw ClientError(error) }
         var pages = try pages(request.prefix, from: [], at: request.revision, isSerializable: request.serializable)

@@ -1,0 +1,52 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+import Raft
+import Replica
+
+extension StatusNews {
+    /// The same changes for the timeline. A log line says what one member saw, in etcd's words. An event has the same words on all members that see it.
+    ///
+    /// Until a member `hasBeenReady` it applies old entries, whose changes of members and alarms did not happen now.
+    static func events(between old: ReplicaStatus, _ new: ReplicaStatus, me: MemberID, hasBeenReady: Bool) -> [TimelineEvent] {
+        let own: String = TimelineEvent.member(me.rawValue)
+        var events: [TimelineEvent] = []
+        func note(_ flag: KeyPath<ReplicaStatus, Bool>, _ kind: TimelineEvent.Kind, begins: String, ends: String) {
+            guard old[keyPath: flag] != new[keyPath: flag] else { return }
+            events.append(new[keyPath: flag] ? TimelineEvent(kind, .critical, begins) : TimelineEvent(kind, .info, ends))
+        }
+        if let election = new.election, election != old.election { events.append(event(of: election)) }
+        note(\.isLeaderless, .quorum, begins: "\(own) has no leader, and refuses reads and writes", ends: "\(own) has a leader again")
+        note(\.isDiskStalled, .disk, begins: "the disk of \(own) stalled", ends: "the disk of \(own) answers again")
+        note(\.isDiskLow, .disk, begins: "the disk of \(own) is nearly full", ends: "the disk of \(own) has room again")
+        return hasBeenReady ? events + memberEvents(old.members, new.members) + alarmEvents(old.alarms, new.alarms) : events
+    }
+
+    private static func event(of election: ReplicaStatus.Election) -> TimelineEvent {
+        let isPlanned: Bool = [.start, .handedOver, .stop, .requested, .priority].contains(election.cause)
+        let text: String = "\(TimelineEvent.member(election.leader.rawValue)) became the leader in term \(election.term.rawValue)"
+        var event = TimelineEvent(.election, isPlanned ? .info : .warning, text)
+        (event.cause, event.formerLeader) = (election.cause, election.former.rawValue)
+        return event
+    }
+
+    private static func memberEvents(_ old: [ClusterMember], _ new: [ClusterMember]) -> [TimelineEvent] {
+        func event(_ member: ClusterMember, _ severity: TimelineEvent.Severity, _ what: String) -> TimelineEvent {
+            let detail: String = ((member.name.isEmpty ? [] : [member.name]) + member.peerURLs).joined(separator: " ")
+            return TimelineEvent(.member, severity, "\(TimelineEvent.member(member.id.rawValue)) \(what)", detail: detail)
+        }
+        let changed: [TimelineEvent] = new.compactMap { member in
+            guard let before = old.first(where: { $0.id == member.id }) else {
+                return event(member, .info, member.isLearner ? "was added as a learner" : "was added as a voter")
+            }
+            return before.isLearner && !member.isLearner ? event(member, .info, "was promoted to a voter") : nil
+        }
+        return changed + old.filter { member in !new.contains { $0.id == member.id } }.map { event($0, .warning, "was removed") }
+    }
+
+    private static func alarmEvents(_ old: [Alarms.Alarm], _ new: [Alarms.Alarm]) -> [TimelineEvent] {
+        func name(_ alarm: Alarms.Alarm) -> String { "the alarm \(alarm.name ?? "\(alarm.kind)") of \(TimelineEvent.member(alarm.member.rawValue))" }
+        let raised: [TimelineEvent] = new.filter { !old.contains($0) }.map { TimelineEvent(.alarm, .critical, name($0) + " was raised") }
+        return raised + old.filter { !new.contains($0) }.map { TimelineEvent(.alarm, .info, name($0) + " ended") }
+    }
+}

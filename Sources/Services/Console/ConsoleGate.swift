@@ -45,7 +45,7 @@ package final class ConsoleGate: RequestGate {
             return Admission(fields: fields, translation: translation)
         case .keysV2: return Admission(fields: fields, bodyLimit: settings.bodyLimitV2)
         case .decode: return Admission(fields: fields, bodyLimit: Self.longBody)
-        case .entrance, .file, .about, .session, .cluster, .doctor, .leader, .top, .watches, .unknown:
+        case .entrance, .file, .about, .session, .cluster, .doctor, .leader, .top, .watches, .timeline, .defragment, .unknown:
             return Admission(fields: fields, bodyLimit: Self.shortBody)
         }
     }
@@ -73,10 +73,10 @@ package final class ConsoleGate: RequestGate {
 
     private static func isRead(_ route: ConsoleRoute, _ method: String) -> Bool {
         switch route {
-        case .entrance, .file, .about, .session, .decode, .cluster, .doctor, .top, .watches: true
+        case .entrance, .file, .about, .session, .decode, .cluster, .doctor, .top, .watches, .timeline: true
         case .call(let name): reads.contains(name)
         case .keysV2: method == "GET"
-        case .leader, .unknown: false
+        case .leader, .defragment, .unknown: false
         }
     }
 

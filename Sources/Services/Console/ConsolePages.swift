@@ -36,7 +36,7 @@ package final class ConsolePages: HTTPService, TurnHandler {
         case .session: send(stream, session(request))
         case .decode: decode(stream, request.body)
         case .keysV2(let target): passV2(stream, request, target)
-        case .cluster, .doctor, .leader, .top, .watches:
+        case .cluster, .doctor, .leader, .top, .watches, .timeline, .defragment:
             guard let cluster = settings.cluster else {
                 return send(stream, Failure.answer(GRPCCode.unimplemented, "this console does not know a cluster"))
             }

@@ -9,7 +9,7 @@ enum ConsoleRoute: Equatable {
     case entrance
     case file(String)
     case about, session, decode
-    case cluster, doctor, leader, top, watches
+    case cluster, doctor, leader, top, watches, timeline, defragment
     /// With what follows `v3/`.
     case call(String)
     /// With the target that the v2 API gets.
@@ -51,6 +51,8 @@ enum ConsoleRoute: Equatable {
         case "leader": .leader
         case "top": .top
         case "watches": .watches
+        case "timeline": .timeline
+        case "defragment": .defragment
         default: .unknown
         }
     }
@@ -70,15 +72,15 @@ enum ConsoleRoute: Equatable {
     var isOfAPI: Bool {
         switch self {
         case .entrance, .file: false
-        case .about, .session, .decode, .cluster, .doctor, .leader, .top, .watches, .call, .keysV2, .unknown: true
+        case .about, .session, .decode, .cluster, .doctor, .leader, .top, .watches, .timeline, .defragment, .call, .keysV2, .unknown: true
         }
     }
 
     var methods: [String] {
         switch self {
         case .entrance, .file: ["GET", "HEAD"]
-        case .about, .cluster, .watches: ["GET"]
-        case .session, .decode, .doctor, .leader, .top, .call: ["POST"]
+        case .about, .cluster, .watches, .timeline: ["GET"]
+        case .session, .decode, .doctor, .leader, .top, .defragment, .call: ["POST"]
         case .keysV2: ["GET", "PUT", "DELETE"]
         case .unknown: []
         }

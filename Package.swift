@@ -111,9 +111,10 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (
         8, "EtcdctlCommands",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "EtcdClientCore", "MemberFlags",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore",
+            "MemberFlags",
             "MVCC", "Auth", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
-            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console", "Kubernetes",
+            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console",
         ]
     ),
     (

@@ -77,6 +77,7 @@ def test_each_linked_library_has_a_version_and_a_notice(release):
     notices = (release / "THIRD-PARTY-NOTICES").read_text()
     for library in libraries:
         assert f"\n{library['name']} {library['versionInfo']}\n" in notices
+    assert "The Kubernetes Authors" in notices and "\n/usr/share/common-licenses/Apache-2.0\n" in notices
     taken = set(re.findall(r"lib(\w+)\.a", " ".join(library["comment"] for library in libraries)))
     asked = set(re.findall(r'link "(\w+)"', "".join(path.read_text() for path in paths.ROOT.glob("Sources/CLibraries/*/module.modulemap"))))
     assert asked and asked | {"c", "gcc", "swiftCore"} <= taken

@@ -15,6 +15,12 @@ INPUT = re.compile(r"^ *\w+ +\w+ +\w+ +\d+ {9}(/.*?)(?:\([^()/]*\))?:\(", re.M)
 # SwiftPM keeps the objects of each of our modules in a folder of its own.
 OWN_OBJECT = re.compile(r"\.build/[^/]+\.o$")
 SWIFT_RUNTIME = "/lib/swift_static/"
+KUBERNETES_NOTICE = """\
+The programs have a table of the numbers, names and types of the fields of Kubernetes' objects. It was generated from k8s.io/api and
+k8s.io/apimachinery, in Debian's packages golang-k8s-api-dev and golang-k8s-apimachinery-dev.
+
+Copyright The Kubernetes Authors, under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0
+"""
 
 
 @dataclasses.dataclass
@@ -46,8 +52,9 @@ def linked() -> list[Library]:
 
 
 def notices(libraries: list[Library]) -> str:
-    parts = [f"The programs of {NAME} are linked statically with the libraries below. These notices are about those libraries only.\n"]
+    parts = [f"The programs of {NAME} contain the libraries and the data below. These notices are about those only.\n"]
     texts = {f"{library.name} {library.version}": library.notice.read_text() for library in libraries}
+    texts["Kubernetes' API"] = KUBERNETES_NOTICE
     # Debian's notices refer to the common licences by their paths.
     for name in sorted(set(re.findall(r"/usr/share/common-licenses/[\w.-]*\w", "".join(texts.values())))):
         if os.path.exists(name):

@@ -3,6 +3,7 @@
 import base64
 import json
 import pathlib
+import re
 import secrets
 import ssl
 import subprocess
@@ -70,6 +71,8 @@ class APIServer:
         authority = Authority(directory)
         serving = authority.issue("apiserver")
         self.port, self.token, self.log = free_port(), secrets.token_hex(16), directory / "apiserver.log"
+        self.kubectl_flags = [f"--server=https://127.0.0.1:{self.port}", f"--certificate-authority={authority.certificate}", f"--token={self.token}",
+                              f"--cache-dir={directory / 'cache'}", "--kubeconfig=/dev/null", f"--namespace={NAMESPACE}"]
         context = ssl.create_default_context(cafile=authority.certificate)
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
         (directory / "tokens.csv").write_text(f"{self.token},admin,admin,system:masters\n")
@@ -104,6 +107,24 @@ class APIServer:
             return error.code, {"message": error.read().decode()}
         except OSError as error:
             return 0, {"message": str(error)}
+
+    def kubectl(self, *arguments: str, given: Object | None = None) -> str:
+        command = [PROGRAM.with_name("kubectl"), *self.kubectl_flags, *arguments]
+        done = subprocess.run(command, input=json.dumps(given), capture_output=True, text=True, timeout=4 * PATIENCE, env={}, check=False)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def add(self, things: list[Object]) -> None:
+        """With their statuses, which take a request of their own."""
+        self.kubectl("create", "-f", "-", "--validate=false", given={"apiVersion": "v1", "kind": "List", "items": things})
+        for thing in things:
+            if "status" in thing:
+                patch = json.dumps({"status": thing["status"]})
+                self.kubectl("patch", thing["kind"], thing["metadata"]["name"], "--subresource=status", "--type=merge", "-p", patch)
+
+    def yaml(self, kind: str, name: str) -> str:
+        """Without the resource version, which is not stored in the value."""
+        return re.sub(r"^  resourceVersion: .*\n", "", self.kubectl("get", kind, name, "-o", "yaml"), count=1, flags=re.M)
 
     def create(self, collection: str, thing: Object) -> None:
         """A new kind is served a moment after its definition."""

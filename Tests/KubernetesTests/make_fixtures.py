@@ -4,6 +4,7 @@ import contextlib
 import pathlib
 import tempfile
 
+from kinds import samples
 from kubeapi import APIServer, key_of
 
 from etcdtest import paths
@@ -16,6 +17,20 @@ FILES = {
             "widget.json": "example.com/widgets"},
     True: {"secret.encrypted": "secrets", "widget.cbor": "example.com/widgets"},
 }
+# By the name of their files in the folder `kubectl`: the kinds of the samples that are kept together with what kubectl prints, and their keys.
+PRINTED = {
+    "pod": ("Pod", "pods/shop"), "service": ("Service", "services/specs/shop"), "event": ("Event", "events/shop"),
+    "controllerrevision": ("ControllerRevision", "controllerrevisions/shop"), "text": ("ConfigMap", "configmaps/shop"),
+    "certificatesigningrequest": ("CertificateSigningRequest", "certificatesigningrequests"),
+}
+FOLDER = paths.ROOT / "Tests/Fixtures/kubernetes"
+
+
+def write_printed(server: APIServer, client: Client) -> None:
+    server.add(samples())
+    for name, (kind, folder) in PRINTED.items():
+        (FOLDER / f"kubectl/{name}.protobuf").write_bytes(client.call("Range", key=f"/registry/{folder}/sample".encode()).kvs[0].value)
+        (FOLDER / f"kubectl/{name}.yaml").write_text(server.yaml(kind, "sample"))
 
 
 def main() -> None:
@@ -26,7 +41,9 @@ def main() -> None:
         ):
             server.fill()
             for name, folder in files.items():
-                (paths.ROOT / "Tests/Fixtures/kubernetes" / name).write_bytes(client.call("Range", key=key_of(folder).encode()).kvs[0].value)
+                (FOLDER / name).write_bytes(client.call("Range", key=key_of(folder).encode()).kvs[0].value)
+            if not is_hardened:
+                write_printed(server, client)
 
 
 if __name__ == "__main__":

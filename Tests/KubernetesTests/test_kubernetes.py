@@ -27,7 +27,7 @@ class Kubernetes:
     is_hardened: bool
 
     def stored(self, key: str, *flags: str) -> list[Object]:
-        return [row["kubernetes"] for row in json.loads(utl("inspect", "get", self.snapshot, key, "-w", "json", *flags).stdout)["keys"]]
+        return [row["object"] for row in json.loads(utl("inspect", "get", self.snapshot, key, "-w", "json", *flags).stdout)["keys"]]
 
     def served(self) -> list[Object]:
         """The namespace and its objects, without the revisions of their keys."""
@@ -62,14 +62,10 @@ def test_every_value_of_the_snapshot_is_decoded(kubernetes):
 
 
 @pytest.mark.parametrize("folder", ["configmaps", "deployments", "example.com/widgets"])
-def test_kind_and_metadata_are_what_the_api_server_says(kubernetes, folder):
+def test_an_object_is_what_the_api_server_says(kubernetes, folder):
     [stored], (_, served) = kubernetes.stored(key_of(folder)), kubernetes.server.call("GET", path_of(folder))
-    for thing in (stored, served):
-        thing["metadata"].pop("resourceVersion", None)
-        for manager in thing["metadata"]["managedFields"]:
-            manager.update(fieldsType=None, fieldsV1=None)
-    names = served if folder == "example.com/widgets" else ["apiVersion", "kind", "metadata"]
-    assert {name: stored[name] for name in names} == {name: served[name] for name in names}
+    del served["metadata"]["resourceVersion"]
+    assert stored == served
 
 
 def test_a_secret_is_shown_only_on_request(kubernetes):
@@ -81,7 +77,7 @@ def test_a_secret_is_shown_only_on_request(kubernetes):
     if kubernetes.is_hardened:
         assert (secret["encrypted"]["provider"], secret["encrypted"]["key"]) == ("aescbc", "key1")
     else:
-        assert secret["data"] == {"password": PASSWORD}
+        assert secret["data"] == {"password": PASSWORD_BASE64}
 
 
 def test_custom_resources_are_stored_as_the_server_was_told(kubernetes):

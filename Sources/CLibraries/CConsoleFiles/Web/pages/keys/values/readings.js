@@ -1,4 +1,5 @@
-// The ways in which a value can be read: as a Kubernetes object, JSON, YAML, text or hex.
+// The ways in which a value can be read: as a Kubernetes object, JSON, YAML, text or hex. Whatever shows a value, or a part of one, asks here
+// whether it is a secret.
 
 import { post } from "../../../lib/api.js";
 import { startsWith, toBase64, toBytes, toText } from "../../../lib/bytes.js";
@@ -23,6 +24,10 @@ import { asText } from "./text.js";
  */
 
 const KUBERNETES_STARTS = [toBytes("k8s\0"), toBytes("k8s:enc:"), Uint8Array.of(0xd9, 0xd9, 0xf7)];
+/** The server decodes no longer value. */
+const DECODED_BYTES_MAX = 2 << 20;
+const TOO_LONG = { is_secret: true, encoding: "unknown", text: "# This value may hold a Secret, and is too long to be shown in part.\n", json: "" };
+const anyText = new TextDecoder();
 
 /**
  * @param {Uint8Array} key
@@ -32,17 +37,19 @@ const KUBERNETES_STARTS = [toBytes("k8s\0"), toBytes("k8s:enc:"), Uint8Array.of(
  */
 export async function readValue(key, value, { showsSecrets, signal }) {
   const text = toText(value);
-  const object = await decode(key, value, text, showsSecrets, signal);
+  const object = await decode(key, value, showsSecrets, signal);
   const isMasked = Boolean(object?.is_secret) && !showsSecrets;
-  const json = object?.json ?? text ?? "";
+  // A manifest in YAML is masked as a whole, and revealed as it is.
+  const decoded = isMasked || object?.encoding !== "unknown" ? object : null;
+  const json = decoded?.json ?? text ?? "";
   const tree = /^\s*[[{]/.test(json) ? parseJSON(json) : null;
   const textView = { name: "text", title: "Text", text: () => text, pieces: plainPieces };
   const isText = asText(value) !== null;
   const views = [
-    object && { name: "kubernetes", title: "Kubernetes", text: () => object.text.trimEnd(), pieces: yamlPieces },
+    decoded && { name: "kubernetes", title: "Kubernetes", text: () => decoded.text.replace(/\n$/, ""), pieces: yamlPieces },
     tree && { name: "json", title: "JSON", text: () => formatJSON(tree), pieces: jsonPieces },
-    tree && !object && { name: "yaml", title: "YAML", text: () => formatYAML(tree), pieces: yamlPieces },
-    !tree && isText && looksLikeYAML(text) && { name: "yaml", title: "YAML", text: () => text, pieces: yamlPieces },
+    tree && !decoded && { name: "yaml", title: "YAML", text: () => formatYAML(tree), pieces: yamlPieces },
+    !isMasked && !tree && isText && looksLikeYAML(text) && { name: "yaml", title: "YAML", text: () => text, pieces: yamlPieces },
     !isMasked && isText && textView,
     !isMasked && { name: "hex", title: "Hex" },
     !isMasked && !isText && text !== null && textView,
@@ -51,17 +58,30 @@ export async function readValue(key, value, { showsSecrets, signal }) {
 }
 
 /**
- * Only what may be an object is sent to the server.
+ * For a view that shows some bytes of a value, which cannot be masked in part.
+ * @param {Uint8Array} key
+ * @param {Uint8Array} value all of it
+ * @param {AbortSignal} signal
+ * @returns {Promise<boolean>}
+ */
+export async function isSecret(key, value, signal) {
+  return Boolean((await decode(key, value, false, signal))?.is_secret);
+}
+
+/**
+ * The server decides. It gets only what may be an object or a secret.
  * @param {Uint8Array} key
  * @param {Uint8Array} value
- * @param {string | null} text
  * @param {boolean} showsSecrets
  * @param {AbortSignal} signal
  * @returns {Promise<object | null>}
  */
-async function decode(key, value, text, showsSecrets, signal) {
-  const mayBeObject = KUBERNETES_STARTS.some((start) => startsWith(value, start)) || (/^\s*\{/.test(text) && text.includes('"apiVersion"'));
-  if (!mayBeObject) return null;
+async function decode(key, value, showsSecrets, signal) {
+  const text = anyText.decode(value);
+  const mayBeSecret = anyText.decode(key).includes("/secrets/") || /kind[^]{0,24}Secret|v1\x12\x06Secret/.test(text);
+  if (value.length > DECODED_BYTES_MAX) return mayBeSecret ? TOO_LONG : null;
+  const mayBeObject = KUBERNETES_STARTS.some((start) => startsWith(value, start)) || (/^\s*\{/.test(text) && text.includes("apiVersion"));
+  if (!mayBeObject && !mayBeSecret) return null;
   const answer = await post("decode", { key: toBase64(key), value: toBase64(value), show_secrets: showsSecrets }, { signal });
   return answer.kubernetes ? answer : null;
 }

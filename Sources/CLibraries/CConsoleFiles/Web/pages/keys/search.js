@@ -1,13 +1,14 @@
 // A search on the server. It comes in parts, so that it can show its progress and be cancelled.
 
 import { isAbort, post } from "../../lib/api.js";
-import { equal, fromBase64, toBase64, toText } from "../../lib/bytes.js";
+import { equal, fromBase64, toBase64 } from "../../lib/bytes.js";
 import { fill, h, patch } from "../../lib/dom.js";
 import { count, plural } from "../../lib/format.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { badge, emptyState, errorState, explain, loadingState, meter } from "../../lib/widgets.js";
 import { RowList } from "./row-list.js";
-import { isCompacted } from "./store-v3.js";
+import { isCompacted, storeV3 } from "./store-v3.js";
+import { isSecret } from "./values/readings.js";
 
 /** The search pauses after so many more matches. */
 const MATCHES_AT_ONCE = 500;
@@ -19,6 +20,10 @@ export class Search {
   #progress = { start: undefined, revision: undefined, searched: 0, remaining: 0, isPartial: false, isComplete: false };
   #running = null;
   #error = null;
+  /** Whether a match is in a secret; null while that is not known. @type {WeakMap<object, boolean | null>} */
+  #secrecy = new WeakMap();
+  /** Values are read one after the other, so that they hold up nothing else. */
+  #examining = Promise.resolve();
   #head = h("div.search-options");
   #state = h("div.list-state");
   #foot = h("footer");
@@ -108,13 +113,30 @@ export class Search {
   #row(match) {
     const key = fromBase64(match.key);
     const isSelected = Boolean(this.place.key && equal(key, this.place.key));
-    // An excerpt is not decoded, so one of a Kubernetes secret could not be masked.
-    const isSecret = /^\/[^/]+\/secrets\//.test(toText(key) ?? "");
-    const excerpt = !match.in_value ? "In the key" : isSecret ? "In the value of a secret" : this.#marked(fromBase64(match.excerpt), LEAD_BYTES);
+    if (match.in_value && !this.#secrecy.has(match)) this.#examine(match);
+    const secrecy = this.#secrecy.get(match);
+    const place = !match.in_value ? "In the key" : secrecy ? "In the value of a secret" : "In the value";
+    const excerpt = secrecy === false ? this.#marked(fromBase64(match.excerpt), LEAD_BYTES) : place;
     const title = escapeBytes(key.subarray(0, 300));
     return h("a.match", { role: "option", href: this.place.keyHref(key), "aria-selected": String(isSelected), title },
       h("div.clip.mono", this.#marked(key.subarray(0, 1024), Infinity)),
-      h("div.clip.muted", { class: match.in_value && !isSecret && "mono" }, excerpt));
+      h("div.clip.muted", { class: secrecy === false && "mono" }, excerpt));
+  }
+
+  /** Only the whole value tells whether its excerpt may be shown. If it cannot be read, the excerpt is not shown. @param {object} match */
+  #examine(match) {
+    const [key, excerpt, searchedAt, { signal }] = [fromBase64(match.key), fromBase64(match.excerpt), this.#progress.revision, this];
+    const read = async (at) => {
+      const entry = await storeV3.read(key, { at, signal });
+      return entry?.revision === BigInt(match.mod_revision) ? entry.value : null;
+    };
+    this.#secrecy.set(match, null);
+    this.#examining = this.#examining.then(async () => {
+      // The revision of the search may be compacted by now, so the present one comes first.
+      const value = excerpt.length === Number(match.value_size) ? excerpt : (await read()) ?? (await read(searchedAt));
+      if (value) this.#secrecy.set(match, await isSecret(key, value, signal));
+      this.#list.draw();
+    }).catch(() => {});
   }
 
   /** Marks the first place at which the text is, and cuts what is more than `lead` bytes before it. @param {Uint8Array} bytes @param {number} lead */

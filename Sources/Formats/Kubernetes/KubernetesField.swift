@@ -76,8 +76,8 @@ enum KubernetesField: Equatable, Sendable {
         switch self {
         case .list(let elements): return .list(elements.map(\.sorted))
         case .object(let members):
-            let known = members.filter { !$0.isUnknown }.sorted { Self.precedes($0.name, $1.name) }
-            return .object((known + members.filter(\.isUnknown)).map { $0.with($0.field.sorted) })
+            let known = members.filter { !$0.isUnknown }.map { (Self.rank(of: $0.name), $0) }.sorted { $0.0.lexicographicallyPrecedes($1.0) }
+            return .object((known.map(\.1) + members.filter(\.isUnknown)).map { $0.with($0.field.sorted) })
         case .text, .data, .bytes, .literal, .masked: return self
         }
     }
@@ -88,20 +88,18 @@ enum KubernetesField: Equatable, Sendable {
     }
 
     /// Signs come first, then numbers by their value, then letters.
-    private static func precedes(_ first: String, _ second: String) -> Bool {
-        var (one, other) = (first.unicodeScalars[...], second.unicodeScalars[...])
-        while let left = one.first, let right = other.first {
-            let (leftDigits, rightDigits) = (one.prefix { ("0"..."9").contains($0) }, other.prefix { ("0"..."9").contains($0) })
-            if !leftDigits.elementsEqual(rightDigits) || (leftDigits.isEmpty && left != right) {
-                return rank(left, digits: leftDigits) < rank(right, digits: rightDigits)
+    private static func rank(of name: String) -> [UInt64] {
+        let (numbers, letters): (UInt64, UInt64) = (1 << 8, 1 << 63)
+        var (ranks, rest) = ([UInt64](), Array(name.utf8)[...])
+        while let byte = rest.first {
+            let digits = rest.prefix(18).prefix { (0x30...0x39).contains($0) }
+            if digits.isEmpty {
+                ranks.append(UInt64(byte) + (byte >= 0x80 || (0x61...0x7A).contains(byte | 0x20) ? letters : 0))
+            } else {
+                ranks += [numbers + digits.reduce(0) { $0 * 10 + UInt64($1 - 0x30) }, UInt64(digits.count)]
             }
-            (one, other) = (one.dropFirst(max(1, leftDigits.count)), other.dropFirst(max(1, leftDigits.count)))
+            rest = rest.dropFirst(max(1, digits.count))
         }
-        return one.isEmpty && !other.isEmpty
-    }
-
-    private static func rank(_ scalar: Unicode.Scalar, digits: Substring.UnicodeScalarView) -> (Int, UInt64, Int) {
-        guard digits.isEmpty else { return (1, UInt64(String(digits)) ?? .max, digits.count) }
-        return (scalar.properties.isAlphabetic ? 2 : 0, UInt64(scalar.value), 0)
+        return ranks
     }
 }

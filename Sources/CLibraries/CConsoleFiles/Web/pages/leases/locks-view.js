@@ -1,7 +1,7 @@
 // Locks and elections. The oldest key below a lock's name holds it, and the others wait in the order of their creation.
 
 import { Code, post } from "../../lib/api.js";
-import { compare, concat, fromBase64, prefixRange, toBase64 } from "../../lib/bytes.js";
+import { compare, concat, fromBase64, prefixRange, toBase64, toBytes } from "../../lib/bytes.js";
 import { h } from "../../lib/dom.js";
 import { count, plural, UNKNOWN } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
@@ -9,6 +9,7 @@ import { paged } from "../../lib/paging.js";
 import { mapConcurrently } from "../../lib/poll.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { badge, card, emptyState, table } from "../../lib/widgets.js";
+import { isSecret } from "../keys/values/readings.js";
 import { keyLink, leaseLink, loadLease, lockName, revokeButton, timeLeft } from "./lease.js";
 import { LeaseSearch } from "./search.js";
 
@@ -80,7 +81,7 @@ export class LocksView {
       const claims = await Promise.all(kvs.map(async (row, place) => ({
         place,
         key: fromBase64(row.key),
-        value: fromBase64(row.value),
+        value: (await isSecret(fromBase64(row.key), fromBase64(row.value), this.#context.signal)) ? toBytes("(hidden)") : fromBase64(row.value),
         revision: row.create_revision,
         lease: row.lease ? await this.#lease(row.lease) : null,
       })));

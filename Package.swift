@@ -34,6 +34,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (3, "CommandLine", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "CYAML"]),
     (3, "Archives", ["EtcdBase", "EtcdPlatform", "CZstd", "CEtcdOpenSSL", "CEtcdSystem"]),
     (4, "Kubernetes", ["EtcdBase", "EtcdWire", "CommandLine"]),
+    (4, "Exports", ["EtcdBase", "CommandLine"]),
     (4, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
     (4, "Cluster", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
     (4, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
@@ -76,7 +77,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         6, "Console",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore", "Gateway", "Service", "Doctor",
-            "CConsoleFiles", "CEtcdOpenSSL", "CEtcdSystem",
+            "Exports", "CConsoleFiles", "CEtcdOpenSSL", "CEtcdSystem",
         ]
     ),
     (
@@ -113,7 +114,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "EtcdClientCore", "MemberFlags",
             "MVCC", "Auth", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
-            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console",
+            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console", "Exports",
         ]
     ),
     (
@@ -133,7 +134,7 @@ let sourceFolders: [String: [String]] = [
     "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Peer", "MemberPages", "Member"],
     "Services": ["Proxy", "BackupService", "DiscoveryService", "Console", "ConfdTemplates", "Confd", "Metad"],
     "Tools": ["Doctor", "Offline", "EtcdutlCommands", "EtcdctlCommands"],
-    "Formats": ["TOML", "GoRegexp", "GoTemplate", "OpenPGP", "Archives", "Kubernetes"],
+    "Formats": ["TOML", "GoRegexp", "GoTemplate", "OpenPGP", "Archives", "Kubernetes", "Exports"],
 ]
 
 let executables: [(name: String, dependencies: [String])] = [
@@ -185,7 +186,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
     ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
     ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "Offline", "BackupService", "TestSupport"]),
-    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "Doctor", "EtcdctlCommands"]),
+    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "Doctor", "Exports", "EtcdctlCommands"]),
     (
         "MemberTests",
         [
@@ -215,7 +216,7 @@ let tests: [(name: String, dependencies: [String])] = [
         "FuzzTests",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "DataFiles", "MemberFlags", "Peer",
-            "Archives", "Kubernetes", "Offline", "EtcdctlCommands", "CEtcdSystem", "TestSupport",
+            "Archives", "Kubernetes", "Exports", "Offline", "EtcdctlCommands", "CEtcdSystem", "TestSupport",
         ]
     ),
 ]

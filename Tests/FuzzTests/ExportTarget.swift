@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
 
-@testable import EtcdctlCommands
+@testable import Exports
 
 extension FuzzTarget {
     /// The file that `etcdctl import` reads.

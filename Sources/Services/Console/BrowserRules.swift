@@ -18,7 +18,8 @@ struct BrowserRules {
 
     /// A browser asks each time whether a file has changed, so that it never mixes those of two releases.
     let fieldsOfFiles = ResponseFields(common + [("Cache-Control", "no-cache")])
-    let fieldsOfAPI = ResponseFields(common + [("Cache-Control", "no-store")])
+    /// With X-Accel-Buffering, nginx passes on each event of a watch at once.
+    let fieldsOfAPI = ResponseFields(common + [("Cache-Control", "no-store"), ("X-Accel-Buffering", "no")])
 
     private let hostNames: [String]
     private let isForLoopback: Bool
@@ -44,14 +45,23 @@ struct BrowserRules {
     }
 
     /// Another site may link to the console, and load none of its files.
-    func refusal(ofPage head: borrowing RequestHead, mayFollowLink: Bool) -> PlainAnswer? {
+    func refusal(ofPage head: borrowing RequestHead, isForFile: Bool) -> PlainAnswer? {
         let source: RequestSource = RequestSource(head)
         let followsLink: Bool = source.origin == nil && head.text(of: "sec-fetch-mode") == "navigate"
-        guard source.isForeign, !(mayFollowLink && followsLink) else { return nil }
+        guard source.isForeign, !(isForFile && followsLink), !isOwnPage(head, source, isForFile: isForFile) else { return nil }
         let text: String =
             "\(RequestSource.name(ofPage: source.origin)) may not use the console at \(source.host). "
             + "A reverse proxy must pass on the Host header that it gets"
         return Failure.answer(GRPCCode.permissionDenied, text)
+    }
+
+    /// Behind a reverse proxy that changes the host, a browser without TLS does not say that the page is the console's own. The page says so in
+    /// `X-Etcd-Page`, which another site could add only after a preflight request. Its host name must be a known one, because of DNS rebinding.
+    /// A request for a script cannot have that field, but a browser keeps the answer from other sites.
+    private func isOwnPage(_ head: borrowing RequestHead, _ source: RequestSource, isForFile: Bool) -> Bool {
+        guard source.site == nil, let origin = source.origin, origin.hasPrefix("http://") else { return false }
+        guard isForFile || head.text(of: "x-etcd-page") == origin else { return false }
+        return refusal(ofHost: String(origin.dropFirst("http://".utf8.count)), isSecure: false) == nil
     }
 
     /// A browser adds `X-Etcd-Console` for another site only after a preflight request, and none is ever granted.

@@ -15,6 +15,7 @@ package final class ConsoleGate: RequestGate {
     private static let shortBody = limit(64 << 10)
     /// For the base64 of the largest value that is decoded, and its key.
     private static let longBody = limit(ValueDecoding.valueBytesMax * 3 / 2)
+    private static let fileBody: BodyLimit = limit(ImportReading.fileBytesMax)
 
     private let settings: ConsoleSettings
     private let rules: BrowserRules
@@ -37,12 +38,25 @@ package final class ConsoleGate: RequestGate {
         guard ConsoleRoute.isMeant(by: head.target), let route = ConsoleRoute(text(head.target)) else {
             return next?.admit(head, isSecure: isSecure) ?? Admission(answer: ConsolePages.notFound, bodyLimit: Self.shortBody)
         }
+        var admission: Admission = admit(head, route, isSecure: isSecure)
+        admission.hasLoginOfProxy = Self.hasLoginOfProxy(head, route)
+        return admission
+    }
+
+    /// The page leaves the field Authorization to a reverse proxy. Earlier pages had the login of the v2 API there.
+    private static func hasLoginOfProxy(_ head: borrowing RequestHead, _ route: ConsoleRoute) -> Bool {
+        if case .keysV2 = route, head.text(of: "x-etcd-login") == nil { return false }
+        return head.text(of: "authorization")?.hasPrefix("Basic ") == true
+    }
+
+    private func admit(_ head: borrowing RequestHead, _ route: ConsoleRoute, isSecure: Bool) -> Admission {
         let fields = route.isOfAPI ? rules.fieldsOfAPI : rules.fieldsOfFiles
         if let refusal = refusal(of: head, route, isSecure: isSecure) { return Admission(fields: fields, answer: refusal, bodyLimit: Self.longBody) }
         switch route {
         case .call(let name):
             guard let translation = gateway.translation(of: name, target: head.target) else { return Admission(fields: fields, answer: Self.unknown) }
             return Admission(fields: fields, translation: translation)
+        case .importFile: return Admission(fields: fields, bodyLimit: Self.fileBody)
         case .keysV2: return Admission(fields: fields, bodyLimit: settings.bodyLimitV2)
         case .decode: return Admission(fields: fields, bodyLimit: Self.longBody)
         case .entrance, .file, .about, .session, .cluster, .doctor, .leader, .top, .watches, .unknown:
@@ -54,7 +68,7 @@ package final class ConsoleGate: RequestGate {
         let (host, method) = (text(head.host), text(head.methodText))
         if let refusal = gateway.refusal(ofHostOf: head, isSecure: isSecure) { return refusal }
         if let refusal = rules.refusal(ofHost: host, isSecure: isSecure) { return refusal }
-        if let refusal = rules.refusal(ofPage: head, mayFollowLink: !route.isOfAPI) { return refusal }
+        if let refusal = rules.refusal(ofPage: head, isForFile: !route.isOfAPI) { return refusal }
         if route.isOfAPI, let refusal = rules.refusal(ofCaller: head) { return refusal }
         if route.isOfAPI, route != .about, route != .session, settings.sessions?.has(head.text(of: "x-etcd-console") ?? "") == false {
             return Failure.answer(GRPCCode.unauthenticated, "this page has no session: open the last address that etcdctl has printed")
@@ -76,6 +90,7 @@ package final class ConsoleGate: RequestGate {
         case .entrance, .file, .about, .session, .decode, .cluster, .doctor, .top, .watches: true
         case .call(let name): reads.contains(name)
         case .keysV2: method == "GET"
+        case .importFile: false
         case .leader, .unknown: false
         }
     }

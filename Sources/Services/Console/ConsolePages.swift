@@ -9,7 +9,7 @@ import Service
 /// Answers the requests under `/ui` that `ConsoleGate` has admitted and that are no gRPC calls. It checks nothing of what the gate checks, so a
 /// server needs both. One for each server, on its loop's thread.
 package final class ConsolePages: HTTPService, TurnHandler {
-    /// Decodes values for all loops, so that none waits for a large one.
+    /// Decodes values and files for all loops, so that none waits for a large one.
     private static let decoder = ClientWorker(queueMax: 8)
 
     private let settings: ConsoleSettings
@@ -34,7 +34,8 @@ package final class ConsolePages: HTTPService, TurnHandler {
         case .file(let path): send(stream, WebFile.all[path]?.answer(to: request) ?? Self.notFound)
         case .about: send(stream, about(request))
         case .session: send(stream, session(request))
-        case .decode: decode(stream, request.body)
+        case .decode: decode(stream) { ValueDecoding.answer(to: request.body) }
+        case .importFile: decode(stream) { ImportReading.answer(to: request) }
         case .keysV2(let target): passV2(stream, request, target)
         case .cluster, .doctor, .leader, .top, .watches:
             guard let cluster = settings.cluster else {
@@ -90,6 +91,7 @@ package final class ConsolePages: HTTPService, TurnHandler {
             json.field("version", always: Release.version)
             json.field("read_only", always: settings.isReadOnly)
             json.field("has_v2", always: settings.hasV2)
+            json.field("has_namespace", bool: settings.hasNamespace)
             json.field("user", always: settings.user)
         }
         json.close()
@@ -117,9 +119,9 @@ package final class ConsolePages: HTTPService, TurnHandler {
         return Self.json(json.take())
     }
 
-    private func decode(_ stream: StreamHandle, _ body: Bytes) {
+    private func decode(_ stream: StreamHandle, _ work: @escaping @Sendable () -> PlainAnswer) {
         let done = later(stream)
-        guard !Self.decoder.submit({ done(ValueDecoding.answer(to: body)) }) else { return }
+        guard !Self.decoder.submit({ done(work()) }) else { return }
         send(stream, Failure.answer(GRPCCode.resourceExhausted, "too many values wait to be decoded: try again"))
     }
 
@@ -132,8 +134,11 @@ package final class ConsolePages: HTTPService, TurnHandler {
         guard settings.hasV2 else { return send(stream, Failure.answer(GRPCCode.unimplemented, "this console has no v2 API")) }
         var request = request
         request.target = target
+        // The page leaves the field Authorization to a reverse proxy.
+        let login: String? = request.header("x-etcd-login") ?? request.header("authorization")
         // The page has been checked, and a member behind a proxy would refuse it. The session stays in this process.
-        request.headers = request.headers.filter { ["authorization", "content-type", "x-forwarded-for"].contains($0.name) }
+        request.headers = request.headers.filter { ["content-type", "x-forwarded-for"].contains($0.name) }
+        if let login, login != "none" { request.headers.append(("authorization", login)) }
         request.headers.append((HTTPRequest.consoleHeader, "1"))
         pass(stream, request)
     }

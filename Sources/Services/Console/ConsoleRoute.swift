@@ -8,7 +8,7 @@ enum ConsoleRoute: Equatable {
     /// `/ui` without the slash, on which the page's relative addresses depend.
     case entrance
     case file(String)
-    case about, session, decode
+    case about, session, decode, importFile
     case cluster, doctor, leader, top, watches
     /// With what follows `v3/`.
     case call(String)
@@ -46,6 +46,7 @@ enum ConsoleRoute: Equatable {
         case "about": .about
         case "session": .session
         case "decode": .decode
+        case "import": .importFile
         case "cluster": .cluster
         case "doctor": .doctor
         case "leader": .leader
@@ -70,6 +71,7 @@ enum ConsoleRoute: Equatable {
     var isOfAPI: Bool {
         switch self {
         case .entrance, .file: false
+        case .importFile: true
         case .about, .session, .decode, .cluster, .doctor, .leader, .top, .watches, .call, .keysV2, .unknown: true
         }
     }
@@ -79,6 +81,7 @@ enum ConsoleRoute: Equatable {
         case .entrance, .file: ["GET", "HEAD"]
         case .about, .cluster, .watches: ["GET"]
         case .session, .decode, .doctor, .leader, .top, .call: ["POST"]
+        case .importFile: ["POST"]
         case .keysV2: ["GET", "PUT", "DELETE"]
         case .unknown: []
         }

@@ -15,6 +15,8 @@ package struct ConsoleSettings: Sendable {
     package var isReadOnly: Bool
     /// The service behind the console answers requests under `/v2/keys`.
     package var hasV2 = false
+    /// A prefix comes before all keys, which the permissions of users have and the page does not see.
+    package var hasNamespace: Bool = false
     /// Nil: that of all plain requests.
     package var bodyLimitV2: BodyLimit?
     /// The user as whom the server itself makes all calls; empty where the page logs in.

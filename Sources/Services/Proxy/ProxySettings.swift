@@ -100,6 +100,7 @@ struct ProxySettings: Sendable {
         var console = ConsoleSettings(servedBy: .proxy, name: listenURLs.first?.address ?? "", isReadOnly: isReadOnly || relay.isReadOnly)
         // The keys of the v2 API are outside of every namespace.
         console.hasV2 = relay.namespace.isEmpty
+        console.hasNamespace = !relay.namespace.isEmpty
         console.hostNames = hostNames
         self.console = console
     }

@@ -10,10 +10,4 @@ extension NearMiss {
         (options.revision, options.limit, options.keysOnly) = (revision, 200, true)
         try? search(callsMax: 20) { from throws(ClientError) in try client.get(.range(from, KeyRange.all.end), options).message.kvs.map(\.key) }
     }
-
-    /// The end of a message about a prefix that has no key.
-    func advice(forPrefix prefix: [UInt8]) -> String {
-        (prefix.contains(UInt8(ascii: "*")) ? " (a prefix has no wildcards)" : prefix.contains(UInt8(ascii: ",")) ? " (a prefix is no list)" : "")
-            + (meant == prefix ? "" : question)
-    }
 }

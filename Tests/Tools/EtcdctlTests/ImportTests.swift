@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdWire
+import Exports
 import Testing
 
 @testable import EtcdctlCommands

@@ -13,6 +13,7 @@ extension HTTPServer {
             return wait { [weak self, handle = stream.handle] in self?.admitAgain(handle) }
         }
         stream.fields = admission.fields
+        if admission.hasLoginOfProxy { stream.head.setLoginOfProxyAside() }
         stream.answer = admission.answer
         stream.bodyLimit = admission.bodyLimit
         guard let translation = admission.translation else { return }

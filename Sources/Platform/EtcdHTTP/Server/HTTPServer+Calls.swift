@@ -367,6 +367,7 @@ extension HTTPServer {
         _ stream: ServerStream, _ connection: Connection, status: Int, headers: [(String, String)], shared: ResponseFields? = nil, body: Bytes
     ) {
         date.update()
+        let status: Int = status == 401 && stream.head.hasLoginOfProxy ? 403 : status
         let isHEAD = stream.head.isHEAD
         switch connection.state {
         case .http2(let session):

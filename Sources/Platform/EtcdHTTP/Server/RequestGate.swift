@@ -20,6 +20,9 @@ package struct Admission {
     package var bodyLimit: BodyLimit?
     /// The name in the connection's certificate is the user of the translated call.
     package var isOfCertificateOwner = false
+    /// The field Authorization is the login of a reverse proxy in front. It is no token, and status 401 is sent as 403: a browser would take it for
+    /// the proxy's refusal, and forget that login.
+    package var hasLoginOfProxy: Bool = false
     /// The gate cannot decide yet. This gets a function, which the gate calls in a later event and within seconds; then it is asked again.
     package var wait: ((_ askAgain: @escaping () -> Void) -> Void)?
 

@@ -24,6 +24,7 @@ package struct RequestHead: ~Copyable {
         var hasLeader = false
         /// A JSON gateway makes the call for a client of its own.
         var isFromGateway = false
+        var hasLoginOfProxy = false
     }
 
     /// Each field has eight bytes with the lengths of its name and its value, and then both.
@@ -129,6 +130,11 @@ package struct RequestHead: ~Copyable {
     func metadata(deadline: Instant?) -> CallMetadata {
         metadata(deadline, token: login, clientAPIVersion: known.clientAPIVersion, hasLeader: known.hasLeader)
     }
+
+    /// `Admission.hasLoginOfProxy`.
+    var hasLoginOfProxy: Bool { known.hasLoginOfProxy }
+
+    mutating func setLoginOfProxyAside() { (known.hasLoginOfProxy, known.authorization) = (true, ByteRange()) }
 
     /// Where the user's token is; empty without one.
     private var login: ByteRange { known.token.isEmpty ? known.authorization : known.token }

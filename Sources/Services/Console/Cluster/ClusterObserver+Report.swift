@@ -102,6 +102,7 @@ extension ClusterObserver {
             }
             json.list("members", Array(zip(answers.members, health.members))) { both, json in
                 write(both.0, both.1, for: caller, &json)
+                json.field("is_current", always: answers.confirmed.contains(both.0.id))
                 json.field("connected", always: connected.contains(both.0.id))
                 Self.write(readings[both.0.id], committed: committed, &json)
             }

@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import Exports
 
 /// Copies a range of keys from one cluster to another, and then every change.
 ///
@@ -126,7 +127,7 @@ final class Mirror {
         guard count > 0 else { return }
         let list = examples.joined(separator: ", ") + (count > examples.count ? ", …" : "")
         MirrorEnd.say(
-            "the destination has \(PlanReport.keys(count)) that the source has not: \(list). "
+            "the destination has \(KeyText.count(count)) that the source has not: \(list). "
                 + "Their deletion may have been missed while no mirror ran. They stay; delete those that are copies")
     }
 

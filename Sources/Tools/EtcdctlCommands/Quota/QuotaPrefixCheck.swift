@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import Exports
 import MVCC
 
 /// Decides whether a quota that is about to be set may not be the one that was meant. A quota is often set before its prefix has keys, so only a

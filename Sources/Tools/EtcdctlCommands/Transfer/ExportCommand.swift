@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import Exports
 import Glibc
 
 /// Writes the keys of one revision as text. Decides that only a complete export gets its closing brackets, and a file its name.
@@ -115,7 +116,7 @@ enum ExportCommand {
             bar.interrupt()
             Terminal.warn(neighbours.text(neighbour))
         }
-        return "\(PlanReport.keys(count)) at revision \(revision)"
+        return "\(KeyText.count(count)) at revision \(revision)"
     }
 
     /// An empty export is valid, but it must not take the place of what may be the last copy of the keys.
@@ -130,7 +131,7 @@ enum ExportCommand {
         guard let path, Files.stamp(path)?.bytes ?? 0 > 0 else { return Terminal.warn(text) }
         let count: Int? = (try? ImportCommand.read(path, path))?.entries.count
         guard count != 0 else { return Terminal.warn(text) }
-        let content: String = count.map(PlanReport.keys) ?? "other content"
+        let content: String = count.map(KeyText.count) ?? "other content"
         throw ExitError(ExitError.Status.error, "\(path) has \(content), and stays until you remove it, because \(text)")
     }
 

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import Exports
 import Glibc
 
 /// Writes the keys of an export. `ImportPlace` decides under which prefix they go, and `ImportFileCheck` whether the file can be trusted.
@@ -52,7 +53,7 @@ enum ImportCommand {
         if !invocation.bool("whole-prefix") { try check.checkDeletions(plan) }
         let isUnderPrefix = !prefix.isEmpty && [file.entries.first, file.entries.last].allSatisfy { $0?.key.starts(with: prefix) ?? true }
         try PlanReport(
-            context: context, plan: plan, source: name, deletionNote: "The keys to delete are under \(PlanReport.text(prefix)) and not in the file.",
+            context: context, plan: plan, source: name, deletionNote: "The keys to delete are under \(KeyText.word(prefix)) and not in the file.",
             undoArguments: isUnderPrefix ? UndoSelection.words([prefix]) : nil
         ).carryOut()
     }

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import Exports
 
 /// Decides whether an import may lose values, because its file says less than the user takes it for.
 ///
@@ -15,8 +16,8 @@ struct ImportFileCheck {
 
     /// Empty values look as if `--keys-only` had left them out.
     func checkValues() throws(ExitError) {
-        guard file.mayLackValues, let first = file.entries.first, (try? hadEmptyValues()) != true else { return }
-        throw ExportScanner.fault(name, line: first.line, "no key has a value, as after `get --keys-only`; use `etcdctl export`")
+        guard file.mayLackValues, !file.entries.isEmpty, (try? hadEmptyValues()) != true else { return }
+        throw file.lackOfValues(name: name)
     }
 
     /// The user can overrule this with `--whole-prefix`.
@@ -29,8 +30,8 @@ struct ImportFileCheck {
         }
         guard file.mayBePartial, (try? hadNoOtherKeys()) != true else { return }
         throw .arguments(
-            "\(name) may have only some of the keys under \(GoText.quote(place.old)), and --prune would delete \(PlanReport.keys(plan.deletions.count)) "
-                + "(first: \(PlanReport.text(first.key))). If it has all that are to stay, add --whole-prefix. Nothing was changed.")
+            "\(name) may have only some of the keys under \(GoText.quote(place.old)), and --prune would delete \(KeyText.count(plan.deletions.count)) "
+                + "(first: \(KeyText.word(first.key))). If it has all that are to stay, add --whole-prefix. Nothing was changed.")
     }
 
     private func hadEmptyValues() throws(ClientError) -> Bool {

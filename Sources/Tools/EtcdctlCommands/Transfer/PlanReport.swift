@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import Exports
 
 /// Shows a `KeyPlan`, has it written, and tells how that ended. Decides the output and the exit status that `import` and `undo` share.
 /// Values are never shown.
@@ -56,7 +57,7 @@ struct PlanReport {
         var text = ""
         for (verb, changes) in [("create", plan.creations), ("change", plan.changes), ("delete", plan.deletions), ("keep", plan.spared)] {
             let shown = changes.prefix(isComplete ? .max : Self.shownMax)
-            for change in shown { text += "\(verb)  \(Self.text(change.key))\n" }
+            for change in shown { text += "\(verb)  \(KeyText.word(change.key))\n" }
             if shown.count < changes.count { text += "\(verb)  … and \(changes.count - shown.count) more; --dry-run lists all\n" }
         }
         text += lostLeases(from: 0)
@@ -69,15 +70,15 @@ struct PlanReport {
     private func lostLeases(from start: Int) -> String {
         let lost = plan.lostLeases[start...]
         guard !lost.isEmpty else { return "" }
-        let lines = lost.map { "lease gone  \(Self.text($0.key)) (lease \(ExportText.hex($0.lease)))\n" }.joined()
+        let lines = lost.map { "lease gone  \(KeyText.word($0.key)) (lease \(ExportText.hex($0.lease)))\n" }.joined()
         let fate = plan.dropsLostLeases ? "written without a lease, never to expire" : "left out; --without-lease writes such keys without a lease"
-        return lines + "\(Self.keys(lost.count)) whose lease is gone: \(fate).\n"
+        return lines + "\(KeyText.count(lost.count)) whose lease is gone: \(fate).\n"
     }
 
     private func outcome(_ writer: PlanWriter, _ lostBefore: Int) -> String {
         var text = lostLeases(from: lostBefore)
-        for key in writer.conflicts { text += "conflict  \(Self.text(key))\n" }
-        for key in writer.tooLarge { text += "too large  \(Self.text(key))\n" }
+        for key in writer.conflicts { text += "conflict  \(KeyText.word(key))\n" }
+        for key in writer.tooLarge { text += "too large  \(KeyText.word(key))\n" }
         text += "Wrote \(writer.written) of \(plan.count) changes.\n"
         guard let revision = writer.revisionBefore else { return text }
         return text + (undoArguments.map { "To undo this: etcdctl undo --to \(revision) \($0)\n" } ?? "The revision before this was \(revision).\n")
@@ -87,12 +88,12 @@ struct PlanReport {
         var faults: [String] = []
         if let first = writer.conflicts.first {
             faults.append(
-                "\(Self.keys(writer.conflicts.count)) changed by somebody else since the preview, and not overwritten (first: \(Self.text(first))); "
+                "\(KeyText.count(writer.conflicts.count)) changed by somebody else since the preview, and not overwritten (first: \(KeyText.word(first))); "
                     + "run the command again to compare with the new values")
         }
         if let first = writer.tooLarge.first {
             faults.append(
-                "\(Self.keys(writer.tooLarge.count)) too large for this cluster (first: \(Self.text(first))); "
+                "\(KeyText.count(writer.tooLarge.count)) too large for this cluster (first: \(KeyText.word(first))); "
                     + "raise the members' --max-request-bytes and run the command again")
         }
         guard faults.isEmpty else { throw ExitError(ExitError.Status.error, faults.joined(separator: ". ") + ".") }
@@ -109,14 +110,6 @@ struct PlanReport {
         advice += remainder?.advice(writer.rest) ?? "The same command writes the rest."
         if let error, plan.cluster.signal == nil { return PatientClient.explain(error, then: advice) }
         return ExitError(plan.cluster.signal.map { 128 + $0 } ?? ExitError.Status.error, "interrupted. " + advice)
-    }
-
-    static func keys(_ count: Int) -> String { count == 1 ? "1 key" : "\(count) keys" }
-
-    /// A key as one word that cannot disturb a terminal.
-    static func text(_ key: [UInt8]) -> String {
-        !key.isEmpty && key.allSatisfy { $0 > 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "\"") }
-            ? String(decoding: key, as: UTF8.self) : GoText.quote(key)
     }
 
     // MARK: For programs

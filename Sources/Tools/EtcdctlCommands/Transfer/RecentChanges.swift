@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import Exports
 
 /// The latest revisions that changed some keys, found by watching the history. Decides how far back to look, and when a watch has caught up.
 final class RecentChanges {
@@ -90,7 +91,7 @@ final class RecentChanges {
         let shown = latest
         guard let newest = shown.first else { return "No revision in the history has changed these keys.\n" + compacted }
         let cells = shown.map {
-            ["\($0.key)", "\($0.value.puts)", "\($0.value.deletions)", PlanReport.text($0.value.firstKey), "--to \($0.key - 1)"]
+            ["\($0.key)", "\($0.value.puts)", "\($0.value.deletions)", KeyText.word($0.value.firstKey), "--to \($0.key - 1)"]
         }
         return Output.table(["revision", "puts", "deletions", "first key", "state before"], cells).text
             + (shown.count == limit ? "--limit shows more revisions.\n" : compacted)

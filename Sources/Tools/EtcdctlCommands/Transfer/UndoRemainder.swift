@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import Exports
 
 /// Decides how an undo from the history can go on after it has stopped halfway. Once its revision is compacted, the plan may hold the last copy of
 /// the values, so they are saved as an export.
@@ -22,7 +23,7 @@ struct UndoRemainder {
         }
         let deletions = rest.count { $0.value == nil }
         return "\(lead), so the rest is saved in a file: `etcdctl import \(path)` writes it."
-            + (deletions > 0 ? " Its comments name \(PlanReport.keys(deletions)) for you to delete." : "")
+            + (deletions > 0 ? " Its comments name \(KeyText.count(deletions)) for you to delete." : "")
     }
 
     private func isCompacted(reading key: [UInt8]) -> Bool {
@@ -35,7 +36,7 @@ struct UndoRemainder {
     private func save(_ rest: ArraySlice<KeyPlan.Change>, to path: String) throws(FileError) {
         let file = try FileDescriptor(path, [.writeOnly, .create, .exclusive])
         var text = ExportText()
-        for change in rest where change.value == nil { text.append("# to delete: \(PlanReport.text(change.key))\n") }
+        for change in rest where change.value == nil { text.append("# to delete: \(KeyText.word(change.key))\n") }
         text.begin(prefix: nil, revision: revision)
         for change in rest {
             if let value = change.value { text.add(change.key, value, lease: change.lease) }

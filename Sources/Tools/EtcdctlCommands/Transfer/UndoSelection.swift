@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import Exports
 
 /// The keys that `undo` may touch: those under some prefixes, narrowed by patterns or to namespaces of Kubernetes. It notes which of the
 /// arguments have selected a key.

@@ -90,7 +90,9 @@ final class ClusterCalls: GRPCService {
 
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
         guard let method = GRPCMethod(rawValue: method) else { return }
-        let call = ClusterStream(method, stream, server, caller(metadata.token).channel) { [unowned self] in streams[stream] = nil }
+        let call = ClusterStream(method, stream, server, caller(metadata.token).channel, needsLeader: metadata.hasLeader) { [unowned self] in
+            streams[stream] = nil
+        }
         streams[stream] = call
         call.start()
     }

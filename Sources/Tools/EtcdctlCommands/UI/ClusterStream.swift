@@ -13,6 +13,8 @@ final class ClusterStream: GRPCClientCallHandler {
     private let stream: StreamHandle
     private unowned let server: HTTPServer
     private let channel: Channel
+    /// The member ends the call when it has no leader.
+    private let needsLeader: Bool
     private let onEnd: () -> Void
     private var call: GRPCClientCall?
     /// What the page has sent, until a member answers.
@@ -23,18 +25,21 @@ final class ClusterStream: GRPCClientCallHandler {
     private var tokenNumber = 0
     private var repeats = 0
 
-    init(_ method: GRPCMethod, _ stream: StreamHandle, _ server: HTTPServer, _ channel: Channel, onEnd: @escaping () -> Void) {
+    init(_ method: GRPCMethod, _ stream: StreamHandle, _ server: HTTPServer, _ channel: Channel, needsLeader: Bool, onEnd: @escaping () -> Void) {
         self.method = method
         self.stream = stream
         self.server = server
         self.channel = channel
+        self.needsLeader = needsLeader
         self.onEnd = onEnd
     }
 
     func start() {
         tokenNumber = channel.login.tokenNumber
         guard !channel.login.mustSignInFirst else { return replaceToken() }
-        let call = GRPCClientCall(method.path, metadata: channel.ownMetadata, self)
+        var fields: GRPCMetadata = channel.ownMetadata
+        if needsLeader { fields.append("hasleader", "true") }
+        let call = GRPCClientCall(method.path, metadata: fields, self)
         self.call = call
         for request in requests { call.send(request) }
         if isHalfClosed { call.closeSend() }

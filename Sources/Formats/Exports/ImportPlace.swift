@@ -3,23 +3,30 @@ import EtcdBase
 
 /// Where the keys of a file go. Decides what `--source-prefix` and `--prefix` mean with and without their last slash, and whether the file says
 /// enough for `--prune`. It needs no cluster.
-struct ImportPlace {
-    struct Wish {
-        var source: [UInt8]?
-        var target: [UInt8]?
-        var prunes = false
-        var allowsAllKeys = false
+package struct ImportPlace {
+    package struct Wish {
+        let source: [UInt8]?
+        let target: [UInt8]?
+        let prunes: Bool
+        let allowsAllKeys: Bool
+
+        package init(source: [UInt8]? = nil, target: [UInt8]? = nil, prunes: Bool = false, allowsAllKeys: Bool = false) {
+            self.source = source
+            self.target = target
+            self.prunes = prunes
+            self.allowsAllKeys = allowsAllKeys
+        }
     }
 
     /// The prefix of the keys in the file, and in the cluster. Both are empty if nobody names one.
-    private(set) var old: [UInt8] = []
-    private(set) var new: [UInt8] = []
-    private(set) var warnings: [String] = []
+    package private(set) var old: [UInt8] = []
+    package private(set) var new: [UInt8] = []
+    package private(set) var warnings: [String] = []
 
     private static let slash = Neighbours.slash
 
     /// Gives the file's keys the names that they get in the cluster.
-    init(_ file: inout ExportFile, name: String, _ wish: Wish) throws(ExitError) {
+    package init(_ file: inout ExportFile, name: String, _ wish: Wish) throws(ExitError) {
         if let target = wish.target, target.starts(with: "--".utf8) {
             throw .arguments("--prefix has taken the flag \(GoText.quote(target)) for its value; name the prefix")
         }
@@ -43,7 +50,7 @@ struct ImportPlace {
     private mutating func select(_ source: [UInt8], _ file: inout ExportFile, name: String) throws(ExitError) {
         guard file.keys.contains(where: { $0.starts(with: source) }) else {
             let advice = NearMiss(source, among: file.keys).advice(forPrefix: source)
-            throw .arguments("\(name) has no key under the --source-prefix \(PlanReport.text(source))\(advice)")
+            throw .arguments("\(name) has no key under the --source-prefix \(KeyText.word(source))\(advice)")
         }
         let neighbours = Neighbours(of: source, among: file.keys)
         if source != file.prefix, let text = neighbours.example.map({ "--source-prefix " + neighbours.text($0) }) {
@@ -80,7 +87,7 @@ struct ImportPlace {
         if file.isPartial { throw .arguments("\(name) is the answer to a get that left out keys, which --prune would delete") }
         // The file says nothing about keys outside the prefix that was exported.
         if let exported = file.prefix, !old.starts(with: exported) {
-            throw .arguments("\(name) has only the keys under \(PlanReport.text(exported)), so --prune cannot cover \(PlanReport.text(old))")
+            throw .arguments("\(name) has only the keys under \(KeyText.word(exported)), so --prune cannot cover \(KeyText.word(old))")
         }
         if new.isEmpty, !allowsAllKeys {
             throw .arguments("the prefix is empty, so --prune would delete every key that the file lacks; add --all-keys, or name --source-prefix")
@@ -88,7 +95,7 @@ struct ImportPlace {
         // An empty export empties its own prefix. Elsewhere, a file without a key for the prefix is mostly that of a mistyped one.
         if new != old || !file.entries.isEmpty, !file.keys.contains(where: { $0.starts(with: new) }) {
             throw .arguments(
-                "\(name) has no key under \(PlanReport.text(old)), so --prune would delete all under \(PlanReport.text(new)); "
+                "\(name) has no key under \(KeyText.word(old)), so --prune would delete all under \(KeyText.word(new)); "
                     + "if that is meant, use `etcdctl del --prefix`")
         }
     }

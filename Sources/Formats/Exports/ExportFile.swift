@@ -3,42 +3,48 @@ import EtcdBase
 
 /// The content of an export, or of the output of `etcdctl get -w json` or `consul kv export`. Decides whether a file is valid; all of it is checked
 /// before any is used. Unknown fields of an export are refused, because a misspelt one would lose a value.
-struct ExportFile {
-    struct Entry {
-        var key: [UInt8] = []
-        var value: [UInt8] = []
-        var lease: Int64 = 0
+package struct ExportFile {
+    package struct Entry {
+        package var key: [UInt8] = []
+        package var value: [UInt8] = []
+        package var lease: Int64 = 0
         /// Only a get names it.
-        var modRevision: Int64 = 0
-        let line: Int
+        package var modRevision: Int64 = 0
+        package let line: Int
     }
 
-    enum Origin { case export, get, consul }
+    package enum Origin { case export, get, consul }
 
     /// In ascending order of their keys, which all differ.
-    private(set) var entries: [Entry] = []
-    private(set) var origin = Origin.export
+    package private(set) var entries: [Entry] = []
+    package private(set) var origin = Origin.export
     /// The prefix that was exported; nil if the file does not say.
-    private(set) var prefix: [UInt8]?
+    package private(set) var prefix: [UInt8]?
     /// From the header of a get; the ID is decimal or hexadecimal.
-    private(set) var revision: Int64 = 0
-    private(set) var clusterID = ""
+    package private(set) var revision: Int64 = 0
+    package private(set) var clusterID = ""
     /// It is the answer to a get that has left out some keys.
-    private(set) var isPartial = false
+    package private(set) var isPartial = false
     /// What the file lacks, or has and a cluster cannot keep.
-    private(set) var warnings: [String] = []
+    package private(set) var warnings: [String] = []
 
     private var fields: Set<String> = []
     private var hasValues = false
     private var statedCount = 0
     private var flaggedKeys: [[UInt8]] = []
 
-    var keys: LazyMapSequence<[Entry], [UInt8]> { entries.lazy.map(\.key) }
-    var mayLackValues: Bool { origin == .get && !hasValues }
+    package var keys: LazyMapSequence<[Entry], [UInt8]> { entries.lazy.map(\.key) }
+    package var mayLackValues: Bool { origin == .get && !hasValues }
     /// A program has written it without naming a prefix. A list that a person has written says which keys are wanted.
-    var mayBePartial: Bool { prefix == nil && (origin != .export || fields.contains("revision")) }
+    package var mayBePartial: Bool { prefix == nil && (origin != .export || fields.contains("revision")) }
 
-    init(name: String, _ source: @escaping ExportInput.Source) throws(ExitError) {
+    /// Why a file for which `mayLackValues` holds is refused, unless a cluster's history confirms its empty values.
+    package func lackOfValues(name: String) -> ExitError {
+        ExportScanner.fault(name, line: entries.first?.line ?? 1, "no key has a value, as after `get --keys-only`; use `etcdctl export`")
+    }
+
+    /// `source` returns the next bytes of the file, and none only at its end.
+    package init(name: String, _ source: @escaping () throws(ExitError) -> [UInt8]) throws(ExitError) {
         var scanner = ExportScanner(name: name, source)
         guard let first = try scanner.upcoming() else { throw scanner.fault("the file is empty; export or copy it again") }
         if first == UInt8(ascii: "[") {
@@ -57,7 +63,7 @@ struct ExportFile {
             throw scanner.fault(#"expected either the "keys" of an export, or the "header" and "kvs" of `etcdctl get -w json`"#)
         }
         if statedCount > 0, entries.isEmpty {
-            throw scanner.fault("the answer counts \(PlanReport.keys(statedCount)) and has none, as after `get --count-only`; use `etcdctl export`")
+            throw scanner.fault("the answer counts \(KeyText.count(statedCount)) and has none, as after `get --count-only`; use `etcdctl export`")
         }
         // A get counts the keys before it applies --limit and the filters of revisions.
         isPartial = isPartial || statedCount > entries.count
@@ -66,7 +72,7 @@ struct ExportFile {
         if isPartial { warnings.append("\(name) is the answer to a get that left out keys: it has \(entries.count) of \(statedCount)") }
         if let key = flaggedKeys.first {
             warnings.append(
-                "etcd has no place for the flags that Consul keeps with \(PlanReport.keys(flaggedKeys.count)) (first: \(PlanReport.text(key)))")
+                "etcd has no place for the flags that Consul keeps with \(KeyText.count(flaggedKeys.count)) (first: \(KeyText.word(key)))")
         }
     }
 
@@ -119,7 +125,7 @@ struct ExportFile {
             }
         }
         guard let key, !key.isEmpty else { throw scanner.fault(#"the entry has no "key", or an empty one"#, line: line) }
-        guard value != nil || ofGet else { throw scanner.fault(#"\#(PlanReport.text(key)) has no "value"; write "" for an empty one"#, line: line) }
+        guard value != nil || ofGet else { throw scanner.fault(#"\#(KeyText.word(key)) has no "value"; write "" for an empty one"#, line: line) }
         hasValues = hasValues || value != nil
         let word = lease?.word ?? ""
         let isHex = !ofGet || lease?.isQuoted == true && !quotesNumbers && word.utf8.count == 16
@@ -148,7 +154,7 @@ struct ExportFile {
         guard let key, !key.isEmpty, let text, let flags else {
             throw scanner.fault(#"\#(expected); put the entries of an export in {"keys": [ ]}"#, line: line)
         }
-        guard let value = Base64.decode(text) else { throw scanner.fault("the value of \(PlanReport.text(key)) is not valid base64", line: line) }
+        guard let value = Base64.decode(text) else { throw scanner.fault("the value of \(KeyText.word(key)) is not valid base64", line: line) }
         if flags != "0" { flaggedKeys.append(key) }
         entries.append(Entry(key: key, value: value, line: line))
     }
@@ -166,7 +172,7 @@ struct ExportFile {
         entries.sort { $0.key.compare($1.key.rawSpan) < 0 }
         let repeats = entries.indices.dropFirst().filter { entries[$0].key == entries[$0 - 1].key }
         guard let first = repeats.first else { return }
-        let named = repeats.prefix(10).map { "\(PlanReport.text(entries[$0].key)) (lines \(entries[$0 - 1].line) and \(entries[$0].line))" }
+        let named = repeats.prefix(10).map { "\(KeyText.word(entries[$0].key)) (lines \(entries[$0 - 1].line) and \(entries[$0].line))" }
         let rest = repeats.count > named.count ? " and \(repeats.count - named.count) more" : ""
         throw scanner.fault("duplicate key \(named.joined(separator: ", "))\(rest); keep one entry for each key", line: entries[first].line)
     }
@@ -184,11 +190,11 @@ struct ExportFile {
             let (key, line) = (entries[index].key, entries[index].line)
             guard key.starts(with: old) else {
                 let text =
-                    "\(PlanReport.text(key)) is not under \(PlanReport.text(old)), which --prefix replaces; --source-prefix leaves such keys out"
+                    "\(KeyText.word(key)) is not under \(KeyText.word(old)), which --prefix replaces; --source-prefix leaves such keys out"
                 throw ExportScanner.fault(name, line: line, text)
             }
             entries[index].key = new + key[old.count...]
-            if entries[index].key.isEmpty { throw ExportScanner.fault(name, line: line, "\(PlanReport.text(key)) would become an empty key") }
+            if entries[index].key.isEmpty { throw ExportScanner.fault(name, line: line, "\(KeyText.word(key)) would become an empty key") }
         }
     }
 }

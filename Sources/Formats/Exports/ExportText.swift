@@ -3,16 +3,18 @@ import EtcdBase
 
 /// Writes the JSON of an export (docs/export.md). Decides which bytes stand as text and which as base64, and escapes what an editor or a terminal
 /// might change or hide.
-struct ExportText: ~Copyable {
-    static let version: Int64 = 1
+package struct ExportText: ~Copyable {
+    package static let version: Int64 = 1
 
     private var out = ByteBuffer()
     private var hasEntries = false
 
-    var count: Int { out.count }
+    package init() {}
+
+    package var count: Int { out.count }
 
     /// What was written since the last call.
-    mutating func take() -> [UInt8] {
+    package mutating func take() -> [UInt8] {
         defer { out.removeAll() }
         return out.span.array
     }
@@ -20,7 +22,7 @@ struct ExportText: ~Copyable {
     // MARK: The document
 
     /// Without `prefix`, the export does not claim to have all keys under any.
-    mutating func begin(prefix: [UInt8]?, revision: Int64) {
+    package mutating func begin(prefix: [UInt8]?, revision: Int64) {
         append("{\n  \"etcd_export\": \(Self.version),\n  ")
         if let prefix {
             append(field: "prefix", prefix)
@@ -29,23 +31,23 @@ struct ExportText: ~Copyable {
         append("\"revision\": \(revision),\n  \"keys\": [")
     }
 
-    mutating func add(_ key: [UInt8], _ value: [UInt8], lease: Int64) {
+    package mutating func add(_ key: [UInt8], _ value: [UInt8], lease: Int64) {
         append(hasEntries ? ",\n    " : "\n    ")
         append(entry: key, value, lease: lease)
         hasEntries = true
     }
 
     /// The closing brackets are what shows that an export is complete, so that there is no count to correct after an edit.
-    mutating func end() { append("\n  ]\n}\n") }
+    package mutating func end() { append("\n  ]\n}\n") }
 
     // MARK: Its parts
 
     /// As `etcdctl lease` prints it. A number of 64 bits would be rounded by jq.
-    static func hex(_ lease: Int64) -> String { (lease < 0 ? "-" : "") + GoText.hex(lease.magnitude, width: 16) }
+    package static func hex(_ lease: Int64) -> String { (lease < 0 ? "-" : "") + GoText.hex(lease.magnitude, width: 16) }
 
-    mutating func append(_ json: String) { out.append(json) }
+    package mutating func append(_ json: String) { out.append(json) }
 
-    mutating func append(entry key: [UInt8], _ value: [UInt8]?, lease: Int64) {
+    package mutating func append(entry key: [UInt8], _ value: [UInt8]?, lease: Int64) {
         append("{")
         append(field: "key", key)
         if let value {
@@ -57,7 +59,7 @@ struct ExportText: ~Copyable {
     }
 
     /// `"name": "text"`, or `"name_base64": "…"` for bytes that are not UTF-8 or have a NUL.
-    mutating func append(field name: String, _ bytes: [UInt8]) {
+    package mutating func append(field name: String, _ bytes: [UInt8]) {
         append("\"")
         append(name)
         if Self.isPlain(bytes) {

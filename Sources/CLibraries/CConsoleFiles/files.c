@@ -28,6 +28,9 @@ static const struct console_file files[] = {
     {"lib/format.js", (const unsigned char[]){
 #embed "Web/lib/format.js" suffix(, 0)
     }},
+    {"lib/freshness.js", (const unsigned char[]){
+#embed "Web/lib/freshness.js" suffix(, 0)
+    }},
     {"lib/icons.js", (const unsigned char[]){
 #embed "Web/lib/icons.js" suffix(, 0)
     }},
@@ -48,6 +51,9 @@ static const struct console_file files[] = {
     }},
     {"lib/shortcuts.js", (const unsigned char[]){
 #embed "Web/lib/shortcuts.js" suffix(, 0)
+    }},
+    {"lib/storage.js", (const unsigned char[]){
+#embed "Web/lib/storage.js" suffix(, 0)
     }},
     {"lib/visible.js", (const unsigned char[]){
 #embed "Web/lib/visible.js" suffix(, 0)
@@ -112,11 +118,17 @@ static const struct console_file files[] = {
     {"pages/keys/editor.js", (const unsigned char[]){
 #embed "Web/pages/keys/editor.js" suffix(, 0)
     }},
+    {"pages/keys/export.js", (const unsigned char[]){
+#embed "Web/pages/keys/export.js" suffix(, 0)
+    }},
     {"pages/keys/folder-panel.js", (const unsigned char[]){
 #embed "Web/pages/keys/folder-panel.js" suffix(, 0)
     }},
     {"pages/keys/history.js", (const unsigned char[]){
 #embed "Web/pages/keys/history.js" suffix(, 0)
+    }},
+    {"pages/keys/import.js", (const unsigned char[]){
+#embed "Web/pages/keys/import.js" suffix(, 0)
     }},
     {"pages/keys/key-panel.js", (const unsigned char[]){
 #embed "Web/pages/keys/key-panel.js" suffix(, 0)
@@ -135,6 +147,12 @@ static const struct console_file files[] = {
     }},
     {"pages/keys/place.js", (const unsigned char[]){
 #embed "Web/pages/keys/place.js" suffix(, 0)
+    }},
+    {"pages/keys/plan-dialog.js", (const unsigned char[]){
+#embed "Web/pages/keys/plan-dialog.js" suffix(, 0)
+    }},
+    {"pages/keys/plan.js", (const unsigned char[]){
+#embed "Web/pages/keys/plan.js" suffix(, 0)
     }},
     {"pages/keys/prefix.js", (const unsigned char[]){
 #embed "Web/pages/keys/prefix.js" suffix(, 0)
@@ -162,6 +180,9 @@ static const struct console_file files[] = {
     }},
     {"pages/keys/tree.js", (const unsigned char[]){
 #embed "Web/pages/keys/tree.js" suffix(, 0)
+    }},
+    {"pages/keys/undo.js", (const unsigned char[]){
+#embed "Web/pages/keys/undo.js" suffix(, 0)
     }},
     {"pages/keys/values/diff.js", (const unsigned char[]){
 #embed "Web/pages/keys/values/diff.js" suffix(, 0)
@@ -232,6 +253,9 @@ static const struct console_file files[] = {
     {"pages/load/watches.js", (const unsigned char[]){
 #embed "Web/pages/load/watches.js" suffix(, 0)
     }},
+    {"shell/banner.js", (const unsigned char[]){
+#embed "Web/shell/banner.js" suffix(, 0)
+    }},
     {"shell/frame.js", (const unsigned char[]){
 #embed "Web/shell/frame.js" suffix(, 0)
     }},
@@ -240,6 +264,9 @@ static const struct console_file files[] = {
     }},
     {"shell/pages.js", (const unsigned char[]){
 #embed "Web/shell/pages.js" suffix(, 0)
+    }},
+    {"shell/pulse.js", (const unsigned char[]){
+#embed "Web/shell/pulse.js" suffix(, 0)
     }},
     {"shell/routes.js", (const unsigned char[]){
 #embed "Web/shell/routes.js" suffix(, 0)

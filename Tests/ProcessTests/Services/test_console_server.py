@@ -109,8 +109,8 @@ def test_the_list_of_embedded_files_is_the_folder():
         assert not name.startswith("api/")
 
 
-def test_all_files_together_take_at_most_150_kB_as_they_are_sent():
-    assert sum(len(gzip.compress(content, 6)) for content in FILES.values()) <= 150_000
+def test_all_files_together_take_at_most_200_kB_as_they_are_sent():
+    assert sum(len(gzip.compress(content, 6)) for content in FILES.values()) <= 200_000
 
 
 def test_each_file_is_served_with_its_type_also_compressed(console):

@@ -7,6 +7,7 @@ import { errorState } from "./lib/widgets.js";
 import { showFrame } from "./shell/frame.js";
 import { askForLogin } from "./shell/login.js";
 import { startPages } from "./shell/pages.js";
+import { startPulse } from "./shell/pulse.js";
 import { openSession, takeSecret } from "./shell/secret.js";
 import { restoreTheme } from "./shell/theme.js";
 
@@ -27,6 +28,7 @@ async function start() {
   }
   onLoginNeeded(askForLogin);
   showFrame(root);
+  startPulse();
   startPages();
 }
 

@@ -1,11 +1,14 @@
 // Calls under /ui/api. A call that needs a login waits for one and is then repeated, so its caller loses nothing.
+// A read of keys that no quorum confirms is repeated as a serializable one, and the page is marked as possibly old.
 
+import { checkFreshness, freshness, setDoubt } from "./freshness.js";
 import { changeSession, session } from "./session.js";
 
 /**
  * @typedef {object} Options
  * @property {AbortSignal} [signal] give the page's to every read, so that leaving the page ends it
  * @property {boolean} [asksForLogin] false: fail instead of asking
+ * @property {boolean} [mustBeCurrent] fail instead of reading keys that may be old; for a read on which a write depends
  */
 
 /** gRPC's status codes. */
@@ -13,6 +16,13 @@ export const Code = {
   unknown: 2, invalidArgument: 3, deadlineExceeded: 4, notFound: 5, permissionDenied: 7, resourceExhausted: 8, failedPrecondition: 9,
   outOfRange: 11, unimplemented: 12, unavailable: 14, unauthenticated: 16,
 };
+
+/** A member can answer these from its own data. */
+const READS_OF_KEYS = /^v3\/(kv\/range|usage\/(children|search))$/;
+/** A member without a leader is told to refuse these at once, and to end a watch. */
+const NEEDS_LEADER = /^v3\/(kv|usage\/(children|search)|watch|lease|auth)\b/;
+/** What a reverse proxy answers when its server is gone. */
+const GATEWAY_STATUSES = [502, 503, 504];
 
 export class ApiError extends Error {
   /** @param {number} code @param {string} message */
@@ -24,6 +34,11 @@ export class ApiError extends Error {
   /** @returns {boolean} */
   get needsLogin() {
     return /^(auth: )?(user name is empty|invalid auth token|revision (of auth store|in header) is old)$/.test(this.message);
+  }
+
+  /** The server has answered that it could not get a quorum's word in time. @returns {boolean} */
+  get lacksQuorum() {
+    return this.code === Code.deadlineExceeded || /^(no leader|leader changed|request timed out)/.test(this.message);
   }
 }
 
@@ -47,7 +62,32 @@ export function get(path, options = {}) {
 
 /** @param {string} path such as "v3/kv/range" @param {object} [body] @param {Options} [options] @returns {Promise<any>} */
 export function post(path, body = {}, options = {}) {
-  return withLogin(options, async () => readJSON(await sendJSON(path, body, options)));
+  const call = (body, signal) => withLogin(options, async () => readJSON(await sendJSON(path, body, { signal })));
+  return READS_OF_KEYS.test(path) && !options.mustBeCurrent ? readKeys(call, body, options.signal) : call(body, options.signal);
+}
+
+/** @param {(body: object, signal?: AbortSignal) => Promise<any>} call @param {object} body @param {AbortSignal} [signal] @returns {Promise<any>} */
+async function readKeys(call, body, signal) {
+  if (!freshness.doubt) {
+    const waiting = new AbortController();
+    const giveUp = () => waiting.abort();
+    freshness.events.addEventListener("doubt", giveUp);
+    try {
+      return await call(body, AbortSignal.any([waiting.signal, signal].filter(Boolean)));
+    } catch (error) {
+      if (signal?.aborted || !(error.lacksQuorum || isAbort(error))) throw error;
+      if (!freshness.doubt) setDoubt("unconfirmed");
+      checkFreshness();
+    } finally {
+      freshness.events.removeEventListener("doubt", giveUp);
+    }
+  }
+  return call({ ...body, serializable: true }, signal);
+}
+
+/** Sends a file as it is. @param {string} path @param {Blob} file @param {Options} [options] @returns {Promise<any>} */
+export async function upload(path, file, { signal } = {}) {
+  return readJSON(await send(path, { method: "POST", headers: { "Content-Type": "application/octet-stream" }, body: file, signal }));
 }
 
 /**
@@ -83,20 +123,24 @@ export async function* stream(path, body, options = {}) {
 }
 
 /**
- * One request, whatever its status, for an API with errors of its own such as v2. `headers` can replace Authorization; null leaves it out.
+ * One request, whatever its status, for an API with errors of its own such as v2. The field Authorization is left to a reverse proxy.
  * @param {string} path
  * @param {RequestInit} [init]
  * @returns {Promise<Response>}
  */
 export async function send(path, init = {}) {
-  const all = { "X-Etcd-Console": session.key, Authorization: session.login?.token, ...init.headers };
+  const token = path.startsWith("v2/") || path === "v3/auth/authenticate" ? null : session.login?.token;
+  const all = { "X-Etcd-Console": session.key, "X-Etcd-Page": location.origin, [path.startsWith("v3/") ? "Grpc-Metadata-Token" : "Token"]: token };
+  Object.assign(all, init.headers);
   const headers = Object.entries(all).filter(([, value]) => value != null);
   try {
     const response = await fetch(`api/${path}`, { cache: "no-store", ...init, headers });
+    if (GATEWAY_STATUSES.includes(response.status) && !response.headers.get("Content-Type")?.includes("json")) throw new Error();
     if (!session.isOnline) changeSession({ isOnline: true });
+    if (response.status === 403 && path === "v3/kv/txn") session.events.dispatchEvent(new Event("denied"));
     return response;
   } catch (error) {
-    if (init.signal?.aborted && init.signal.reason.name !== "TimeoutError") throw error;
+    if (init.signal?.aborted && (init.signal.reason.name !== "TimeoutError" || path === "v3/watch")) throw error;
     if (session.isOnline) changeSession({ isOnline: false });
     throw new ApiError(Code.unavailable, "the console's server does not answer");
   }
@@ -104,14 +148,14 @@ export async function send(path, init = {}) {
 
 /** @param {string} user @param {string} password @returns {Promise<void>} */
 export async function logIn(user, password) {
-  const [headers, body] = [{ "Content-Type": "application/json", Authorization: null }, JSON.stringify({ name: user, password })];
-  const { token } = await readJSON(await send("v3/auth/authenticate", { method: "POST", headers, body }));
+  const { token } = await readJSON(await sendJSON("v3/auth/authenticate", { name: user, password }, {}));
   changeSession({ login: { user, password, token } });
 }
 
 /** @param {string} path @param {object} body @param {Options} options @returns {Promise<Response>} */
 function sendJSON(path, body, { signal }) {
-  return send(path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body), signal });
+  const headers = { "Content-Type": "application/json", "Grpc-Metadata-Hasleader": NEEDS_LEADER.test(path) && !body.serializable ? "true" : null };
+  return send(path, { method: "POST", headers, body: JSON.stringify(body), signal });
 }
 
 /** @param {Response} response @returns {Promise<any>} */
@@ -121,6 +165,8 @@ async function readJSON(response) {
   try {
     json = JSON.parse(text);
   } catch {
+    const tooLarge = "the request is too large for the reverse proxy: raise its limit, which is client_max_body_size in nginx";
+    if (response.status === 413) throw new ApiError(Code.resourceExhausted, tooLarge);
     throw new ApiError(Code.unknown, `the server answered with status ${response.status}: ${text.trim().slice(0, 200)}`);
   }
   if (response.ok) return json;

@@ -1,7 +1,8 @@
 // Modal dialogs and toasts. The browser keeps the focus in a dialog, closes it on Escape, and then gives the focus back.
 
 import { isAbort } from "./api.js";
-import { fill, h, ignoreRepeat } from "./dom.js";
+import { fill, h, ignoreRepeat, patch } from "./dom.js";
+import { clusterName, freshness } from "./freshness.js";
 import { icon } from "./icons.js";
 import { explain, notice } from "./widgets.js";
 
@@ -18,6 +19,7 @@ let dialogCount = 0;
  * @param {string} [options.action] the main button's label; without it, the dialog can only be closed
  * @param {(values: Record<string, string>) => Promise<T>} [options.onSubmit] gets the values of the named inputs
  * @param {boolean} [options.isDangerous] the main button is red, and does not have the focus at first
+ * @param {boolean} [options.namesCluster] it says which cluster is meant; a dangerous one does by default
  * @param {string} [options.mustType] a word that the user has to type first
  * @param {boolean} [options.isInterruptible] it can be closed while `onSubmit` runs
  * @param {boolean} [options.isWide]
@@ -25,7 +27,9 @@ let dialogCount = 0;
  * @param {AbortSignal} [options.signal] closes the dialog, or keeps it from opening
  * @returns {Promise<T | true | null>} what `onSubmit` returned, or true if nothing; null if the user cancelled
  */
-export function dialog({ title, body, action, onSubmit, isDangerous, mustType, isInterruptible, isWide, closeLabel, signal }) {
+export function dialog({
+  title, body, action, onSubmit, isDangerous, namesCluster = isDangerous, mustType, isInterruptible, isWide, closeLabel, signal,
+}) {
   if (signal?.aborted) return Promise.resolve(null);
   let [result, isBusy] = [null, false];
   const failure = h("div", { role: "alert" });
@@ -35,7 +39,9 @@ export function dialog({ title, body, action, onSubmit, isDangerous, mustType, i
   const typed = mustType && h("label.field", h("span", "Type ", h("code", mustType), " to confirm"),
     h("input", { autocomplete: "off", oninput: (event) => (submit.disabled = event.target.value !== mustType) }));
   const heading = h("h2", { id: `dialog-${++dialogCount}` }, title);
-  const form = h("form", { onsubmit, onkeydown: ignoreRepeat }, heading, h("div.dialog-body", body, typed, failure), h("footer", close, submit));
+  const cluster = namesCluster && h("p.dialog-cluster");
+  const nameCluster = () => cluster && patch(cluster, icon("cluster"), h("span", `On ${clusterName()}`));
+  const form = h("form", { onsubmit, onkeydown: ignoreRepeat }, heading, cluster, h("div.dialog-body", body, typed, failure), h("footer", close, submit));
   const element = h("dialog", { class: isWide && "wide", "aria-labelledby": heading.id, oncancel: () => !close.disabled }, form);
 
   /** @param {SubmitEvent} event */
@@ -61,12 +67,15 @@ export function dialog({ title, body, action, onSubmit, isDangerous, mustType, i
     submit.setAttribute("aria-busy", String(busy));
   }
 
+  nameCluster();
+  freshness.events.addEventListener("change", nameCluster);
   document.body.append(element);
   element.showModal();
-  (form.querySelector("[autofocus]") ?? form.querySelector("input, select, textarea") ?? (isDangerous || !submit ? close : submit)).focus();
+  (form.querySelector("[autofocus]") ?? form.querySelector("input, select, textarea") ?? (isDangerous || !submit || closeLabel === "Close" ? close : submit)).focus();
   signal?.addEventListener("abort", () => element.close());
   return new Promise((resolve) => {
     element.onclose = () => {
+      freshness.events.removeEventListener("change", nameCluster);
       element.remove();
       resolve(result);
     };

@@ -1,9 +1,11 @@
 // Repeated and concurrent work that ends with its page.
 
 import { isAbort } from "./api.js";
+import { freshness } from "./freshness.js";
 
 /**
- * Runs `work` now, and again `milliseconds` after each run. It pauses while the tab is hidden, and goes on after errors.
+ * Runs `work` now, and again `milliseconds` after each run. It pauses while the tab is hidden, and goes on after errors. When the cluster
+ * can be read again, it runs at once.
  * @param {() => Promise<void>} work
  * @param {{milliseconds: number, signal: AbortSignal, onError: (error: Error) => void}} options
  * @returns {() => void} starts the next run without waiting
@@ -24,6 +26,7 @@ export function poll(work, { milliseconds, signal, onError }) {
     timer = setTimeout(run, isWanted ? 0 : milliseconds);
   }
   document.addEventListener("visibilitychange", run, { signal });
+  freshness.events.addEventListener("renewed", run, { signal });
   queueMicrotask(run);
   return run;
 }

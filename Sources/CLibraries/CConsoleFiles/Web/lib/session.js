@@ -8,6 +8,7 @@
  * @property {boolean} read_only
  * @property {boolean} needs_secret
  * @property {boolean} has_v2
+ * @property {boolean} [has_namespace] a proxy puts a prefix before all keys
  * @property {string} user as whom etcdctl calls
  */
 
@@ -19,7 +20,7 @@ export const session = {
   /** @type {{user: string, password: string, token: string} | null} */
   login: null,
   isOnline: true,
-  /** Gets "change" after `changeSession`. */
+  /** Gets "change" after `changeSession`, and "denied" when a write is not permitted. */
   events: new EventTarget(),
 };
 
@@ -29,7 +30,7 @@ export function changeSession(changes) {
   session.events.dispatchEvent(new Event("change"));
 }
 
-/** Whether to offer changes. The server enforces it. @returns {boolean} */
+/** Whether this console makes changes at all. Pages ask lib/rights.js, which also knows the user. @returns {boolean} */
 export function canWrite() {
   return !session.about.read_only;
 }

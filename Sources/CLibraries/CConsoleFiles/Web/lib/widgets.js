@@ -1,7 +1,9 @@
 // The parts that pages are made of. Their looks, and further classes, are in styles/.
 
 import { Code } from "./api.js";
-import { fill, h } from "./dom.js";
+import { fill, h, patch } from "./dom.js";
+import { clock } from "./format.js";
+import { freshness, hasChangedSince } from "./freshness.js";
 import { icon } from "./icons.js";
 import { userName } from "./session.js";
 import { escapeBytes, visible } from "./visible.js";
@@ -53,6 +55,26 @@ export function badge(tone, ...content) {
 /** A message in a tinted box. @param {Tone} tone @param {...Child} content @returns {HTMLElement} */
 export function notice(tone, ...content) {
   return h("div.notice", { class: tone }, icon({ good: "check", warn: "alert", bad: "alert" }[tone] ?? "info"), h("div.grow", content));
+}
+
+/**
+ * For a result that is kept and not polled: says how old it is, and from then on whether keys have been written since.
+ * @param {{at: number, revision?: string | bigint}} result `at` in milliseconds since 1970
+ * @param {() => void} [onRefresh]
+ * @returns {HTMLElement}
+ */
+export function asOf({ at, revision }, onRefresh) {
+  const element = h("span.as-of.row.muted", { "data-key": `${at} ${revision}` });
+  const draw = () => {
+    const isOld = hasChangedSince(revision);
+    patch(element,
+      h("span", { class: isOld && "toned warn" }, `As of ${clock(at)}${isOld ? "; keys have changed since" : ""}`),
+      onRefresh && h("button.small", { type: "button", onclick: onRefresh }, "Refresh"));
+  };
+  const follow = () => (element.isConnected ? draw() : freshness.events.removeEventListener("change", follow));
+  freshness.events.addEventListener("change", follow);
+  draw();
+  return element;
 }
 
 /** A bar beside a number that says the same. @param {number} fraction @param {Tone} [tone] @returns {HTMLElement} */

@@ -1,14 +1,14 @@
-// What surrounds every page: the navigation, the user, and the banner that says when the server is gone.
+// What surrounds every page: the navigation, the user, the banner and the tab's title.
 
-import { get } from "../lib/api.js";
 import { fill, h, patch } from "../lib/dom.js";
+import { clusterName, freshness } from "../lib/freshness.js";
 import { icon } from "../lib/icons.js";
-import { poll } from "../lib/poll.js";
 import { currentRoute, href, navigate } from "../lib/router.js";
 import { session, userName } from "../lib/session.js";
 import { shortcut, showShortcuts } from "../lib/shortcuts.js";
 import { escapeBytes, visible } from "../lib/visible.js";
-import { badge, notice } from "../lib/widgets.js";
+import { badge } from "../lib/widgets.js";
+import { bannerNotices, trouble } from "./banner.js";
 import { logOut } from "./login.js";
 import { ROUTES } from "./routes.js";
 import { switchTheme, theme } from "./theme.js";
@@ -22,7 +22,9 @@ export function showFrame(root) {
   const main = h("main", { tabindex: -1 });
   const draw = () => {
     patch(sidebar, brand(), navigation(), footer(nextTheme));
-    patch(banner, !session.isOnline && offlineNotice());
+    patch(banner, bannerNotices());
+    const route = ROUTES.find(({ name }) => name === (currentRoute().name || ROUTES[0].name));
+    document.title = [trouble(), route?.title ?? "Not found", clusterName(), "etcd"].filter(Boolean).join(" · ");
   };
   const nextTheme = () => {
     switchTheme();
@@ -31,13 +33,12 @@ export function showFrame(root) {
   fill(root, h("button.skip", { onclick: () => main.focus() }, "Skip to the content"), sidebar, h("div.content", banner, main));
   draw();
   session.events.addEventListener("change", draw);
+  freshness.events.addEventListener("change", draw);
   addEventListener("hashchange", draw);
+  new ResizeObserver(() => main.style.setProperty("--banner-height", `${banner.offsetHeight}px`)).observe(banner);
   for (const route of ROUTES) shortcut(`g ${route.key}`, `Go to ${route.title}`, () => navigate(route.name));
   shortcut("t", "Switch the theme", nextTheme);
   shortcut("?", "Show this help", showShortcuts);
-  // Any answer takes the banner away.
-  const probe = async () => session.isOnline || get("about", { signal: AbortSignal.timeout(5000) });
-  poll(probe, { milliseconds: 1000, signal: new AbortController().signal, onError: draw });
 }
 
 /** @returns {HTMLElement} */
@@ -65,13 +66,4 @@ function footer(nextTheme) {
     session.login && button("logout", "Log out", logOut),
     button({ system: "system", light: "sun", dark: "moon" }[theme()], `Theme: ${theme()}`, nextTheme),
     button("help", "Keyboard shortcuts", showShortcuts));
-}
-
-/** @returns {HTMLElement} */
-function offlineNotice() {
-  const advice = {
-    member: "The cluster may be well: try another member's address.",
-    proxy: "The cluster may be well: check the proxy.",
-  }[session.about.served_by] ?? "If etcdctl has ended, start it again and open its new address.";
-  return notice("warn", h("strong", `No connection to ${location.host}. `), `What you see may be out of date. Trying again. ${advice}`);
 }

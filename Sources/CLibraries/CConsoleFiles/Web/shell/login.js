@@ -3,8 +3,10 @@
 import { logIn } from "../lib/api.js";
 import { dialog } from "../lib/dialog.js";
 import { h } from "../lib/dom.js";
+import { freshness } from "../lib/freshness.js";
+import { awaitRights } from "../lib/rights.js";
 import { changeSession, session } from "../lib/session.js";
-import { field } from "../lib/widgets.js";
+import { field, notice } from "../lib/widgets.js";
 import { mayLeave, showPage } from "./pages.js";
 
 /** The open dialog, which all waiting calls share. @type {Promise<boolean> | null} */
@@ -32,9 +34,12 @@ async function showLogin() {
   const reason = earlier ? "Your login has expired. Log in to go on where you were." : "This cluster has authentication enabled.";
   const isDone = await dialog({
     title: earlier ? "Log in again" : "Log in",
-    body: [h("p.muted", reason), field("User", user), field("Password", password, "The login lasts until you close or reload this tab.")],
+    body: [
+      h("p.muted", reason), freshness.doubt && notice("warn", "A login needs a member that reaches a quorum."),
+      field("User", user), field("Password", password, "The login lasts until you close or reload this tab."),
+    ],
     action: "Log in",
-    onSubmit: (values) => logIn(values.user, values.password).catch((error) => {
+    onSubmit: (values) => logIn(values.user, values.password).then(awaitRights, (error) => {
       password.select();
       throw error.message.startsWith("authentication failed") ? new Error("The user or the password is wrong.") : error;
     }),

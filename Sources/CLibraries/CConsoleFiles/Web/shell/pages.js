@@ -3,6 +3,7 @@
 import { isAbort } from "../lib/api.js";
 import { dialog } from "../lib/dialog.js";
 import { fill, h } from "../lib/dom.js";
+import { awaitRights } from "../lib/rights.js";
 import { currentRoute, href } from "../lib/router.js";
 import { emptyState, errorState, loadingState } from "../lib/widgets.js";
 import { ROUTES } from "./routes.js";
@@ -31,11 +32,10 @@ export async function showPage() {
   if (shown && !document.querySelector("dialog[open]")) main.focus({ preventScroll: true });
   shown?.controller.abort();
   shown = { name, address: location.href, page, controller };
-  document.title = `${route?.title ?? "Not found"} · etcd`;
   fill(main, root);
   scrollTo(0, 0);
   if (!route) return fill(root, emptyState("search", "There is no such page", null, h("a.button", { href: href("cluster") }, "Go to the cluster")));
-  const [module] = await Promise.all([import(`../pages/${name}/${name}.js`).catch(reportError), useStyleSheet(name)]);
+  const [module] = await Promise.all([import(`../pages/${name}/${name}.js`).catch(reportError), useStyleSheet(name), awaitRights()]);
   if (page.signal.aborted) return;
   // A browser does not try again to import a module that failed to load.
   if (!module) return fill(root, errorState(new Error("The server did not send the files of this page."), () => location.reload()));
@@ -51,7 +51,7 @@ export async function showPage() {
 export async function mayLeave() {
   if (!shown.page.hasUnsavedWork?.()) return true;
   const body = h("p", "What you have changed here is not saved.");
-  return Boolean(await dialog({ title: "Discard your changes?", body, action: "Discard", closeLabel: "Keep editing", isDangerous: true }));
+  return Boolean(await dialog({ title: "Discard your changes?", body, action: "Discard", closeLabel: "Keep editing", isDangerous: true, namesCluster: false }));
 }
 
 /** @returns {Promise<void>} */

@@ -1,7 +1,8 @@
-// Light or dark. The choice is the only thing that the console stores in the browser.
+// Light or dark. The browser stores the choice.
+
+import { store, stored } from "../lib/storage.js";
 
 const THEMES = ["system", "light", "dark"];
-const STORAGE_KEY = "etcd-console-theme";
 
 /** @returns {string} */
 export function theme() {
@@ -10,21 +11,11 @@ export function theme() {
 
 /** Applies the stored choice. */
 export function restoreTheme() {
-  const stored = withStorage((storage) => storage.getItem(STORAGE_KEY));
-  document.documentElement.dataset.theme = THEMES.includes(stored) ? stored : "system";
+  document.documentElement.dataset.theme = THEMES.includes(stored("theme")) ? stored("theme") : "system";
 }
 
 /** Goes on to the next theme. */
 export function switchTheme() {
   document.documentElement.dataset.theme = THEMES[(THEMES.indexOf(theme()) + 1) % THEMES.length];
-  withStorage((storage) => storage.setItem(STORAGE_KEY, theme()));
-}
-
-/** @template T @param {(storage: Storage) => T} use @returns {T | null} null if the browser forbids storage */
-function withStorage(use) {
-  try {
-    return use(localStorage);
-  } catch {
-    return null;
-  }
+  store("theme", theme());
 }

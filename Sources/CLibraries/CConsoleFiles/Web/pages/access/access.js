@@ -1,16 +1,16 @@
 // The page of users and roles. An administrator sees and changes all; other users see only their own roles.
 
-import { isAbort, post } from "../../lib/api.js";
+import { Code, isAbort, post } from "../../lib/api.js";
 import { h, patch } from "../../lib/dom.js";
 import { count } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
-import { mapConcurrently } from "../../lib/poll.js";
+import { mapConcurrently, poll } from "../../lib/poll.js";
 import { authStatus, loadRole, ownRoles } from "../../lib/rights.js";
 import { href, navigate } from "../../lib/router.js";
 import { canWrite, isSnapshot, userName } from "../../lib/session.js";
 import { shortcut } from "../../lib/shortcuts.js";
 import { visible } from "../../lib/visible.js";
-import { emptyState, errorState, loadingState, notice, pageHeader, tabs } from "../../lib/widgets.js";
+import { emptyState, errorState, explain, loadingState, notice, pageHeader, tabs } from "../../lib/widgets.js";
 import { addRole, rolesCard } from "./roles.js";
 import { addUser, usersCard } from "./users.js";
 
@@ -20,6 +20,7 @@ import { addUser, usersCard } from "./users.js";
  * @typedef {object} Access
  * @property {boolean} isEnabled
  * @property {boolean} isAdmin
+ * @property {string} [revision]
  * @property {boolean} mayChange
  * @property {User[]} users
  * @property {import("../../lib/rights.js").Role[] | null} roles null if the console does not know who its user is
@@ -28,17 +29,21 @@ import { addUser, usersCard } from "./users.js";
  */
 
 const TITLE = "Users and roles";
+const CHECK_MILLISECONDS = 5000;
 
 /** @param {import("../../lib/router.js").Page} page @returns {Promise<void>} */
 export async function show(page) {
   const { root, signal } = page;
-  let access = null;
-  const draw = () => access && patch(root, access.isAdmin ? everyone(access, page.params) : ownAccess(access));
+  let [access, failure] = [null, null];
+  const draw = () => access && patch(root,
+    failure && notice("warn", h("strong", "This is out of date. "), explain(failure)),
+    access.isAdmin ? everyone(access, page.params) : ownAccess(access));
   async function reload() {
     try {
-      access = { ...(await load(signal)), reload, signal };
+      [access, failure] = [{ ...(await load(signal)), reload, signal }, null];
       draw();
     } catch (error) {
+      [access, failure] = [null, error];
       if (!isAbort(error)) patch(root, pageHeader(TITLE), h("div.card", errorState(error, reload)));
     }
   }
@@ -46,6 +51,19 @@ export async function show(page) {
   shortcut("/", "Filter by name", () => root.querySelector("input")?.select(), signal);
   patch(root, pageHeader(TITLE), h("div.card", loadingState()));
   await reload();
+  if (isSnapshot()) return;
+  // Every change to a user or role raises the revision in the status.
+  const check = async () => {
+    if (!access) return failure.needsLogin ? undefined : reload();
+    const { authRevision } = await post("v3/auth/status", {}, { signal, asksForLogin: false });
+    if (failure || authRevision !== access.revision) await reload();
+  };
+  const onError = (error) => {
+    // etcd before 3.7 tells the status only to an administrator.
+    if (error.code !== Code.permissionDenied) failure = error;
+    draw();
+  };
+  poll(check, { milliseconds: CHECK_MILLISECONDS, signal, onError });
 }
 
 /** @param {AbortSignal} signal @returns {Promise<Omit<Access, "reload" | "signal">>} */

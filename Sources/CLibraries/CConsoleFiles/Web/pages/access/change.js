@@ -15,7 +15,7 @@ export async function change(access, options) {
     wasTried = true;
     return options.onSubmit(values);
   };
-  const message = await dialog({ ...options, onSubmit, signal: access.signal });
+  const message = await dialog({ namesCluster: true, ...options, onSubmit, signal: access.signal });
   if (message) toast(message);
   if (wasTried) await access.reload();
 }

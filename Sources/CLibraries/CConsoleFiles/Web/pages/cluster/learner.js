@@ -4,8 +4,9 @@ import { dialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { count, plural } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
+import { store, stored } from "../../lib/storage.js";
 import { escapeBytes, shellWord } from "../../lib/visible.js";
-import { card, commands, field, meter } from "../../lib/widgets.js";
+import { card, commands, field, meter, notice } from "../../lib/widgets.js";
 import { changeMembers, promote } from "./changes.js";
 import { givenNames, isHealthy, isVoter, nameOf } from "./model.js";
 
@@ -22,8 +23,11 @@ const followed = new Set();
 /** @param {Context} context @returns {Promise<void>} */
 export async function addLearner(context) {
   const suggested = suggestion(context.cluster);
-  const input = (tag, name, placeholder) =>
-    h(tag, { name, placeholder, value: suggested[name], required: true, autocomplete: "off", spellcheck: "false" });
+  const draft = (name) => `learner-draft-${context.cluster.cluster_id}-${name}`;
+  const input = (tag, name, placeholder) => {
+    const oninput = (event) => store(draft(name), event.target.value);
+    return h(tag, { name, placeholder, value: stored(draft(name)) ?? suggested[name], required: true, autocomplete: "off", spellcheck: "false", oninput });
+  };
   await dialog({
     title: "Add a learner",
     body: [
@@ -38,9 +42,11 @@ export async function addLearner(context) {
       check(context.cluster, name, urls);
       const { member } = await changeMembers("add", { peerURLs: urls, isLearner: true });
       givenNames.set(member.ID, name);
+      store(`learner-${member.ID}`, name);
       followed.add(member.ID);
     },
   });
+  for (const name of ["name", "url"]) store(draft(name), null);
   context.refresh();
 }
 
@@ -48,6 +54,11 @@ export async function addLearner(context) {
 export function learnerCards(context) {
   const learners = context.cluster.needs_login ? [] : context.cluster.members.filter((member) => !isVoter(member));
   for (const member of learners) {
+    // The cluster learns the name only when the member starts.
+    const name = stored(`learner-${member.id}`);
+    if (name !== null) givenNames.set(member.id, name);
+    if (name !== null) followed.add(member.id);
+    if (member.name) store(`learner-${member.id}`, null);
     if (!member.started || member.lag > CAUGHT_UP_LAG_MAX) followed.add(member.id);
   }
   return learners.filter((member) => followed.has(member.id)).map((member) => learnerCard(context, member));
@@ -97,7 +108,9 @@ function instructions(cluster, member) {
   ];
   const isCompose = /^etcd3\b/.test(hostOf(member));
   const [first, second] = isCompose ? [withCompose, onMachine] : [onMachine, withCompose];
-  return [first, h("details", h("summary", isCompose ? "Without Compose" : "With Compose"), h("div.stack", second))];
+  const guess = !member.name && !givenNames.has(member.id) &&
+    notice("accent", "This browser does not know the name that was meant for it, so the settings have its host name. Any name that is not taken works.");
+  return [guess, first, h("details", h("summary", isCompose ? "Without Compose" : "With Compose"), h("div.stack", second))];
 }
 
 /** @param {Member} member @returns {string} */

@@ -6,6 +6,7 @@ import { count, plural, size } from "../../lib/format.js";
 import { shellWord, visible } from "../../lib/visible.js";
 import { commands, notice, table } from "../../lib/widgets.js";
 import { compareAndSwap, isUncertain } from "./store.js";
+import { undoTo } from "./undo.js";
 
 /** @typedef {import("./store.js").Store} Store */
 
@@ -26,7 +27,7 @@ export async function deleteKey(store, entry, signal) {
 }
 
 /**
- * @param {import("./place.js").Place} place
+ * @param {{store: Store, prefix: Uint8Array, separator: Uint8Array}} place
  * @param {() => void} onWrite
  * @param {AbortSignal} signal
  */
@@ -71,7 +72,9 @@ export async function deletePrefix({ store, prefix, separator }, onWrite, signal
   const done = `Deleted ${plural(result.deleted, "key")}`;
   const advice = Boolean(result.undoRevision) && Number(result.deleted) > 0 && undoAdvice(prefix, result.undoRevision);
   if (!advice && unanswered.hidden) return toast(`${done}.`);
-  await dialog({ title: done, body: [advice, unanswered], isWide: true });
+  const action = advice && unanswered.hidden ? "Undo this…" : undefined;
+  const wantsUndo = await dialog({ title: done, body: [advice, unanswered], action, closeLabel: "Close", isWide: true });
+  if (wantsUndo) await undoTo(prefix, result.undoRevision, "keep-new", { onWrite, signal });
 }
 
 /** @param {Store} store @param {Uint8Array} prefix @param {import("./store.js").Listing} preview */
@@ -87,7 +90,7 @@ function describe(store, prefix, { children, count: total, keys, size: bytes }) 
       h("code", visible(prefix)), "."),
     children.length > 0 && h("div.card.preview", table(columns, children, () => ""), rest > 0 && h("footer.muted", `and ${count(rest)} more`)),
     store.isV2 ? notice("warn", "Hidden keys, whose names begin with _, are not listed but go too. The v2 API has no history: this cannot be undone.")
-      : h("p.muted", h("code", "etcdctl undo"), " can bring them back until the next compaction. You get the command afterwards."),
+      : h("p.muted", "Undo can bring them back until the next compaction."),
   ];
 }
 
@@ -98,7 +101,7 @@ function undoAdvice(prefix, revision) {
   const isWider = usable.length < prefix.length;
   const selection = usable.length === 0 ? "--all-keys" : `${usable[0] === 0x2d ? "-- " : ""}${shellWord(usable)}`;
   return [
-    h("p", "To bring them back, run this against the same member or proxy before the next compaction. It shows what it would write, and asks."),
+    h("p", "To bring them back later, run this against the same member or proxy before the next compaction. It shows what it would write, and asks."),
     commands(`etcdctl undo --to ${revision} --keep-new ${selection}`),
     isWider && notice("warn", "The prefix has a zero byte, which a shell cannot pass. The command covers more keys: read its preview with care."),
     h("p.muted", "Keys whose lease has ended by then stay deleted. After a compaction, add ", h("code", "--from BACKUP"), " in place of ",

@@ -28,6 +28,8 @@ export class Editor {
   /** The text with which the text area was last filled; null while it has hex. @type {string | null} */
   #source = null;
   #isSaving = false;
+  /** The text before and after Format. @type {{before: string, after: string} | null} */
+  #formatting = null;
   /** The key that somebody else has written or deleted first. @type {Uint8Array | null} */
   #contested = null;
   #area = h("textarea.mono", { "aria-label": "Value", spellcheck: "false", autocapitalize: "off", oninput: () => this.#drawBars() });
@@ -106,6 +108,7 @@ export class Editor {
       h("div.segments", { role: "group", "aria-label": "Edit as" }, mode("Text", false), mode("Hex", true)),
       h("span.grow.clip.toned.warn", { title: isBroken }, isBroken && "This is no longer valid JSON."),
       isHex && this.#partButtons(),
+      this.#isJustFormatted() && h("button.small", { type: "button", "data-key": "unformat", onclick: () => this.#unformat() }, "Undo"),
       !isHex && this.wasJSON && h("button.small", { type: "button", disabled: Boolean(isBroken), onclick: () => this.#format() }, "Format"),
       h("button.small", { type: "button", "data-key": "file", onclick: () => this.#chooseFile() }, "From a file…"));
     patch(this.#foot,
@@ -142,8 +145,26 @@ export class Editor {
   }
 
   #format() {
-    const tree = parseJSON(this.#area.value);
-    if (tree) this.#area.value = formatJSON(tree);
+    const before = this.#area.value;
+    const tree = parseJSON(before);
+    const after = tree && formatJSON(tree) + before.slice(before.trimEnd().length).replace(/[^\n]/g, "");
+    if (!tree || after === before || this.#isSaving) return;
+    this.#formatting = { before, after };
+    this.#area.value = after;
+    this.#drawBars();
+  }
+
+  /** The browser's own undo knows nothing of a text that a script has set. @returns {boolean} */
+  #isJustFormatted() {
+    return this.#formatting?.after === this.#area.value;
+  }
+
+  #unformat() {
+    if (this.#isSaving) return;
+    this.#area.value = this.#formatting.before;
+    this.#formatting = null;
+    this.#area.focus();
+    this.#drawBars();
   }
 
   #chooseFile() {
@@ -160,6 +181,7 @@ export class Editor {
     // Keys are pressed twice out of habit, so only the button saves over somebody's change.
     if (this.#isContested() && (isShortcut || (event.key === "Enter" && event.target === this.name))) this.#foot.lastChild.focus();
     else if (isShortcut) this.element.requestSubmit();
+    else if ((event.ctrlKey || event.metaKey) && event.key === "z" && event.target !== this.name && this.#isJustFormatted()) this.#unformat();
     else if (event.key === "Escape" && !this.isChanged) this.onClose(null);
     else return;
     event.preventDefault();

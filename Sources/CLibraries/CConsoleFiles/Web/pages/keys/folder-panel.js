@@ -1,32 +1,46 @@
 // Beside the tree while no key is selected: the prefix's totals, and its changes as they happen.
 
 import { toBase64 } from "../../lib/bytes.js";
+import { toastError } from "../../lib/dialog.js";
 import { h, patch } from "../../lib/dom.js";
 import { clock, count, size, UNKNOWN } from "../../lib/format.js";
+import { freshness } from "../../lib/freshness.js";
 import { icon } from "../../lib/icons.js";
 import { href } from "../../lib/router.js";
-import { canWrite } from "../../lib/session.js";
 import { visible } from "../../lib/visible.js";
 import { badge, emptyState, facts, table } from "../../lib/widgets.js";
+import { deletePrefix } from "./deletion.js";
+import { exportPrefix } from "./export.js";
+import { importFile } from "./import.js";
+import { undoPrefix } from "./undo.js";
 
 const TONES = { created: "good", changed: "accent", deleted: "bad" };
 
 /**
  * @param {HTMLElement} element
- * @param {{place: import("./place.js").Place, tree: import("./tree.js").Tree, live: import("./live.js").Live, onDelete: () => void}} parts
+ * @param {{place: import("./place.js").Place, tree: import("./tree.js").Tree, live: import("./live.js").Live, onWrite: () => void}} parts
  */
-export function drawFolderPanel(element, { place, tree, live, onDelete }) {
+export function drawFolderPanel(element, { place, tree, live, onWrite }) {
   const { prefix, listing } = tree.root;
   const { isV2 } = place.store;
   const isEverything = prefix.length === 0 || (isV2 && prefix.length === 1);
-  const mayDelete = canWrite() && !isEverything && listing && !listing.isPartial && (isV2 || listing.children.length > 0);
+  const isWhole = listing && !listing.isPartial;
+  const mayChangeAll = isWhole && place.mayWritePrefix(prefix);
+  const mayDelete = mayChangeAll && !isEverything && (isV2 || listing.children.length > 0);
+  const context = { onWrite, signal: tree.signal };
+  const button = (tag, name, label, act) => h(tag, { "data-key": name, onclick: () => act().catch(toastError) }, icon(name), label);
   const known = (format, value) => (listing ? format(value) : UNKNOWN);
   patch(element,
     h("header.panel-head",
-      h("div.panel-title",
+      h("div.panel-title.wrap",
         isEverything ? h("h2", isV2 ? "All v2 keys" : "All keys") : h("h2.mono", visible(prefix)), h("span.grow"),
         !isV2 && h("a.button", { href: href("load", { prefix, separator: place.page.params.bytes("separator") }) }, icon("load"), "Space"),
-        mayDelete && h("button.danger", { onclick: onDelete }, icon("trash"), isV2 ? "Delete directory…" : "Delete prefix…")),
+        !isV2 && [
+          isWhole && listing.children.length > 0 && button("button", "download", "Export…", () => exportPrefix(prefix, tree.signal)),
+          place.mayCreate && button("button", "file", "Import…", () => importFile(context)),
+          mayChangeAll && button("button", "clock", "Undo…", () => undoPrefix(prefix, live, context)),
+        ],
+        mayDelete && button("button.danger", "trash", isV2 ? "Delete directory…" : "Delete prefix…", () => deletePrefix(place, onWrite, tree.signal))),
       facts([
         !isV2 && ["Keys", known(count, listing?.keys)],
         !isV2 && ["Size", known(size, listing?.size)],
@@ -39,6 +53,7 @@ export function drawFolderPanel(element, { place, tree, live, onDelete }) {
 /** @param {import("./place.js").Place} place @param {import("./live.js").Live} live */
 function changes(place, live) {
   if (live.mode === "off" || place.store.isV2) return emptyState("key", "Choose a key", "Its value appears here.");
+  if (freshness.doubt) return emptyState("alert", "Changes cannot be followed", "These keys are possibly old.");
   if (live.mode === "polling") return emptyState("refresh", "Refreshed from time to time", `${live.reason} A larger folder is read less often.`);
   if (live.changes.length === 0) return emptyState("clock", "No changes yet", "Changes to these keys appear here as they happen.");
   const columns = [

@@ -5,7 +5,7 @@ import { equal } from "../../lib/bytes.js";
 import { dialog, toast, toastError } from "../../lib/dialog.js";
 import { fill, h, patch } from "../../lib/dom.js";
 import { count, size } from "../../lib/format.js";
-import { canWrite, isSnapshot } from "../../lib/session.js";
+import { isSnapshot } from "../../lib/session.js";
 import { badge, emptyState, errorState, explain, loadingState, notice } from "../../lib/widgets.js";
 import { NO_BYTES } from "./prefix.js";
 import { isCompacted, storeV3 } from "./store-v3.js";
@@ -74,7 +74,8 @@ export class History {
     const links = versions.map((version) => this.#link(version, version === selected));
     patch(this.#list, h("h3.muted", "Revision"), links, h("div.versions-end", this.#end()));
     const comparison = Object.hasOwn(COMPARISONS, this.place.get("view")) ? this.place.get("view") : "previous";
-    const shown = [revision, comparison, this.panel.entry?.revision, this.panel.showsSecrets, !selected && this.#search].join();
+    const shown = [revision, comparison, this.panel.entry?.revision, this.panel.showsSecrets, !selected && this.#search,
+      this.place.mayWrite(this.key)].join();
     if (shown === this.#shown) return;
     this.#shown = shown;
     const [bar, detail] = await this.#describe(selected, comparison);
@@ -131,7 +132,7 @@ export class History {
       h("nav.segments", { "aria-label": "Show" }, Object.entries(COMPARISONS).filter(([name]) => present || name !== "present").map(link)),
       h("span.grow"),
       this.panel.secretButton(otherReading?.object?.is_secret ? otherReading : reading),
-      canWrite() && entry.revision !== present?.revision &&
+      this.place.mayWrite(this.key) && entry.revision !== present?.revision &&
         h("button.small", { "data-key": "back", onclick: () => this.#goBack(entry).catch(toastError) }, "Go back to this…"),
     ];
     const caption = !other ? `The value at ${at}, ${size(entry.value.length)}`
@@ -171,7 +172,7 @@ export class History {
       throw new Error("Somebody else has changed the key meanwhile, so nothing was written. The preview is now against their change.");
     };
     const title = `Go back to revision ${count(old.revision)}?`;
-    if (!(await dialog({ title, body: preview, action: "Go back", isWide: true, onSubmit, signal: this.signal }))) return;
+    if (!(await dialog({ title, body: preview, action: "Go back", namesCluster: true, isWide: true, onSubmit, signal: this.signal }))) return;
     toast(`The key has the value of revision ${count(old.revision)} again.`);
     this.panel.onWrite();
     location.assign(this.place.keyHref(this.key));

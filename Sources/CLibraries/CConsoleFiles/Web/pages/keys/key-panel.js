@@ -4,16 +4,17 @@ import { isAbort } from "../../lib/api.js";
 import { dialog, toast } from "../../lib/dialog.js";
 import { fill, h, patch } from "../../lib/dom.js";
 import { count, duration, hexID, size } from "../../lib/format.js";
+import { freshness, hasChangedSince } from "../../lib/freshness.js";
 import { icon } from "../../lib/icons.js";
 import { href } from "../../lib/router.js";
-import { canWrite } from "../../lib/session.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
-import { badge, copyButton, emptyState, errorState, facts, loadingState, notice, tabs } from "../../lib/widgets.js";
+import { badge, copyButton, emptyState, errorState, explain, facts, loadingState, notice, tabs } from "../../lib/widgets.js";
 import { deleteKey } from "./deletion.js";
 import { Editor } from "./editor.js";
+import { saveFile } from "./export.js";
 import { History } from "./history.js";
 import { isUncertain } from "./store.js";
-import { valueListing } from "./values/listing.js";
+import { hasMatch, valueListing } from "./values/listing.js";
 import { readValue } from "./values/readings.js";
 
 const RETRY_MILLISECONDS = 3000;
@@ -31,6 +32,10 @@ export class KeyPanel {
   #loads = 0;
   #firstLoad;
   #retry = 0;
+  /** Why the last attempt to read the key has failed. @type {Error | null} */
+  #error = null;
+  /** The cluster's revision when the key was last read. */
+  #checkedAt = freshness.cluster?.revision;
   #head = h("header.panel-head");
   #bar = h("div.value-bar");
   #value = h("div.value-body");
@@ -49,6 +54,12 @@ export class KeyPanel {
     Object.assign(this, { place, live, onWrite, signal, key: place.key, store: place.store });
     this.#drawHead();
     this.#firstLoad = this.#load();
+    // The watch may be dead without a sign.
+    const onPulse = () => {
+      if (hasChangedSince(this.#checkedAt ?? 0) && !this.store.isV2 && !this.#error && live.mode === "watching") this.check();
+      this.#drawHead();
+    };
+    freshness.events.addEventListener("change", onPulse, { signal });
   }
 
   /** @param {Uint8Array} value @returns {Promise<import("./values/readings.js").Reading>} */
@@ -59,13 +70,25 @@ export class KeyPanel {
   /** Loads the value again only if the key has changed. A failure leaves what is shown; the watch tells a change once, so it is tried again. */
   async check() {
     await this.#firstLoad;
-    if (this.entry === undefined) return;
-    const now = await this.store.read(this.key, { keysOnly: true, signal: this.signal }).catch((error) => {
+    this.#checkedAt = freshness.cluster?.revision;
+    if (this.entry === undefined) return this.#error && isUncertain(this.#error) ? this.#load() : undefined;
+    try {
+      const now = await this.store.read(this.key, { keysOnly: true, signal: this.signal });
+      this.#error = null;
+      if (now?.revision !== this.entry?.revision) await this.#load();
+    } catch (error) {
+      if (isAbort(error)) return;
+      this.#error = error;
       clearTimeout(this.#retry);
       if (isUncertain(error)) this.#retry = setTimeout(() => document.hidden || this.check(), RETRY_MILLISECONDS);
-      return this.entry;
-    });
-    if (now?.revision !== this.entry?.revision) await this.#load();
+    }
+    this.#drawHead();
+  }
+
+  /** The user's rights have changed. */
+  redraw() {
+    if (this.entry && !this.#showsHistory()) this.#drawHead();
+    else this.#draw();
   }
 
   /** The address has changed, with the user's consent if an edit is lost by that. */
@@ -80,9 +103,10 @@ export class KeyPanel {
       const entry = await this.store.read(this.key, { signal: this.signal });
       const reading = entry && (await this.read(entry.value));
       if (load !== this.#loads) return;
-      [this.entry, this.#reading] = [entry, reading];
+      [this.entry, this.#reading, this.#error] = [entry, reading, null];
       this.#draw();
     } catch (error) {
+      this.#error = error;
       if (!isAbort(error) && !this.editor) this.#setBody(errorState(error, () => this.#load()));
     }
   }
@@ -116,14 +140,16 @@ export class KeyPanel {
 
   #drawHead() {
     const { entry, editor, key, place } = this;
-    const mayChange = canWrite() && entry && !editor;
+    const mayChange = place.mayWrite(key) && entry && !editor;
     patch(this.#head,
       h("div.panel-title",
-        h("h2.mono", visible(key)), copyButton(escapeBytes(key), "Copy the key"), h("span.grow"),
+        h("h2.mono", visible(key)), copyButton(escapeBytes(key), "Copy the key"),
+        entry !== undefined && (freshness.doubt || this.#error) && badge("warn", "Possibly old"), h("span.grow"),
         mayChange && h("button", { "data-key": "edit", onclick: () => this.edit() }, icon("edit"), "Edit"),
         mayChange && h("button.danger", { "aria-label": "Delete the key", title: "Delete the key", onclick: () => this.delete() }, icon("trash")),
         h("a.button.quiet", { href: place.keyHref(null), "aria-label": "Close the key", title: "Close" }, icon("close"))),
       entry && !editor && this.#facts(entry),
+      entry && this.#error && !freshness.doubt && notice("warn", "It could not be read again. ", explain(this.#error)),
       editor && editor.base?.revision !== entry?.revision && entry?.revision !== editor.entry.revision &&
         notice("accent", "The key has changed since you began. Saving will show how."),
       !editor && !this.store.isV2 && tabs("Views of the key", [
@@ -148,7 +174,9 @@ export class KeyPanel {
   #drawValue() {
     const reading = this.#reading;
     const { views, object, isMasked, value } = reading;
-    const view = views.find(({ name }) => name === this.place.get("view")) ?? views[0];
+    const query = this.place.query?.target === "keys" ? null : this.place.query;
+    // A search is for the stored bytes, which a view may lay out differently.
+    const view = views.find(({ name }) => name === this.place.get("view")) ?? views.find((view) => query && hasMatch(reading, view, query)) ?? views[0];
     const link = ({ name, title }) => h("a", { href: this.place.href({ view: name }), "aria-current": name === view.name && "true" }, title);
     patch(this.#bar,
       h("nav.segments", { "aria-label": "Show as" }, views.map(link)),
@@ -158,7 +186,7 @@ export class KeyPanel {
       !isMasked && h("button.quiet.small", { "aria-label": "Download the value", title: "Download", onclick: () => download(this.key, value) },
         icon("download")));
     const scrolled = this.#value.firstChild?.scrollTop ?? 0;
-    fill(this.#value, valueListing(reading, view));
+    fill(this.#value, valueListing(reading, view, query));
     this.#value.firstChild.scrollTop = scrolled;
     return this.#valueView;
   }
@@ -167,7 +195,7 @@ export class KeyPanel {
     const { place, key } = this;
     return emptyState("key", "There is no such key", "It was deleted, has expired, or was never written.", h("div.row.state-actions",
       !this.store.isV2 && h("a.button", { href: place.keyHref(key, { tab: "history" }) }, icon("clock"), "Look in the history"),
-      canWrite() && h("a.button", { href: place.href({ new: 1 }) }, icon("plus"), "Create it")));
+      place.mayWrite(key) && h("a.button", { href: place.href({ new: 1 }) }, icon("plus"), "Create it")));
   }
 
   /** @param {import("./values/readings.js").Reading} reading @returns {HTMLElement | null} */
@@ -180,7 +208,8 @@ export class KeyPanel {
   }
 
   async edit() {
-    if (!canWrite() || !this.entry || this.editor) return;
+    await this.#firstLoad;
+    if (!this.place.mayWrite(this.key) || !this.entry || this.editor) return;
     if (this.entry.isInexact) return toast("The v2 API replaces bytes that are not UTF-8, so saving could damage this value.", "bad");
     const body = h("p", "The editor shows the secret's data unmasked.");
     if (this.#reading.isMasked && !(await dialog({ title: "Edit a secret?", body, action: "Reveal and edit", signal: this.signal }))) return;
@@ -197,13 +226,12 @@ export class KeyPanel {
   }
 
   async delete() {
-    if (canWrite() && this.entry && !this.editor && (await deleteKey(this.store, this.entry, this.signal))) this.onWrite();
+    if (!this.place.mayWrite(this.key) || !this.entry || this.editor) return;
+    if (await deleteKey(this.store, this.entry, this.signal)) this.onWrite();
   }
 }
 
 /** @param {Uint8Array} key @param {Uint8Array} value */
 function download(key, value) {
-  const address = URL.createObjectURL(new Blob([value], { type: "application/octet-stream" }));
-  h("a", { href: address, download: escapeBytes(key).split("/").at(-1).replace(/[^\w.-]+/g, "_").slice(0, 100) || "value" }).click();
-  setTimeout(() => URL.revokeObjectURL(address), 60_000);
+  saveFile(escapeBytes(key).split("/").at(-1).replace(/[^\w.-]+/g, "_").slice(0, 100) || "value", [value]);
 }

@@ -2,6 +2,7 @@
 
 import { stream } from "../../lib/api.js";
 import { fromBase64, prefixRange } from "../../lib/bytes.js";
+import { freshness } from "../../lib/freshness.js";
 import { sleep } from "../../lib/poll.js";
 import { isSnapshot, session } from "../../lib/session.js";
 
@@ -12,12 +13,19 @@ const PAUSE_PER_COST = 250;
 const PAUSE_MILLISECONDS = { watching: 500, polling: 3000 };
 /** A watch that exceeds this is given up. */
 const WATCH_LIMIT = { events: 100, bytes: 2 << 20, milliseconds: 5000 };
-const RETRY_MILLISECONDS = { busy: 60_000, broken: 3000 };
+const RETRY_MILLISECONDS = { busy: 60_000, broken: 3000, held: 3000 };
+/** A watch whose creation is not confirmed in this time is held back on its way. */
+const CONFIRMATION_MILLISECONDS = 3000;
+/** A quiet watch and a dead connection look the same, so a watch is made anew after this time. nginx ends a quiet one after 60 s. */
+const RENEWAL_MILLISECONDS = 45_000;
+/** A change that waits longer for its listing is worth telling. */
+const DELAY_MILLISECONDS = 3000;
 const CHANGES_KEPT = 50;
 const REASONS = {
   busy: "There are too many changes to follow one by one.",
   refused: "You may not watch all keys with this prefix.",
   broken: "The watch has ended, and is tried again.",
+  held: "Changes do not arrive: a proxy may buffer them.",
   lent: "The history is using the watch.",
   v2: "The v2 keys are not watched.",
 };
@@ -29,6 +37,8 @@ export class Live {
   reason = "";
   /** The latest first. @type {Change[]} */
   changes = [];
+  /** The tree lacks a change, and will not be listed again soon. */
+  isBehind = false;
   #stream = new AbortController();
   #borrower = null;
   /** The keys that have changed since the listener was told. @type {Uint8Array[] | null} */
@@ -48,6 +58,7 @@ export class Live {
   start() {
     if (this.mode === "off") return;
     document.addEventListener("visibilitychange", () => this.#restart(), { signal: this.signal });
+    freshness.events.addEventListener("renewed", () => this.#restart(), { signal: this.signal });
     this.#restart();
     this.#refreshForever().catch((error) => this.signal.aborted || reportError(error));
   }
@@ -86,15 +97,29 @@ export class Live {
   /** @param {AbortSignal} signal */
   async #watchForever(signal) {
     for (;;) {
-      const end = await this.#watch(signal).catch(() => "broken");
+      const renewal = AbortSignal.timeout(RENEWAL_MILLISECONDS);
+      const end = await this.#watch(AbortSignal.any([signal, renewal])).catch(() => "broken");
       signal.throwIfAborted();
+      if (renewal.aborted) continue;
       this.#setMode("polling", REASONS[end]);
       await sleep(RETRY_MILLISECONDS[end] ?? RETRY_MILLISECONDS.busy, signal);
     }
   }
 
-  /** @param {AbortSignal} signal @returns {Promise<"busy" | "refused" | "broken">} why it has ended */
+  /** @param {AbortSignal} signal @returns {Promise<"busy" | "refused" | "broken" | "held">} why it has ended */
   async #watch(signal) {
+    let isHeld = false;
+    const timer = setTimeout(() => {
+      isHeld = !signal.aborted;
+      if (isHeld) this.#setMode("polling", REASONS.held);
+    }, CONFIRMATION_MILLISECONDS);
+    // A buffer that has filled up passes on the confirmation, and then holds back the next events.
+    const onCreated = () => (clearTimeout(timer), !isHeld);
+    return this.#follow(onCreated, signal).finally(() => clearTimeout(timer));
+  }
+
+  /** @param {() => boolean} onCreated says whether that was in time @param {AbortSignal} signal @returns {Promise<string>} */
+  async #follow(onCreated, signal) {
     // In fragments, a huge deletion can be left after its first one. A Go member needs minutes to cut them.
     const request = { ...prefixRange(this.tree.root.prefix), fragment: session.about.served_by === "member" };
     let period = { began: -Infinity };
@@ -102,6 +127,7 @@ export class Live {
       const { events = [] } = message;
       if (message.canceled) return message.cancel_reason?.includes("permission denied") ? "refused" : "broken";
       if (message.created) {
+        if (!onCreated()) return "held";
         this.tree.noteChange(null, BigInt(message.header.revision));
         this.listener.check(null);
         this.#setMode("watching");
@@ -138,8 +164,12 @@ export class Live {
         this.#news = null;
         this.listener.draw();
       }
-      const isPolling = this.mode === "polling";
+      const isPolling = this.mode === "polling" || Boolean(freshness.doubt);
       const isListingDue = performance.now() >= listAt;
+      if (this.isBehind !== (this.tree.lacksChanges && listAt - performance.now() > (this.isBehind ? 0 : DELAY_MILLISECONDS))) {
+        this.isBehind = !this.isBehind;
+        this.listener.draw();
+      }
       if (isPolling && (this.tree.store.isV2 ? isListingDue : performance.now() >= checkAt)) {
         checkAt = performance.now() + PAUSE_MILLISECONDS.polling;
         this.listener.check(null);

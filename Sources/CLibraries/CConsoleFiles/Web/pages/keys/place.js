@@ -3,8 +3,9 @@
 // #/keys?api=v2&prefix=P&separator=S&sort=size|keys &q=TEXT&in=keys|values&case=1 &key=K&view=V&tab=history&revision=N &new=1
 
 import { concat, startsWith, toBytes } from "../../lib/bytes.js";
+import { mayWrite, mayWritePrefix, mayWriteUnder } from "../../lib/rights.js";
 import { href } from "../../lib/router.js";
-import { session } from "../../lib/session.js";
+import { canWrite, session } from "../../lib/session.js";
 import { foldersOf, NO_BYTES, separatorOf } from "./prefix.js";
 import { storeV2 } from "./store-v2.js";
 import { storeV3 } from "./store-v3.js";
@@ -55,6 +56,21 @@ export class Place {
   /** @returns {bigint | null} */
   get revision() {
     return /^[1-9]\d*$/.test(this.get("revision")) ? BigInt(this.get("revision")) : null;
+  }
+
+  /** The v2 API has users of its own, whose rights the page does not know. @param {Uint8Array} key @returns {boolean} */
+  mayWrite(key) {
+    return this.store.isV2 ? canWrite() : mayWrite(key);
+  }
+
+  /** @param {Uint8Array} prefix @returns {boolean} */
+  mayWritePrefix(prefix) {
+    return this.store.isV2 ? canWrite() : mayWritePrefix(prefix);
+  }
+
+  /** Whether the user may write any key under the tree's prefix. @returns {boolean} */
+  get mayCreate() {
+    return this.store.isV2 ? canWrite() : mayWriteUnder(this.prefix);
   }
 
   /** @param {string} name @returns {string | null} */

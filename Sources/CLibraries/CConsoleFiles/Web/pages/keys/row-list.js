@@ -29,6 +29,16 @@ export class RowList {
     new ResizeObserver(() => this.draw()).observe(this.element);
   }
 
+  /** @returns {Row | undefined} */
+  get activeRow() {
+    return this.rows[this.#active];
+  }
+
+  /** @returns {boolean} */
+  get hasFocus() {
+    return document.activeElement === this.element;
+  }
+
   /** The active row stays the same, wherever it is now. @param {Row[]} rows */
   setRows(rows) {
     const { identify } = this.options;

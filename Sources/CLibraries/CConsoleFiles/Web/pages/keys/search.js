@@ -4,8 +4,10 @@ import { isAbort, post } from "../../lib/api.js";
 import { equal, fromBase64, toBase64, toText } from "../../lib/bytes.js";
 import { fill, h, patch } from "../../lib/dom.js";
 import { count, plural } from "../../lib/format.js";
+import { freshness } from "../../lib/freshness.js";
+import { isSnapshot } from "../../lib/session.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
-import { badge, emptyState, errorState, explain, loadingState, meter } from "../../lib/widgets.js";
+import { asOf, badge, emptyState, errorState, explain, loadingState, meter } from "../../lib/widgets.js";
 import { RowList } from "./row-list.js";
 import { isCompacted } from "./store-v3.js";
 
@@ -13,21 +15,39 @@ import { isCompacted } from "./store-v3.js";
 const MATCHES_AT_ONCE = 500;
 /** So much of an excerpt is shown before the match. */
 const LEAD_BYTES = 16;
+const NO_PROGRESS = { start: undefined, revision: undefined, searched: 0, remaining: 0, isPartial: false, isComplete: false };
 
 export class Search {
   #matches = [];
-  #progress = { start: undefined, revision: undefined, searched: 0, remaining: 0, isPartial: false, isComplete: false };
+  #progress = { ...NO_PROGRESS };
+  /** When the search began, and the revision that it began with. @type {{at: number, revision: string} | null} */
+  #began = null;
   #running = null;
   #error = null;
   #head = h("div.search-options");
   #state = h("div.list-state");
+  #age = h("div.search-age");
   #foot = h("footer");
   #list = new RowList({ role: "listbox", label: "Matches", rowHeight: 46, identify: (match) => match.key, draw: (match) => this.#row(match) });
-  element = h("div.list", this.#head, this.#state, this.#list.element, this.#foot);
+  element = h("div.list", this.#head, this.#state, this.#list.element, this.#age, this.#foot);
 
   /** @param {import("./place.js").Place} place @param {AbortSignal} signal */
   constructor(place, signal) {
     Object.assign(this, { place, signal, query: place.query, prefix: place.prefix });
+    freshness.events.addEventListener("renewed", () => this.repeat(), { signal });
+    this.#run();
+  }
+
+  /** Like that of the tree. @returns {import("./store.js").Child | null | undefined} */
+  get cursor() {
+    const match = this.#list.activeRow;
+    return !this.#list.hasFocus ? undefined : match ? { name: fromBase64(match.key), isFolder: false } : null;
+  }
+
+  /** Searches again, at the present revision. */
+  repeat() {
+    if (this.#running) return;
+    [this.#matches, this.#progress, this.#began] = [[], { ...NO_PROGRESS }, null];
     this.#run();
   }
 
@@ -58,6 +78,7 @@ export class Search {
     const request = { prefix: toBase64(this.prefix), text: toBase64(text), target: target.toUpperCase(), ignore_case: !matchesCase };
     try {
       const answer = await post("v3/usage/search", { ...request, limit, start, revision }, { signal });
+      this.#began ??= { at: Date.now(), revision: answer.revision };
       this.#matches = this.#matches.concat(answer.matches ?? []);
       this.#progress = {
         start: answer.next, revision: answer.revision, searched: searched + Number(answer.searched ?? 0), remaining: Number(answer.remaining ?? 0),
@@ -77,6 +98,7 @@ export class Search {
     patch(this.#head, this.#options());
     fill(this.#state, this.#matches.length === 0 && this.#emptyState());
     this.#list.setRows(this.#matches);
+    patch(this.#age, this.#began && !this.#running && !isSnapshot() && asOf(this.#began, () => this.repeat()));
     patch(this.#foot,
       h("span.grow", { role: "status" }, this.#error && this.#matches.length ? explain(this.#error)
         : isComplete ? `${found} in ${plural(searched, "key")}` : `${found} in ${count(searched)} of ${plural(searched + remaining, "key")}`),

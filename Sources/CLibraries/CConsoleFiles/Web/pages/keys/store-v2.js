@@ -97,7 +97,7 @@ async function readNode(key, query, signal) {
  */
 async function call(method, key, query, { form, signal } = {}) {
   const login = ownLogin?.beside === session.login ? ownLogin : session.login;
-  const headers = { Authorization: login && `Basic ${toBase64(`${login.user}:${login.password}`)}` };
+  const headers = { "X-Etcd-Login": login ? `Basic ${toBase64(`${login.user}:${login.password}`)}` : "none" };
   const body = form && new URLSearchParams(form);
   const response = await send(`v2/keys/${path(key)}?${new URLSearchParams(query)}`, { method, headers, body, signal });
   const answer = await response.text().then(parseExactly).catch(() => null);

@@ -13,12 +13,12 @@ const COST = { call: 1, key: 75e-6, child: 0.002 };
 export const storeV3 = {
   isV2: false,
 
-  async list(prefix, { separator, order, limit, after, depth }, signal) {
+  async list(prefix, { separator, order, limit, after, depth, mustBeCurrent }, signal) {
     const began = performance.now();
     const answer = await post("v3/usage/children", {
       prefix: toBase64(prefix), separator: toBase64(separator), order: ORDERS[order], limit, depth,
       after: after && { name: toBase64(after.name), is_prefix: after.isFolder, keys: after.keys, size: after.size },
-    }, { signal });
+    }, { signal, mustBeCurrent });
     const { children = [], count = "0", keys = "0", size = "0" } = answer;
     const estimate = COST.call + COST.key * Number(keys) + COST.child * children.length;
     return {
@@ -29,8 +29,8 @@ export const storeV3 = {
     };
   },
 
-  async read(key, { at, keysOnly, signal } = {}) {
-    return firstEntry(await post("v3/kv/range", { key: toBase64(key), revision: at?.toString(), keys_only: keysOnly }, { signal }));
+  async read(key, { at, keysOnly, ...options } = {}) {
+    return firstEntry(await post("v3/kv/range", { key: toBase64(key), revision: at?.toString(), keys_only: keysOnly }, options));
   },
 
   async swap(name, value, base, lease) {
@@ -45,7 +45,7 @@ export const storeV3 = {
   },
 
   preview(prefix, separator, signal) {
-    return this.list(prefix, { separator, order: "keys", limit: PREVIEW_CHILDREN }, signal);
+    return this.list(prefix, { separator, order: "keys", limit: PREVIEW_CHILDREN, mustBeCurrent: true }, signal);
   },
 
   async deletePrefix(prefix, preview) {

@@ -36,7 +36,8 @@ import { equal } from "../../lib/bytes.js";
  * @property {boolean} isV2
  * @property {(prefix: Uint8Array, page: {separator: Uint8Array, order: string, limit: number, after?: Child}, signal: AbortSignal)
  *   => Promise<Listing>} list
- * @property {(key: Uint8Array, options?: {at?: bigint, keysOnly?: boolean, signal?: AbortSignal}) => Promise<Entry | null>} read
+ * @property {(key: Uint8Array, options?: {at?: bigint, keysOnly?: boolean} & import("../../lib/api.js").Options)
+ *   => Promise<Entry | null>} read
  * @property {(key: Uint8Array, value: Uint8Array | null, base: Entry | null, lease?: bigint) => Promise<Outcome>} swap
  * @property {(prefix: Uint8Array, separator: Uint8Array, signal?: AbortSignal) => Promise<Listing>} preview what a deletion would take
  * @property {(prefix: Uint8Array, preview: Listing | null) => Promise<{deleted: string | number, undoRevision?: bigint} | null>} deletePrefix
@@ -60,7 +61,7 @@ export function isUncertain(error) {
 export async function compareAndSwap(store, key, value, base, lease) {
   const outcome = await store.swap(key, value, base, lease).catch(async (error) => {
     if (!isUncertain(error)) throw error;
-    const current = await store.read(key).catch((readError) => {
+    const current = await store.read(key, { mustBeCurrent: true }).catch((readError) => {
       throw isAbort(readError) ? readError : new Error(`It is not known whether the change was made: ${error.message}. It is safe to try again.`);
     });
     if (current?.revision === base?.revision) throw new Error(`The key is unchanged so far: ${error.message}. It is safe to try again.`);

@@ -2,9 +2,10 @@
 
 import { dialog } from "../../lib/dialog.js";
 import { h, patch } from "../../lib/dom.js";
+import { freshness } from "../../lib/freshness.js";
 import { icon } from "../../lib/icons.js";
 import { href } from "../../lib/router.js";
-import { canWrite, session } from "../../lib/session.js";
+import { session } from "../../lib/session.js";
 import { escapeBytes, unescapeBytes } from "../../lib/visible.js";
 import { field } from "../../lib/widgets.js";
 import { pathLinks } from "./prefix.js";
@@ -31,12 +32,16 @@ export class Toolbar {
     const api = (title, name) => h("a", { href: href("keys", { api: name }), "aria-current": isV2 === Boolean(name) && "true" }, title);
     patch(this.#head,
       h("h1", "Keys"), session.about.has_v2 && h("nav.segments", { "aria-label": "API" }, api("v3", null), api("v2", "v2")), h("span.grow"),
-      canWrite() && h("a.button.primary", { href: place.keyHref(null, { new: 1 }) }, icon("plus"), "New key"));
-    const [tone, label] = { watching: ["good", "Live"], polling: ["neutral", "Polling"] }[live.mode] ?? [];
+      place.mayCreate && h("a.button.primary", { href: place.keyHref(null, { new: 1 }) }, icon("plus"), "New key"));
+    const [tone, label, reason] = live.mode === "off" ? [] : freshness.doubt ? ["bad", "Possibly old"] : {
+      starting: ["neutral", "Connecting"],
+      watching: live.isBehind ? ["warn", "List delayed", "A large folder is counted less often. Values are up to date."] : ["good", "Live"],
+      polling: ["neutral", "Polling", live.reason],
+    }[live.mode];
     patch(this.#path,
       pathLinks(place.prefix, place.separator, (prefix) => place.folderHref(prefix)),
       h("button.quiet.small", { "data-key": "go", onclick: () => this.askForPrefix() }, "Go to…"), h("span.grow"),
-      label && h("span.row.muted.live", { title: live.reason }, h("span.dot", { class: tone }), label),
+      label && h("span.row.muted.live", { title: reason }, h("span.dot", { class: tone }), label),
       label && h("button.quiet.small", { "aria-label": "Refresh", title: "Refresh", onclick: this.onRefresh }, icon("refresh")));
     this.searchForm.hidden = isV2;
     this.input.placeholder = place.prefix.length ? "Search under this prefix" : "Search all keys and values";

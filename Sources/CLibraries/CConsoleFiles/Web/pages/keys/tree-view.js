@@ -20,8 +20,8 @@ export class TreeView {
   #foot = h("footer");
   #list = new RowList({
     role: "tree", label: "Keys", rowHeight: 28,
-    identify: ({ parent, child }) => (child ? `${child.isFolder} ${toBase64(child.name)}` : `end ${toBase64(parent.prefix)}`),
-    draw: (row) => (row.child ? this.#childRow(row) : this.#endRow(row)),
+    identify: ({ parent, child, isStart }) => (child ? `${child.isFolder} ${toBase64(child.name)}` : `end ${isStart} ${toBase64(parent.prefix)}`),
+    draw: (row) => (row.child ? this.#childRow(row) : row.isStart ? this.#startRow(row) : this.#endRow(row)),
     onKey: (key, row) => this.#onKey(key, row),
   });
   element = h("div.list", this.#head, this.#state, this.#list.element, this.#foot);
@@ -43,16 +43,24 @@ export class TreeView {
     this.#list.element.focus();
   }
 
+  /** The child under the cursor, while the list has the focus. @returns {import("./store.js").Child | null | undefined} null: another kind of row */
+  get cursor() {
+    return this.#list.hasFocus ? this.#list.activeRow?.child ?? null : undefined;
+  }
+
   /** Scrolls to the selected key, if it is among the loaded rows. */
   revealKey() {
     const index = this.#list.rows.findIndex((row) => this.#isSelected(row));
-    if (index >= 0) this.#list.moveTo(index);
+    if (index < 0) return;
+    // The row before it shows that there is one.
+    if (!this.#list.hasFocus) this.#list.moveTo(index - 1);
+    this.#list.moveTo(index);
   }
 
   draw() {
     const { root } = this.#tree;
     const { listing } = root;
-    const hasRows = listing?.children.length > 0;
+    const hasRows = listing?.children.length > 0 || Boolean(root.from);
     patch(this.#head, this.#sortLink("name", "Name"), !this.place.store.isV2 && this.#sortLink("keys", "Keys"), this.#sortLink("size", "Size"));
     fill(this.#state, !hasRows && this.#stateOf(root));
     this.#list.setRows(hasRows ? this.#tree.rows() : []);
@@ -97,7 +105,7 @@ export class TreeView {
     };
     const attributes = {
       role: "treeitem", href: child.isFolder ? this.place.folderHref(child.name) : this.place.keyHref(child.name), style: { "--depth": depth },
-      "aria-level": depth + 1, "aria-posinset": position + 1, "aria-setsize": parent.listing.count,
+      "aria-level": depth + 1, "aria-posinset": !parent.from && position + 1, "aria-setsize": parent.listing.count,
       "aria-expanded": child.isFolder && String(Boolean(folder)), "aria-selected": String(this.#isSelected(row)),
     };
     return h("a.tree-row", attributes,
@@ -106,6 +114,12 @@ export class TreeView {
       h("span.column-name.clip.mono", { title: escapeBytes(child.name.subarray(0, 300)) }, visible(name, { bytesMax: 200 })),
       child.isFolder && child.keys && h("span.column-keys", count(child.keys)),
       h("span.column-size", child.size !== undefined && size(child.size)));
+  }
+
+  /** @param {Row} row */
+  #startRow({ parent, depth }) {
+    const attributes = { role: "treeitem", "aria-level": depth + 1, style: { "--depth": depth }, onclick: () => this.#tree.restart(parent) };
+    return h("div.tree-row.earlier", attributes, h("span.twisty"), "Show this folder from its start");
   }
 
   /** Coming into view loads the next page. @param {Row} row */

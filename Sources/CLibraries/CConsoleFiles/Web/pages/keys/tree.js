@@ -1,7 +1,7 @@
 // The folders that are open, with the children that have been loaded. It knows nothing of elements.
 
 import { isAbort } from "../../lib/api.js";
-import { startsWith, toBase64 } from "../../lib/bytes.js";
+import { compare, concat, equal, startsWith, toBase64 } from "../../lib/bytes.js";
 
 /** @typedef {import("./store.js").Child} Child */
 
@@ -11,6 +11,7 @@ import { startsWith, toBase64 } from "../../lib/bytes.js";
  * @property {import("./store.js").Listing | null} listing with the children of all loaded pages
  * @property {Map<string, Folder>} open those of its children that are open, by their name in base64
  * @property {bigint} changedAt the revision of the last known change below it
+ * @property {Child} [from] the listing begins after this name, because a key far down was asked for
  * @property {Error | null} error
  * @property {Promise<void> | null} loading
  */
@@ -20,11 +21,14 @@ import { startsWith, toBase64 } from "../../lib/bytes.js";
  * @property {Folder} parent
  * @property {number} depth
  * @property {Child} [child] missing in the last row of a folder that has more, is loading or has failed
+ * @property {boolean} [isStart] it stands for the children before `from`
  * @property {number} [position] among its parent's children
  * @property {Folder} [folder] if the child is open
  */
 
 const PAGE_CHILDREN = 200;
+/** So many children are loaded to reach a key. The listing then begins at the key instead. */
+const SOUGHT_CHILDREN_MAX = 1000;
 
 /** @param {Uint8Array} prefix @returns {Folder} */
 const newFolder = (prefix) => ({ prefix, listing: null, open: new Map(), changedAt: 0n, error: null, loading: null });
@@ -46,6 +50,7 @@ export class Tree {
 
   /** @param {Folder} [parent] @returns {Row[]} */
   rows(parent = this.root, depth = 0, rows = []) {
+    if (parent.from) rows.push({ parent, depth, isStart: true });
     parent.listing?.children.forEach((child, position) => {
       const folder = child.isFolder && parent.open.size > 0 ? parent.open.get(toBase64(child.name)) : undefined;
       rows.push({ parent, depth, child, position, folder });
@@ -61,13 +66,40 @@ export class Tree {
     this.onChange();
   }
 
-  /** Loads the root, and opens the folders on the way to a key. @param {Uint8Array[]} prefixes the outermost first */
-  async start(prefixes) {
+  /** Opens the folders on the way to a key, and loads its row. @param {Uint8Array[]} prefixes the outermost first @param {Uint8Array} key */
+  async reveal(prefixes, key) {
     let folder = this.root;
-    await this.loadMore(folder);
     for (const prefix of prefixes.filter(({ length }) => length > this.root.prefix.length)) {
-      await this.loadMore((folder = this.#open(folder, prefix)));
+      await this.#seek(folder, prefix);
+      folder = this.#open(folder, prefix);
     }
+    await this.#seek(folder, key);
+  }
+
+  /** Lists a folder from its first child again. @param {Folder} folder @param {Child} [from] or from after this one */
+  async restart(folder, from) {
+    while (folder.loading) await folder.loading;
+    folder.from = from;
+    await this.#load(folder, [], 1);
+  }
+
+  /** @param {Folder} folder @param {Uint8Array} name of a child */
+  async #seek(folder, name) {
+    const isByName = this.order === "name";
+    if (folder.from && compare(name, folder.from.name) <= 0) await this.restart(folder);
+    if (!folder.listing) await this.loadMore(folder);
+    const isReached = (child) => (isByName ? compare(child.name, name) >= 0 : equal(child.name, name));
+    const isMissing = () => !folder.error && folder.listing.hasMore && !folder.listing.children.some(isReached);
+    while (folder.loading) await folder.loading;
+    if (isMissing() && folder.listing.children.length < SOUGHT_CHILDREN_MAX) await this.#load(folder, folder.listing.children, SOUGHT_CHILDREN_MAX);
+    if (!isMissing() || !isByName) return;
+    const justBefore = concat(name.subarray(0, -1), name.at(-1) === 0 ? "" : Uint8Array.of(name.at(-1) - 1, 0xff));
+    await this.restart(folder, { name: justBefore, isFolder: false });
+  }
+
+  /** @returns {boolean} whether a change is known that the listings lack */
+  get lacksChanges() {
+    return [...this.#folders()].some((folder) => folder.listing && folder.changedAt > folder.listing.revision);
   }
 
   /** Loads the next page, unless one is on its way. @param {Folder} folder @returns {Promise<void>} */
@@ -108,7 +140,8 @@ export class Tree {
       let [children, listing] = [kept, null];
       do {
         const limit = Math.ceil((wanted - children.length) / PAGE_CHILDREN) * PAGE_CHILDREN;
-        listing = await this.store.list(folder.prefix, { separator: this.separator, order: this.order, limit, after: children.at(-1) }, this.signal);
+        const after = children.at(-1) ?? folder.from;
+        listing = await this.store.list(folder.prefix, { separator: this.separator, order: this.order, limit, after }, this.signal);
         this.cost += listing.cost;
         children = children.concat(listing.children);
       } while (listing.hasMore && children.length < wanted);

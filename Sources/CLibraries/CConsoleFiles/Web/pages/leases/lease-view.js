@@ -40,7 +40,7 @@ export class LeaseView {
     const lockLink = (name) => name && h("a", { href: href("leases", { view: "locks", prefix: name }) }, "Show the lock");
     const columns = [{ title: "Key", cell: keyLink }, { title: "Lock", class: "actions", cell: (key) => lockLink(lockName(key, id)) }];
     return [
-      card({ title: `Lease ${hexID(id, 16)}`, actions: revokeButton(this.#context, id) },
+      card({ title: `Lease ${hexID(id, 16)}`, actions: revokeButton(this.#context, this.#lease) },
         h("div.card-body", facts([["Time left", timeLeft(this.#lease)], ["Decimal ID", id]]))),
       card({ title: "Keys", note: plural(keys.length, "key") },
         keys.length > 0 ? table(columns, rows, String) : emptyState("key", "This lease has no keys"), footer),

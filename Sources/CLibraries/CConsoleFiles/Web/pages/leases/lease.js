@@ -5,8 +5,9 @@ import { compare, fromBase64, toBytes, toText } from "../../lib/bytes.js";
 import { dialog, toast, toastError } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { count, duration, hexID, plural } from "../../lib/format.js";
+import { mayWrite, mayWriteUnder } from "../../lib/rights.js";
 import { href } from "../../lib/router.js";
-import { canWrite, isSnapshot } from "../../lib/session.js";
+import { isSnapshot } from "../../lib/session.js";
 import { visible } from "../../lib/visible.js";
 import { meter, notice } from "../../lib/widgets.js";
 
@@ -65,10 +66,11 @@ export function timeLeft({ secondsLeft, secondsGranted }) {
     h("span", duration(secondsLeft), h("span.muted", ` of ${duration(secondsGranted)}`)));
 }
 
-/** @param {import("./leases.js").Context} context @param {string} id @returns {HTMLElement | false} */
-export function revokeButton(context, id) {
+/** Revoking deletes the lease's keys. @param {import("./leases.js").Context} context @param {Lease} lease @returns {HTMLElement | false} */
+export function revokeButton(context, { id, keys }) {
+  const isAllowed = mayWriteUnder(new Uint8Array()) && keys.every(mayWrite);
   const onclick = () => revoke(context, id).catch(toastError);
-  return canWrite() && h("button.small", { "aria-label": `Revoke ${hexID(id, 16)}`, onclick }, "Revoke");
+  return isAllowed && h("button.small", { "aria-label": `Revoke ${hexID(id, 16)}`, onclick }, "Revoke");
 }
 
 /** @param {import("./leases.js").Context} context @param {string} id @returns {Promise<void>} */

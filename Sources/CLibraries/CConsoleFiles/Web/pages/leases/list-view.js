@@ -55,7 +55,7 @@ export class ListView {
       { title: "Lease", cell: (lease) => leaseLink(lease.id) },
       { title: "Time left", cell: timeLeft },
       { title: "Keys", class: "fills", cell: keysCell },
-      { title: "Actions", class: "actions", cell: (lease) => revokeButton(this.#context, lease.id) },
+      { title: "Actions", class: "actions", cell: (lease) => revokeButton(this.#context, lease) },
     ];
     const note = [plural(this.#ids.length, "lease"), this.#search.isLimited && " with keys that you may read"];
     return card({ title: "Leases", note, actions: this.#search.controls() },

@@ -99,7 +99,7 @@ export class LocksView {
       { title: "Time left", cell: ({ lease }) => (lease ? timeLeft(lease) : UNKNOWN) },
       { title: "Value", class: "fills", cell: ({ value }) => h("div.clip.mono", value.length > 0 ? visible(value, { bytesMax: 200 }) : UNKNOWN) },
       { title: "Since revision", class: "number wide-only", cell: ({ revision }) => count(revision) },
-      { title: "Actions", class: "actions", cell: ({ lease }) => lease && revokeButton(this.#context, lease.id) },
+      { title: "Actions", class: "actions", cell: ({ lease }) => lease && revokeButton(this.#context, lease) },
     ];
     return h("section.lock", { "data-key": toBase64(name), "aria-label": `Lock ${escapeBytes(name)}` },
       h("div.row", icon("lock"), h("h3.mono", visible(name, { bytesMax: 200 })), h("span.muted.number", plural(total - 1, "waiter"))),

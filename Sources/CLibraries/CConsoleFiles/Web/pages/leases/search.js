@@ -8,6 +8,7 @@ import { compare, concat, fromBase64, prefixRange, toBase64 } from "../../lib/by
 import { h } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { authStatus, ownRoles, rangeOf, readableRanges } from "../../lib/rights.js";
+import { asOf } from "../../lib/widgets.js";
 
 /** @typedef {import("../../lib/rights.js").KeyRange} KeyRange */
 
@@ -28,6 +29,7 @@ export class LeaseSearch {
   /** What is still to be searched. @type {KeyRange[]} */
   #remaining = [];
   #searched = 0;
+  #beganAt = 0;
   /** What the user has asked for. @type {"again" | "further" | null} */
   #wanted = "again";
   #context;
@@ -48,6 +50,7 @@ export class LeaseSearch {
   async load() {
     if (this.isLimited == null) await this.#findRanges();
     const wanted = this.#wanted ?? (this.#isLive() ? "again" : null);
+    if (wanted === "again") this.#beganAt = Date.now();
     if (wanted === "again" && !(await this.#list())) await this.#search(this.#ranges, [], 0);
     if (wanted === "further") await this.#search(this.#remaining, this.keys, this.#searched);
     if (this.#wanted === wanted) this.#wanted = null;
@@ -57,6 +60,7 @@ export class LeaseSearch {
   controls() {
     const button = (label, wanted) => h("button.small", { "data-key": wanted, onclick: (event) => this.#ask(wanted, event.currentTarget) }, label);
     return !this.#isLive() && h("div.row",
+      asOf({ at: this.#beganAt }),
       !this.isComplete && [h("span.muted", `Among the first ${plural(this.#searched, "key")}`), button("Search further", "further")],
       button("Look for new ones", "again"));
   }

@@ -9,7 +9,8 @@ import pytest
 
 from etcdtest.browser import browser, chromium, expect  # noqa: F401
 from etcdtest.rpc import Client, kv
-from etcdtest.users import READ, READWRITE, permission
+from etcdtest.server import free_port
+from etcdtest.users import READ, READWRITE, WRITE, permission
 from etcdtest.waiting import until
 
 # ruff: noqa: F811
@@ -287,3 +288,41 @@ def test_many_leases_are_asked_for_a_page_at_a_time_and_found_by_id_or_key(membe
     page.goto(member.endpoint + "/ui/#/leases?view=locks")
     expect(page.get_by_role("region", name="Lock /found/lock")).to_be_visible()
     assert asked == {*range(1, 51), 0x800}
+
+
+def test_only_the_changes_that_a_user_may_make_are_offered(member, client, browser):
+    client.call("LeaseGrant", TTL=3600, ID=7)
+    client.call("Put", key=b"/theirs/key", value=b"1", lease=7)
+    client.call("Put", key=b"/mine/key", value=b"2")
+    client.call("RoleAdd", name="some")
+    client.call("RoleGrantPermission", name="some", perm=permission(READ, b"/", b"0"))
+    client.call("RoleGrantPermission", name="some", perm=permission(WRITE, b"/mine/", b"/mine0"))
+    for user, role in (("root", "root"), ("alice", "some")):
+        client.call("UserAdd", name=user, password=user)
+        client.call("UserGrantRole", user=user, role=role)
+    client.call("AuthEnable")
+    page = browser.open(member.endpoint + "/ui/#/keys?key=/mine/key")
+    log_in(page, "alice", "alice")
+    changes = page.get_by_role("main").locator("a, button").filter(has_text=re.compile("New key|Edit|Delete|Import|Undo|Revoke|Create it"))
+    expect(changes).to_have_text(["New key", "Edit"])
+    for place, sign, offered in [
+        ("keys?prefix=/mine/", "Export…", ["New key", "Import…", "Undo…", "Delete prefix…"]), ("keys?key=/theirs/key", "Created at", []),
+        ("keys?prefix=/theirs/", "Export…", []), ("keys?key=/theirs/none", "There is no such key", []), ("leases", "/theirs/key", []),
+    ]:
+        page.goto(f"{member.endpoint}/ui/#/{place}")
+        expect(page.get_by_role("main")).to_contain_text(sign)
+        expect(changes).to_have_text(offered)
+
+
+def test_what_was_typed_for_a_learner_survives_a_reload(member, browser):
+    page = browser.open(member.endpoint + "/ui/")
+    page.get_by_role("button", name="Add learner").click()
+    page.get_by_label("Name", exact=True).fill("spare")
+    page.get_by_label("Peer URL").fill(f"http://127.0.0.1:{free_port()}")
+    page.reload()
+    page.get_by_role("button", name="Add learner").click()
+    expect(page.get_by_label("Name", exact=True)).to_have_value("spare")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("region", name="Learner spare")).to_be_visible()
+    page.reload()
+    expect(page.get_by_role("region", name="Learner spare")).to_contain_text("ETCD_NAME=spare")

@@ -196,11 +196,8 @@ def test_a_user_who_may_read_one_prefix_browses_it_and_learns_nothing_of_another
 
     page.goto(address(member, key="/a/mine"))
     expect(page.locator(".live")).to_have_text("Live")
-    button(page, "Edit").click()
-    text_area(page).fill("hers")
-    button(page, "Save").click()
-    expect(panel(page)).to_contain_text("The user alice has no role that allows this.")
-    expect(text_area(page)).to_have_value("hers")
+    expect(lines(page)).to_have_text(["word"])
+    expect(button(page, "Edit")).to_have_count(0)
 
 
 @pytest.mark.parametrize("kind", ["member", "snapshot"])
@@ -251,3 +248,28 @@ def test_the_treemap_has_areas_in_proportion_and_the_busiest_and_the_watchers_ar
     expect(page.get_by_role("region", name="Busiest addresses")).to_contain_text("127.0.0.1")
     link(page, "Watches").click()
     expect(page.get_by_role("cell")).to_have_text(["127.0.0.1", "Without a login", "1", "1", "0", "0"])
+
+
+def test_a_match_in_a_large_value_is_shown_in_its_place(member, client, browser):
+    items = json.dumps([{"id": number, "name": f"item-{number}"} for number in range(5000)], separators=(",", ":")).encode()
+    put_all(client, {b"/items": items, b"/binary": b"\xff" * 100_000 + b"needle"})
+    page = browser.open(address(member))
+    for query, marked in [("ITEM-4900", "item-4900"), ('"id":4800,', '"id":4800,'), ("needle", "needle")]:
+        page.goto(address(member, q=query))
+        expect(page.get_by_role("option").locator("mark")).to_have_text(marked)
+        page.get_by_role("option").click()
+        expect(lines(page).locator("mark")).to_have_text(marked)
+        expect(lines(page).locator("mark")).to_be_in_viewport()
+    shown = lines(page).count()
+    button(page, "Show earlier lines").click()
+    expect(lines(page)).to_have_count(shown + 500)
+
+
+def test_a_link_opens_the_tree_at_its_key_also_far_down_in_a_folder(member, client, browser):
+    put_all(client, {b"/big/%04d/key" % number: b"" for number in range(1500)})
+    page = browser.open(address(member, prefix="/big/"))
+    for number in ("0700", "1400", "0003"):
+        page.goto(address(member, prefix="/big/", key=f"/big/{number}/key"))
+        selected = page.get_by_role("treeitem", selected=True)
+        expect(selected).to_have_attribute("href", re.compile(f"key=/big/{number}/key"))
+        expect(selected).to_be_in_viewport()

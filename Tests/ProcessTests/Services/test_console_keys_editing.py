@@ -315,3 +315,41 @@ def test_v2_keys_are_browsed_edited_with_their_ttl_and_deleted(member, browser):
     log_in(page, "root", "secret")
     expect(names(page)).to_have_text(["/dir/"])
     v2.close()
+
+
+def test_shortcuts_mean_the_row_under_the_cursor(member, client, browser):
+    put_all(client, {b"/db/config": b"1", b"/db/leader": b"2", b"/db/shards/a": b"3"})
+    page = browser.open(address(member, key="/db/config"))
+    dialog = page.get_by_role("dialog")
+    page.get_by_role("treeitem", name="config").click()
+    expect(button(page, "Edit")).to_be_visible()
+    for key in ("ArrowDown", "Delete"):
+        page.keyboard.press(key)
+    expect(dialog).to_contain_text("/db/leader")
+    expect(dialog).to_contain_text(f"On default at {member.address}, cluster {client.call('Status').header.cluster_id:x}")
+    page.keyboard.press("Escape")
+    for key in ("ArrowDown", "Delete"):
+        page.keyboard.press(key)
+    expect(dialog).to_contain_text("all that begin with /db/shards/")
+    button(dialog, "Delete").click()
+    button(dialog, "Undo this…").click()
+    button(dialog, "Write 1 change").click()
+    button(dialog, "Close").click()
+    assert len(all_pairs(client)) == 3
+    for key in ("b", "Home", "ArrowDown", "e"):
+        page.keyboard.press(key)
+    expect(text_area(page)).to_have_value("2")
+
+
+def test_format_keeps_the_last_newline_and_can_be_undone(member, client, browser):
+    put(client, b"/config", b'{"a":1}\r\n')
+    page = browser.open(address(member, key="/config"))
+    button(page, "Edit").click()
+    for undo in (button(page, "Undo").click, lambda: page.keyboard.press("Control+z")):
+        button(page, "Format").click()
+        expect(text_area(page)).to_have_value('{\n  "a": 1\n}\n')
+        undo()
+        expect(text_area(page)).to_have_value('{"a":1}\n')
+    button(page, "Format").click()
+    save(page)
+    assert stored(client, b"/config").value == b'{\r\n  "a": 1\r\n}\r\n'

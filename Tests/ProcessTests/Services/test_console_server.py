@@ -160,6 +160,7 @@ def test_every_answer_restricts_the_browser_and_none_lets_another_site_read(cons
 
 @pytest.mark.parametrize("headers", [
     {}, {"X-Etcd-Console": ""}, PAGE | {"Origin": "http://other.example"}, PAGE | {"Origin": "null"}, PAGE | {"Origin": "http://127.0.0.1:1"},
+    PAGE | {"Origin": "http://rebound.example", "X-Etcd-Page": "http://rebound.example"},
     PAGE | {"Sec-Fetch-Site": "cross-site"}, PAGE | {"Sec-Fetch-Site": "same-site"},
 ])
 def test_another_page_cannot_use_the_api(console, headers):

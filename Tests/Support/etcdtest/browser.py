@@ -24,10 +24,11 @@ from .waiting import PATIENCE
 __all__ = ["Visitor", "browser", "chromium", "expect", "launched"]
 
 CHROMIUM = os.environ.get("CHROMIUM", "/usr/bin/chromium")
-# Chromium would otherwise ask its maker's servers for updates and lists. No name but that of the loopback interface resolves.
+# Chromium would otherwise ask its maker's servers for updates and lists. Only loopback and the networks of partition.py resolve.
 ARGUMENTS = [
     "--disable-background-networking", "--disable-component-update", "--disable-domain-reliability", "--disable-sync", "--no-pings",
-    "--no-proxy-server", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
+    "--no-proxy-server", "--disable-gpu",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost, EXCLUDE 198.18.*, EXCLUDE 198.19.*",
 ]
 TYPES = {".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml"}
 NO_CONNECTION = tuple(f"Failed to load resource: net::ERR_{cause}" for cause in ("CONNECTION_", "EMPTY_RESPONSE", "SOCKET_NOT_CONNECTED"))
@@ -76,6 +77,8 @@ class Visitor:
         self.chromium = chromium
         self.contexts: list[BrowserContext] = []
         self.problems: list[str] = []
+        self.origins: set[str] = set()
+        """Other consoles to which a test follows a link."""
 
     def open(self, url: str, *, width: int = 1280, height: int = 800, theme: str = "light", **options) -> Page:
         """`options` are those of Playwright's `new_context`."""
@@ -96,7 +99,7 @@ class Visitor:
         return page
 
     def _note_request(self, request: Request, origin: str) -> None:
-        if _origin(request.url) != origin:
+        if _origin(request.url) not in {origin, *self.origins}:
             self.problems.append(f"request to another origin: {request.url}")
 
     def _note_message(self, message: ConsoleMessage, origin: str) -> None:
@@ -105,7 +108,9 @@ class Visitor:
         is_failed_call = message.text.startswith("Failed to load resource") and url.startswith(f"{origin}/ui/api/")
         # It asks for the tab's icon when it likes, also after a test has stopped the server. An icon that the server lacks has another message.
         is_late_icon = message.text.startswith(NO_CONNECTION) and url == f"{origin}/ui/icon.svg"
-        if message.type == "error" and not is_failed_call and not is_late_icon:
+        # Without TLS, only a loopback address gets a window of its own.
+        is_plain_http = "Cross-Origin-Opener-Policy header has been ignored" in message.text
+        if message.type == "error" and not is_failed_call and not is_late_icon and not is_plain_http:
             self.problems.append(f"console: {message.text} ({url})")
 
     def _note_dialog(self, dialog: Dialog) -> None:

@@ -42,5 +42,5 @@ export function isSnapshot() {
 
 /** @returns {string} empty if the user is not known */
 export function userName() {
-  return session.login?.user ?? session.about.user ?? "";
+  return session.login?.user ?? session.about?.user ?? "";
 }

@@ -36,7 +36,7 @@ export class RowList {
 
   /** @returns {boolean} */
   get hasFocus() {
-    return document.activeElement === this.element;
+    return this.element.contains(document.activeElement);
   }
 
   /** The active row stays the same, wherever it is now. @param {Row[]} rows */
@@ -87,6 +87,8 @@ export class RowList {
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     if (event.ctrlKey || event.metaKey || event.altKey || this.rows.length === 0) return;
+    // After a click the row has the focus, and the cursor would not be drawn.
+    this.element.focus({ preventScroll: true });
     const page = Math.floor(this.element.clientHeight / this.options.rowHeight);
     const step = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, Home: -Infinity, End: Infinity, Enter: 0 }[event.key];
     if (step === undefined && !this.options.onKey?.(event.key, this.rows[this.#active])) return;

@@ -59,7 +59,7 @@ package final class ConsoleGate: RequestGate {
         case .importFile: return Admission(fields: fields, bodyLimit: Self.fileBody)
         case .keysV2: return Admission(fields: fields, bodyLimit: settings.bodyLimitV2)
         case .decode: return Admission(fields: fields, bodyLimit: Self.longBody)
-        case .entrance, .file, .about, .session, .cluster, .doctor, .leader, .top, .watches, .unknown:
+        case .entrance, .file, .about, .session, .cluster, .doctor, .leader, .top, .watches, .timeline, .defragment, .unknown:
             return Admission(fields: fields, bodyLimit: Self.shortBody)
         }
     }
@@ -87,11 +87,10 @@ package final class ConsoleGate: RequestGate {
 
     private static func isRead(_ route: ConsoleRoute, _ method: String) -> Bool {
         switch route {
-        case .entrance, .file, .about, .session, .decode, .cluster, .doctor, .top, .watches: true
+        case .entrance, .file, .about, .session, .decode, .cluster, .doctor, .top, .watches, .timeline: true
         case .call(let name): reads.contains(name)
         case .keysV2: method == "GET"
-        case .importFile: false
-        case .leader, .unknown: false
+        case .importFile, .leader, .defragment, .unknown: false
         }
     }
 

@@ -9,7 +9,7 @@ enum ConsoleRoute: Equatable {
     case entrance
     case file(String)
     case about, session, decode, importFile
-    case cluster, doctor, leader, top, watches
+    case cluster, doctor, leader, top, watches, timeline, defragment
     /// With what follows `v3/`.
     case call(String)
     /// With the target that the v2 API gets.
@@ -52,6 +52,8 @@ enum ConsoleRoute: Equatable {
         case "leader": .leader
         case "top": .top
         case "watches": .watches
+        case "timeline": .timeline
+        case "defragment": .defragment
         default: .unknown
         }
     }
@@ -71,17 +73,16 @@ enum ConsoleRoute: Equatable {
     var isOfAPI: Bool {
         switch self {
         case .entrance, .file: false
-        case .importFile: true
-        case .about, .session, .decode, .cluster, .doctor, .leader, .top, .watches, .call, .keysV2, .unknown: true
+        case .about, .session, .decode, .importFile, .cluster, .doctor, .leader, .top, .watches, .timeline, .defragment, .call, .keysV2, .unknown:
+            true
         }
     }
 
     var methods: [String] {
         switch self {
         case .entrance, .file: ["GET", "HEAD"]
-        case .about, .cluster, .watches: ["GET"]
-        case .session, .decode, .doctor, .leader, .top, .call: ["POST"]
-        case .importFile: ["POST"]
+        case .about, .cluster, .watches, .timeline: ["GET"]
+        case .session, .decode, .importFile, .doctor, .leader, .top, .defragment, .call: ["POST"]
         case .keysV2: ["GET", "PUT", "DELETE"]
         case .unknown: []
         }

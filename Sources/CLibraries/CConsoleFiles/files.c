@@ -91,6 +91,9 @@ static const struct console_file files[] = {
     {"pages/cluster/file.js", (const unsigned char[]){
 #embed "Web/pages/cluster/file.js" suffix(, 0)
     }},
+    {"pages/cluster/findings.js", (const unsigned char[]){
+#embed "Web/pages/cluster/findings.js" suffix(, 0)
+    }},
     {"pages/cluster/learner.js", (const unsigned char[]){
 #embed "Web/pages/cluster/learner.js" suffix(, 0)
     }},
@@ -102,6 +105,12 @@ static const struct console_file files[] = {
     }},
     {"pages/cluster/plots.js", (const unsigned char[]){
 #embed "Web/pages/cluster/plots.js" suffix(, 0)
+    }},
+    {"pages/cluster/rights.js", (const unsigned char[]){
+#embed "Web/pages/cluster/rights.js" suffix(, 0)
+    }},
+    {"pages/cluster/timeline.js", (const unsigned char[]){
+#embed "Web/pages/cluster/timeline.js" suffix(, 0)
     }},
     {"pages/cluster/verdict.js", (const unsigned char[]){
 #embed "Web/pages/cluster/verdict.js" suffix(, 0)
@@ -208,6 +217,12 @@ static const struct console_file files[] = {
     {"pages/leases/search.js", (const unsigned char[]){
 #embed "Web/pages/leases/search.js" suffix(, 0)
     }},
+    {"pages/load/cures.js", (const unsigned char[]){
+#embed "Web/pages/load/cures.js" suffix(, 0)
+    }},
+    {"pages/load/database.js", (const unsigned char[]){
+#embed "Web/pages/load/database.js" suffix(, 0)
+    }},
     {"pages/load/load.css", (const unsigned char[]){
 #embed "Web/pages/load/load.css" suffix(, 0)
     }},
@@ -228,6 +243,9 @@ static const struct console_file files[] = {
     }},
     {"pages/load/treemap.js", (const unsigned char[]){
 #embed "Web/pages/load/treemap.js" suffix(, 0)
+    }},
+    {"pages/load/usage.js", (const unsigned char[]){
+#embed "Web/pages/load/usage.js" suffix(, 0)
     }},
     {"pages/load/watches.js", (const unsigned char[]){
 #embed "Web/pages/load/watches.js" suffix(, 0)

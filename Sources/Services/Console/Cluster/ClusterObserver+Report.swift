@@ -150,7 +150,6 @@ extension ClusterObserver {
         json.field("is_official", always: reading.isOfficial)
         json.field("process_manager", string: reading.metrics?.processManager?.rawValue ?? "")
         json.field("is_forced", bool: reading.metrics?[.forcedNewCluster] == 1)
-        json.field("compact_revision", int64: Int64(max(0, reading.metrics?[.compactRevision] ?? 0)))
         json.field("sync_seconds", number: reading.sync?.seconds)
     }
 }

@@ -6,7 +6,7 @@ import { h } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { visible } from "../../lib/visible.js";
 import { notice, table } from "../../lib/widgets.js";
-import { isVoter, nameOf, tolerance } from "./model.js";
+import { fastestFollower, isVoter, nameOf, tolerance } from "./model.js";
 
 /** @typedef {import("./cluster.js").Context} Context */
 /** @typedef {import("./model.js").Member} Member */
@@ -71,6 +71,13 @@ export async function moveLeader(context, member) {
   context.refresh();
 }
 
+/** The cure for a slow disk, if that is the leader's. @param {Context} context @param {string} slowID @returns {HTMLElement | null} */
+export function handOverButton(context, slowID) {
+  const target = fastestFollower(context.cluster);
+  if (!context.mayChange || !target || !context.cluster.members.some(({ id, role }) => id === slowID && role === "leader")) return null;
+  return h("button.small.primary", { onclick: () => moveLeader(context, target) }, h("span", "Let ", visible(nameOf(target), { bytesMax: 40 }), " lead"));
+}
+
 /**
  * @param {Context} context
  * @param {Member} member
@@ -110,7 +117,7 @@ function comparison(before, after) {
   const number = (title, field) => ({ title, class: "number", cell: (row) => Math.max(0, row[field]) });
   const columns = [
     { title: "When", cell: (row) => row.when },
-    number("Voters", "voters"), number("Healthy", "healthy"), number("Quorum", "quorum"), number("May fail", "mayFail"),
+    number("Voters", "voters"), number("Healthy", "healthy"), number("Quorum", "quorum"), number("Failures it survives", "mayFail"),
   ];
   return h("div.comparison.card", table(columns, [{ when: "Now", ...before }, { when: "Afterwards", ...after }], (row) => row.when));
 }
@@ -119,5 +126,5 @@ function comparison(before, after) {
 function warning({ voters, healthy, quorum, mayFail }) {
   const numbers = `A quorum will need ${quorum} of ${plural(voters, "voter")}, with ${healthy} healthy`;
   if (mayFail < 0) return notice("bad", h("strong", "This costs the quorum. "), `${numbers}: all writes stop.`);
-  return mayFail === 0 ? notice("warn", h("strong", "Afterwards no member may fail. "), `${numbers}: the next failure stops all writes.`) : null;
+  return mayFail === 0 ? notice("warn", h("strong", "Afterwards the cluster survives no failure. "), `${numbers}: the next failure stops all writes.`) : null;
 }

@@ -5,7 +5,6 @@ import { h, patch } from "../../lib/dom.js";
 import { hexID } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
 import { poll } from "../../lib/poll.js";
-import { authStatus } from "../../lib/rights.js";
 import { canWrite, isSnapshot, session } from "../../lib/session.js";
 import { errorState, explain, loadingState, notice, pageHeader } from "../../lib/widgets.js";
 import { Doctor } from "./doctor.js";
@@ -15,7 +14,9 @@ import { addLearner, learnerCards } from "./learner.js";
 import { membersCard } from "./members.js";
 import { interpret } from "./model.js";
 import { Plots } from "./plots.js";
-import { alarmNotices, recoveryCard, verdict } from "./verdict.js";
+import { Rights } from "./rights.js";
+import { Timeline } from "./timeline.js";
+import { alarmNotices, recoveryCard, slowLeaderNotice, verdict } from "./verdict.js";
 
 /**
  * What the parts of the page need in order to change the cluster.
@@ -39,30 +40,32 @@ class ClusterPage {
   cluster = null;
   /** Of the last attempt to get the cluster. @type {Error | null} */
   #error = null;
-  /** Null while it is not known. @type {boolean | null} */
-  #isAdmin = null;
-  /** The login for which `#isAdmin` was asked, and whether the cluster accepted it. */
+  #rights;
+  /** The login for which the rights were asked, and whether the cluster accepted it. */
   #checked = null;
   #root;
   #plots = new Plots(() => this.draw());
   #doctor;
+  #timeline;
 
   /** @param {import("../../lib/router.js").Page} page */
   constructor({ root, signal }) {
     this.#root = root;
     this.signal = signal;
     this.#doctor = new Doctor(this, () => this.draw());
+    this.#timeline = new Timeline(signal, () => this.draw());
+    this.#rights = new Rights(signal, () => this.refresh());
     const onError = (error) => {
       this.#error = error;
       this.draw();
     };
     this.refresh = poll(() => this.#load(), { milliseconds: 2000, signal, onError });
-    session.events.addEventListener("change", this.refresh, { signal });
+    for (const refresh of [this.refresh, this.#timeline.refresh]) session.events.addEventListener("change", refresh, { signal });
   }
 
   /** @returns {boolean} */
   get mayChange() {
-    return canWrite() && this.#isAdmin === true && this.cluster.has_quorum && !this.cluster.needs_login && !this.#error;
+    return canWrite() && this.#rights.isRoot === true && this.cluster.has_quorum && !this.cluster.needs_login && !this.#error;
   }
 
   /** @returns {Promise<void>} */
@@ -74,22 +77,19 @@ class ClusterPage {
     // A login needs a quorum, so without one the page shows what anyone may see.
     const state = `${session.login?.token} ${cluster.needs_login}`;
     if (cluster.has_quorum && this.#checked !== state) this.#checkRights(state);
-    if (!cluster.needs_login && (this.#isAdmin ?? !cluster.has_quorum)) this.#doctor.start();
+    if (!cluster.needs_login && (this.#rights.has("monitor") || (this.#rights.isRoot == null && !cluster.has_quorum))) this.#doctor.start();
     this.draw();
   }
 
   /** Asks for a login if one is needed. @param {string} state @returns {Promise<void>} */
   async #checkRights(state) {
     this.#checked = state;
-    try {
-      this.#isAdmin = (await authStatus({ signal: this.signal })).isAdmin;
-      this.refresh();
-    } catch (error) {
-      if (error.needsLogin) return;
-      this.#checked = null;
-      // A learner does not answer this call. The server still refuses what the user may not do.
-      this.#isAdmin ??= true;
-    }
+    if (!(await this.#rights.learn())) this.#checked = null;
+  }
+
+  /** @param {"snapshot" | "monitor"} right @returns {boolean} */
+  #lacks(right) {
+    return this.cluster.needs_login || (this.#rights.isRoot === false && !this.#rights.has(right));
   }
 
   draw() {
@@ -97,7 +97,8 @@ class ClusterPage {
     if (!cluster) {
       return patch(this.#root, pageHeader("Cluster"), h("div.card", this.#error ? errorState(this.#error, this.refresh) : loadingState(6)));
     }
-    const [plots, doctor] = [this.#plots.card(cluster), this.#doctor.card(cluster.needs_login || this.#isAdmin === false)];
+    const past = [this.#plots.card(cluster, this.#timeline.events), this.#timeline.card()];
+    const doctor = this.#doctor.card(this.#lacks("monitor"));
     this.#root.classList.toggle("stale", Boolean(this.#error));
     patch(this.#root,
       this.#header(),
@@ -105,16 +106,17 @@ class ClusterPage {
       verdict(cluster, Boolean(this.#error)),
       cluster.needs_login && this.#loginNotice(),
       alarmNotices(cluster),
+      !this.#error && slowLeaderNotice(this),
       cluster.has_quorum ? learnerCards(this) : recoveryCard(cluster),
       membersCard(this),
-      this.#doctor.hasFindings ? [doctor, plots] : [plots, doctor]);
+      this.#doctor.hasFindings ? [doctor, past] : [past, doctor]);
   }
 
   /** @returns {HTMLElement} */
   #header() {
-    const { cluster_id: id, needs_login: needsLogin } = this.cluster;
+    const id = this.cluster.cluster_id;
     return pageHeader("Cluster", id && ["ID ", h("span.mono", hexID(id))],
-      !needsLogin && this.#isAdmin !== false && h("button", { onclick: () => downloadSnapshot(this) }, icon("download"), "Download snapshot"),
+      !this.#lacks("snapshot") && h("button", { onclick: () => downloadSnapshot(this) }, icon("download"), "Download snapshot"),
       this.mayChange && h("button.primary", { onclick: () => addLearner(this) }, icon("plus"), "Add learner"));
   }
 

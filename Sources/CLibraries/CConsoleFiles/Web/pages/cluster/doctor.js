@@ -4,13 +4,12 @@ import { isAbort, post } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { clock } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
-import { visible } from "../../lib/visible.js";
-import { badge, card, commands, emptyState, errorState } from "../../lib/widgets.js";
-import { isHealthy, nameOf } from "./model.js";
-import { names } from "./verdict.js";
+import { badge, card, emptyState, errorState } from "../../lib/widgets.js";
+import { finding, memberNames, prose } from "./findings.js";
+import { isHealthy, slowLeader } from "./model.js";
 
-/** @typedef {{id: string, name: string}} Named */
-/** @typedef {{name: string, severity: "critical" | "warning", members: Named[], evidence: string, cure: string, commands: string[]}} Finding */
+/** @typedef {import("./findings.js").Named} Named */
+/** @typedef {import("./findings.js").Finding} Finding */
 /** @typedef {{findings: Finding[], not_checked: {checks: string[], members: Named[], reason: string}[], at: number}} Report */
 
 export class Doctor {
@@ -38,12 +37,12 @@ export class Doctor {
   /** Gets the first report. For a healthy cluster, one of the last minutes will do. */
   start() {
     const { members, alarms = [] } = this.#context.cluster;
-    if (this.#examined == null) this.#run(alarms.length > 0 || !members.every(isHealthy));
+    if (this.#examined == null) this.#run(alarms.length > 0 || !members.every(isHealthy) || Boolean(slowLeader(this.#context.cluster)));
   }
 
   /** @param {boolean} isForbidden @returns {HTMLElement} */
   card(isForbidden) {
-    if (isForbidden) return card({ title: "Doctor" }, h("p.card-body.muted", "Only users with the role root can examine the cluster."));
+    if (isForbidden) return card({ title: "Doctor" }, h("p.card-body.muted", "Only users with the role root or the right to monitor can examine the cluster."));
     const isOutdated = this.#examined !== this.#state() && !this.#isRunning;
     const note = this.#report && h("span.row", `Examined at ${clock(this.#report.at)}`, isOutdated && badge("warn", "The cluster has changed since"));
     const actions = h("button.small", { "aria-busy": String(this.#isRunning), onclick: () => this.#run(true) }, "Examine again");
@@ -59,7 +58,7 @@ export class Doctor {
       h("p.muted", checks.join(", "), members?.length > 0 && [" on ", memberNames(members)], ": ", prose(reason));
     return [
       findings.length === 0 && h("p.card-body.row.good", h("span.toned.row", icon("check")), "Nothing was found."),
-      findings.map(finding),
+      findings.map((found) => finding(this.#context, found)),
       notChecked.length > 0 && h("footer", h("details.grow", h("summary", "What was not checked"), notChecked.map(skipped))),
     ];
   }
@@ -82,28 +81,6 @@ export class Doctor {
   /** @returns {string} */
   #state() {
     const { members, alarms, has_quorum: hasQuorum } = this.#context.cluster;
-    return JSON.stringify([hasQuorum, alarms, members.map((member) => [member.id, member.health])]);
+    return JSON.stringify([hasQuorum, alarms, members.map((member) => [member.id, member.health, member.role])]);
   }
-}
-
-/** @param {Finding} found @returns {HTMLElement} */
-function finding({ name, severity, members = [], evidence, cure, commands: lines = [] }) {
-  return h("article.finding",
-    severity === "critical" ? badge("bad", "Critical") : badge("warn", "Warning"),
-    h("div.grow",
-      h("h3", name, h("span.muted", " ", memberNames(members))),
-      h("p", prose(evidence)),
-      h("p.muted", prose(cure)),
-      lines.length > 0 && commands(lines.join("\n"))));
-}
-
-/** A text of the report as a sentence, with `commands` as code. @param {string} text @returns {import("../../lib/dom.js").Child} */
-function prose(text) {
-  const escaped = visible(text.replace(/[^.]$/, "$&."), { multiline: true }).textContent;
-  return h("span.bytes", escaped.split(/`([^`]+)`/).map((part, index) => (index % 2 ? h("code", part) : part)));
-}
-
-/** @param {Named[]} members @returns {import("../../lib/dom.js").Child} */
-function memberNames(members) {
-  return names(members.map(nameOf));
 }

@@ -7,13 +7,12 @@ import { icon } from "../../lib/icons.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { badge, card, meter, table } from "../../lib/widgets.js";
 import { moveLeader, promote, remove } from "./changes.js";
-import { isHealthy, isVoter, nameByID, nameOf, toneOf } from "./model.js";
+import { fullness, isHealthy, isVoter, nameByID, nameOf, SLOW_SYNC_SECONDS, toneOf, usedBytes } from "./model.js";
 
 /** @typedef {import("./model.js").Member} Member */
 /** @typedef {import("../../lib/dom.js").Child} Child */
 
-// The limits of `etcdctl doctor`.
-const SLOW_SYNC_SECONDS = 0.025;
+/** The limit of `etcdctl doctor`. */
 const SLOW_LINK_SECONDS = 0.1;
 
 /** @param {import("./cluster.js").Context} context @returns {HTMLElement} */
@@ -64,10 +63,10 @@ function slowestLink(member) {
 }
 
 /** @param {Member} member @returns {Child} */
-function space({ db_size: bytes, quota }) {
-  if (bytes == null) return UNKNOWN;
+function space(member) {
+  if (member.db_size == null) return UNKNOWN;
+  const [bytes, quota, used] = [usedBytes(member), member.quota, fullness(member)];
   if (!(Number(quota) > 0)) return size(bytes);
-  const used = Number(bytes) / Number(quota);
   return [
     h("div.row", h("span.grow", size(bytes), h("span.muted", ` of ${size(quota)}`)), h("span.muted.wide-only", percent(used))),
     meter(used, used > 0.95 ? "bad" : used > 0.8 ? "warn" : "accent"),

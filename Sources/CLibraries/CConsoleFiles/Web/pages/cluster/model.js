@@ -22,6 +22,9 @@ import { hexID } from "../../lib/format.js";
  * @property {string} [db_size]
  * @property {string} [db_size_in_use]
  * @property {string} [quota]
+ * @property {boolean} [is_official] whether it is a Go member
+ * @property {boolean} [is_forced] whether it was started with --force-new-cluster
+ * @property {"systemd" | "container" | "kubernetes" | "unknown"} [process_manager]
  * @property {number} [sync_seconds]
  * @property {{to: string, round_trip_seconds: number}[]} [links]
  */
@@ -50,6 +53,9 @@ import { hexID } from "../../lib/format.js";
 
 /** The names that this page gave to learners, by id. The cluster learns a name only when its member starts. @type {Map<string, string>} */
 export const givenNames = new Map();
+
+/** The limit of `etcdctl doctor`. */
+export const SLOW_SYNC_SECONDS = 0.025;
 
 /** Sorts the members by name, and counts one as down if neither the server nor its peers reach it. @param {Cluster} cluster @returns {Cluster} */
 export function interpret(cluster) {
@@ -93,6 +99,38 @@ export function isHealthy(member) {
 /** @param {Member} member @returns {boolean} */
 export function isVoter(member) {
   return member.role !== "learner";
+}
+
+/** The healthy follower with the fastest disk, if that is not slow. @param {Cluster} cluster @returns {Member | undefined} */
+export function fastestFollower({ members }) {
+  const fit = members.filter((member) => member.role === "follower" && isHealthy(member) && (member.sync_seconds ?? Infinity) <= SLOW_SYNC_SECONDS);
+  return fit.sort((a, b) => a.sync_seconds - b.sync_seconds)[0];
+}
+
+/** The leader, if its disk is slow, and much slower than a follower's. @param {Cluster} cluster @returns {Member | undefined} */
+export function slowLeader(cluster) {
+  const limit = Math.max(SLOW_SYNC_SECONDS, 4 * (fastestFollower(cluster)?.sync_seconds ?? Infinity));
+  return cluster.members.find((member) => member.role === "leader" && member.sync_seconds > limit);
+}
+
+/** The pages of its file that hold no data. @param {Member} member @returns {number} */
+export function unusedBytes({ db_size: file = 0, db_size_in_use: inUse }) {
+  return Number(inUse) > 0 ? Math.max(0, Number(file) - Number(inUse)) : 0;
+}
+
+/** What counts towards the quota: the whole file of a Go member, and what is in use in ours. @param {Member} member @returns {number} */
+export function usedBytes(member) {
+  return Number(member.db_size ?? 0) - (member.is_official ? 0 : unusedBytes(member));
+}
+
+/** @param {Member} member @returns {number} 0 without a quota */
+export function fullness(member) {
+  return Number(member.quota) > 0 ? usedBytes(member) / Number(member.quota) : 0;
+}
+
+/** What runs the members, as far as one tells. @param {Cluster} cluster @returns {Member["process_manager"]} */
+export function processManager({ members }) {
+  return members.find((member) => member.process_manager)?.process_manager ?? "unknown";
 }
 
 /** @param {Member} member @returns {import("../../lib/widgets.js").Tone} */

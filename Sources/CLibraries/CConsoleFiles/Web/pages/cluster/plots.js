@@ -1,10 +1,11 @@
-// Plots of the last minutes, with a line for each member.
+// Plots of the last minutes, with a line for each member, and a mark for each event of the timeline.
 
 import { h, svg } from "../../lib/dom.js";
 import { clock, duration, latency, short, size, UNKNOWN } from "../../lib/format.js";
 import { visible } from "../../lib/visible.js";
 import { card, emptyState } from "../../lib/widgets.js";
 import { nameOf } from "./model.js";
+import { TONES } from "./timeline.js";
 
 /** @typedef {import("./model.js").Sample} Sample */
 /**
@@ -21,11 +22,15 @@ const KEPT_MILLISECONDS = 10 * MINUTE;
 /** A line is not drawn across a longer time without samples. */
 const GAP_MILLISECONDS = 25_000;
 const COLOURS = 7;
+/** While the user points at a time, the events so near to it are named. */
+const NEAR_MILLISECONDS = 5000;
 
 /** @type {Measure[]} */
 const MEASURES = [
   { field: "writes", title: "Writes per second", format: short, least: 2 },
   { field: "reads", title: "Reads per second", format: short, least: 2 },
+  { field: "write_seconds", title: "Mean write latency", format: latency, least: 0.001 },
+  { field: "read_seconds", title: "Mean read latency", format: latency, least: 0.001 },
   { field: "sync_seconds", title: "Disk sync", format: latency, least: 0.001 },
   { field: "lag", title: "Lag in entries", format: short, least: 10 },
   { field: "db_size", title: "Database size", format: size, least: 1024, base: 2 },
@@ -55,8 +60,8 @@ export class Plots {
     this.#samples = all.filter((sample) => sample.at >= all.at(-1).at - KEPT_MILLISECONDS);
   }
 
-  /** @param {import("./model.js").Cluster} cluster @returns {HTMLElement} */
-  card(cluster) {
+  /** @param {import("./model.js").Cluster} cluster @param {import("./timeline.js").Event[]} events @returns {HTMLElement} */
+  card(cluster, events) {
     const members = cluster.members.filter((member) => member.started);
     if (this.#samples.length < 2) return card({ title: "Activity" }, emptyState("clock", "Collecting samples", "The plots begin in a few seconds."));
     const span = Math.ceil((this.newestAt - this.#samples[0].at) / MINUTE) * MINUTE;
@@ -64,13 +69,23 @@ export class Plots {
     const legend = members.map((member, index) => h("span.legend.clip", swatch(index), visible(nameOf(member))));
     const onkeydown = (event) => this.#step(event);
     const onblur = () => this.#point(null);
-    return card({ title: "Activity", note: pointed ? `At ${clock(pointed.at)}` : `Last ${duration(span / 1000)}`, actions: legend },
+    const marks = events.filter(({ at }) => at >= this.newestAt - span && at <= this.newestAt);
+    const near = marks.filter(({ at }) => Math.abs(at - pointed?.at) <= NEAR_MILLISECONDS).map(({ text }) => text);
+    const note = pointed ? `At ${clock(pointed.at)}${near.length > 0 ? ": " : ""}${near.join("; ")}` : `Last ${duration(span / 1000)}`;
+    return card({ title: "Activity", note: h("div.clip", note), actions: legend },
       h("div.plots", { tabindex: 0, role: "group", "aria-label": "Plots. The left and right arrow keys choose a time.", onkeydown, onblur },
-        MEASURES.map((measure) => this.#plot(measure, members, span, pointed))));
+        MEASURES.map((measure) => this.#plot(measure, members, span, marks, pointed))));
   }
 
-  /** @param {Measure} measure @param {import("./model.js").Member[]} members @param {number} span @param {Sample} [pointed] @returns {HTMLElement} */
-  #plot(measure, members, span, pointed) {
+  /**
+   * @param {Measure} measure
+   * @param {import("./model.js").Member[]} members
+   * @param {number} span
+   * @param {import("./timeline.js").Event[]} marks
+   * @param {Sample} [pointed]
+   * @returns {HTMLElement}
+   */
+  #plot(measure, members, span, marks, pointed) {
     const valueIn = (sample, member) => sample.members[member.id]?.[measure.field];
     const series = members.map((member) =>
       this.#samples.map((sample) => [sample.at, valueIn(sample, member)]).filter(([, value]) => value != null));
@@ -89,15 +104,18 @@ export class Plots {
       const at = this.newestAt - ((right - clientX) / width) * span;
       this.#point(this.#samples.reduce((best, sample) => (Math.abs(sample.at - at) < Math.abs(best.at - at) ? sample : best)).at);
     };
+    const ticks = ticksOf(this.newestAt, span);
     const onpointerleave = () => this.#point(null);
     return h("figure",
       h("figcaption", measure.title),
       h("div.plot",
         h("div.scale", { "aria-hidden": "true" }, h("span", measure.format(top)), h("span", "0")),
         svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", "aria-hidden": "true", onpointermove, onpointerleave },
-          svg("path.grid", { d: "M0 0H100M0 50H100M0 100H100" }),
+          svg("path.grid", { d: `M0 0H100M0 50H100M0 100H100${ticks.map(({ at }) => `M${x(at)} 100v5`).join("")}` }),
+          marks.map(({ at, severity }) => svg("path.mark", { class: TONES[severity], d: `M${x(at)} -5V100` })),
           series.map((points, index) => svg("path.line", { d: path(points), style: colour(index) })),
           pointed && svg("path.cursor", { d: `M${x(pointed.at)} 0V100` }))),
+      h("div.axis", { "aria-hidden": "true" }, ticks.map(({ at, label }) => h("span", { style: { left: `${x(at)}%` } }, label))),
       h("div.readings", members.map(reading)));
   }
 
@@ -116,6 +134,13 @@ export class Plots {
     this.#pointedAt = at;
     this.#redraw();
   }
+}
+
+/** Two or three round times within a plot. @param {number} end @param {number} span @returns {{at: number, label: string}[]} */
+function ticksOf(end, span) {
+  const step = [0.5, 1, 2, 5].map((minutes) => minutes * MINUTE).find((step) => span / step <= 3) ?? span;
+  const times = [0, 1, 2].map((back) => (Math.floor(end / step) - back) * step).filter((at) => at > end - span);
+  return times.map((at) => ({ at, label: step < MINUTE ? clock(at) : clock(at).slice(0, -3) }));
 }
 
 /** The next round number, for the top of a scale. @param {number} value @param {number} [base] @returns {number} */

@@ -1,25 +1,42 @@
-// The top of the cluster page: how many members may still fail, the alarms, and what to do without a quorum.
+// The top of the cluster page: how the cluster is, the alarms, and what to do without a quorum.
 
 import { h } from "../../lib/dom.js";
-import { clock, count, plural, UNKNOWN } from "../../lib/format.js";
+import { clock, count, latency, plural, UNKNOWN } from "../../lib/format.js";
 import { icon } from "../../lib/icons.js";
+import { href } from "../../lib/router.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { card, commands, facts, notice } from "../../lib/widgets.js";
-import { answers, isVoter, nameByID, nameOf, toneOf } from "./model.js";
+import { handOverButton } from "./changes.js";
+import { answers, isVoter, nameByID, nameOf, processManager, slowLeader, toneOf } from "./model.js";
 
 /** @typedef {import("./model.js").Cluster} Cluster */
 
 const ALARMS = {
-  NOSPACE: "Writes are rejected. The doctor's finding says what takes the space. " +
-    "Free disk space or raise --quota-backend-bytes; otherwise compact; delete keys last. " +
-    "Go members also need etcdctl defrag, and then etcdctl alarm disarm.",
-  CORRUPT: "The members hold different data. Replace the one whose hash differs from the majority's, then run etcdctl alarm disarm.",
+  NOSPACE: "The database has reached its quota, or a disk is nearly full. Only reads and deletions are served.",
+  CORRUPT: "The members hold different data. The doctor says whose hash differs from the majority's: replace that member.",
+};
+
+/** How to start a member, and how to force a new cluster, by what runs the members. */
+const RECOVERY = {
+  systemd: {
+    start: "systemctl start etcd",
+    force: [
+      "systemctl stop etcd",
+      ". /etc/default/etcd",
+      'cp -a "$ETCD_DATA_DIR" "$(mktemp -d /var/backups/etcd-old.XXXX)"',
+      "echo ETCD_FORCE_NEW_CLUSTER=true >> /etc/default/etcd",
+      "systemctl start etcd",
+      "sed -i /^ETCD_FORCE_NEW_CLUSTER/d /etc/default/etcd",
+    ].join("\n"),
+  },
+  container: { start: "docker compose start    # without Compose: docker start CONTAINER" },
+  kubernetes: { start: "kubectl get pods    # then: kubectl describe pod POD" },
 };
 
 /** @param {Cluster} cluster @param {boolean} isStale @returns {HTMLElement} */
 export function verdict(cluster, isStale) {
   const isAlarmed = cluster.has_quorum && cluster.alarms?.length > 0;
-  const { tone, title, consequence } = { ...judge(cluster), ...(isAlarmed && { tone: "bad", consequence: "An alarm stops writes already." }) };
+  const { tone, title, consequence } = { ...judge(cluster), ...(isAlarmed && { tone: "bad", title: "An alarm stops writes" }) };
   const leader = cluster.members.find((member) => member.role === "leader");
   const known = (value) => (value && value !== "0" ? count(value) : UNKNOWN);
   const pip = (member) => h("span", { class: toneOf(member), title: `${escapeBytes(nameOf(member))}: ${member.health}` });
@@ -42,31 +59,38 @@ export function verdict(cluster, isStale) {
 /** @param {Cluster} cluster @returns {HTMLElement[]} */
 export function alarmNotices(cluster) {
   return [...Map.groupBy(cluster.alarms ?? [], (alarm) => alarm.alarm)].map(([alarm, raised]) =>
-    notice("bad", h("strong", `Alarm ${alarm} on `, names(raised.map(({ member }) => nameByID(cluster, member))), ". "), ALARMS[alarm]));
+    notice("bad", h("div.row",
+      h("span.grow", h("strong", `Alarm ${alarm} on `, names(raised.map(({ member }) => nameByID(cluster, member))), ". "), ALARMS[alarm]),
+      alarm === "NOSPACE" && h("a.button.small.primary", { href: href("load") }, "Make room"))));
+}
+
+/** @param {import("./cluster.js").Context} context @returns {HTMLElement | undefined} */
+export function slowLeaderNotice(context) {
+  const leader = slowLeader(context.cluster);
+  return leader && notice("warn", h("div.row",
+    h("span.grow", h("strong", "The disk of the leader ", visible(nameOf(leader)), " is slow. "),
+      `A sync takes ${latency(leader.sync_seconds)}, and its clients wait for that.`),
+    handOverButton(context, leader.id)));
 }
 
 /** The steps of docs/recovery.md, "No leader" and "Force a new cluster". @param {Cluster} cluster @returns {HTMLElement} */
 export function recoveryCard(cluster) {
   const missing = cluster.members.filter((member) => isVoter(member) && !answers(member));
   const raftIndex = (member, index) => [index > 0 && ", ", `${count(member.raft_index)} on `, visible(nameOf(member))];
+  const { start, force } = RECOVERY[processManager(cluster)] ?? {};
   const step = (title, ...content) => h("li", h("div.stack", h("p", h("strong", title), " ", content[0]), content.slice(1)));
   return card({ title: "What to do", note: "An election takes a few seconds. If this stays:" }, h("ol.recovery.card-body",
     step("Start the missing members with their data.",
       [missing.length > 0 && ["No answer comes from ", names(missing.map(nameOf)), ". "], "No acknowledged write is lost this way."],
-      commands("systemctl start etcd    # with Compose: docker compose up --detach")),
+      start && commands(start)),
     step("If they run, check the network between them:",
       "the peer port, their certificates, and NO_PROXY. The members that you see here may be the ones that are cut off."),
     step("Only if a majority can never come back, force a new cluster.",
       "Writes that had not reached the survivor are lost, so take the one with the highest Raft index. Keep all other members stopped.",
       h("p.muted", "Raft index: ", cluster.members.filter(answers).map(raftIndex)),
-      h("details", h("summary", "Commands for the survivor"), commands([
-        "systemctl stop etcd",
-        ". /etc/default/etcd",
-        'cp -a "$ETCD_DATA_DIR" "$(mktemp -d /var/backups/etcd-old.XXXX)"',
-        "echo ETCD_FORCE_NEW_CLUSTER=true >> /etc/default/etcd",
-        "systemctl start etcd",
-        "sed -i /^ETCD_FORCE_NEW_CLUSTER/d /etc/default/etcd",
-      ].join("\n"))),
+      force
+        ? h("details", h("summary", "Commands for the survivor"), commands(force))
+        : h("p", "Stop it and copy its data directory. Start it once with ", h("code", "ETCD_FORCE_NEW_CLUSTER=true"), ", then remove that setting."),
       h("p.muted", "If no member survives, restore a backup. The manual has both procedures in docs/recovery.md."))));
 }
 
@@ -77,12 +101,19 @@ export function names(list) {
 
 /** @param {Cluster} cluster @returns {{tone: string, title: string, consequence: string}} */
 function judge(cluster) {
+  const { voters, healthy_voters: healthy, unknown_voters: unknown, may_fail: spare } = cluster;
   if (!cluster.has_quorum) return { tone: "bad", title: "No quorum", consequence: "Writes and linearizable reads fail." };
-  if (cluster.unknown_voters > 0) {
-    const title = cluster.may_fail > 0 ? `At least ${plural(cluster.may_fail, "member")} may fail` : "It is not known whether a member may fail";
-    return { tone: "warn", title, consequence: `The health of ${count(cluster.unknown_voters)} cannot be seen from here.` };
+  const survives = `It survives the failure of ${plural(spare, healthy < voters ? "more member" : "member")}.`;
+  if (unknown > 0) {
+    const title = `The health of ${plural(unknown, "voter")} cannot be seen from here`;
+    return { tone: "warn", title, consequence: spare > 0 ? survives : "It is not known whether the cluster survives a failure." };
   }
-  if (cluster.may_fail < 1) return { tone: "warn", title: "No member may fail", consequence: "The next failure stops all writes." };
-  const tone = cluster.healthy_voters < cluster.voters ? "warn" : "good";
-  return { tone, title: `${plural(cluster.may_fail, "member")} may fail`, consequence: "" };
+  if (voters === 1 && cluster.members.some((member) => member.is_forced)) {
+    return { tone: "warn", title: "The cluster was forced down to one voter", consequence: "Keep the former members stopped, and add new ones." };
+  }
+  if (healthy < voters) {
+    if (spare < 1) return { tone: "warn", title: "The next failure stops all writes", consequence: "" };
+    return { tone: "warn", title: `The cluster works without ${plural(voters - healthy, "voter")}`, consequence: survives };
+  }
+  return { tone: "good", title: "The cluster is healthy", consequence: spare > 0 ? survives : "To survive a failure, it needs three voters." };
 }

@@ -1,6 +1,6 @@
 // The page on space and load. Only the view that is shown asks the cluster.
 //
-// #/load?tab=traffic|watches &prefix=P&separator=S &by=keys &seconds=N
+// #/load?tab=traffic|watches &prefix=P&separator=S &by=live|history|keys &each=key &seconds=N
 
 import { fill, h } from "../../lib/dom.js";
 import { href } from "../../lib/router.js";

@@ -1,54 +1,77 @@
-// Which prefixes take the space: a treemap and a table. Summing visits every key, so it is done once, and again only on request.
+// What takes the space: the database against its quota, a treemap and a table. Summing visits every key, so it is done once, and again only on request.
 
 import { isAbort } from "../../lib/api.js";
 import { startsWith } from "../../lib/bytes.js";
 import { fill, h } from "../../lib/dom.js";
-import { count, percent, plural, size } from "../../lib/format.js";
-import { icon } from "../../lib/icons.js";
+import { count, percent, plural, size, UNKNOWN } from "../../lib/format.js";
+import { freshness } from "../../lib/freshness.js";
+import { isSnapshot } from "../../lib/session.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
-import { badge, card, emptyState, errorState, loadingState, meter, table } from "../../lib/widgets.js";
-import { pathLinks, shortName } from "../keys/prefix.js";
-import { storeV3 } from "../keys/store-v3.js";
+import { asOf, badge, card, emptyState, errorState, loadingState, table } from "../../lib/widgets.js";
+import { NO_BYTES, pathLinks, shortName } from "../keys/prefix.js";
+import { Database } from "./database.js";
 import { Treemap } from "./treemap.js";
+import { loadUsage, others } from "./usage.js";
 
 /** @typedef {import("./load.js").View} View */
-/** @typedef {import("../keys/store.js").Listing} Listing */
+/** @typedef {import("./usage.js").Usage} Usage */
 
 const CHILDREN_MAX = 50;
 const GRANDCHILDREN_MAX = 300;
+/** The most that a member takes. No key has so many levels, so each is a child of its own. */
+const DEPTH_OF_KEYS = 1000;
 /** The largest children have colours of their own. All further ones share the last. */
 const LAST_COLOUR = 6;
+const MEASURES = { total: "All", live: "Live data", history: "History", keys: "Number of keys" };
 
 /** @param {View} view */
 export function showSpace(view) {
   const { root, params, prefix, separator, address, signal } = view;
-  const measure = params.get("by") === "keys" ? "keys" : "size";
-  const link = (title, name) => h("a", { href: address({ by: name === "keys" ? name : null }), "aria-current": measure === name && "true" }, title);
+  const measure = Object.hasOwn(MEASURES, params.get("by")) ? params.get("by") : "total";
+  const isByKey = params.get("each") === "key";
+  const link = (title, changes, isCurrent) => h("a", { href: address(changes), "aria-current": isCurrent && "true" }, title);
   const body = h("div.load-view", h("div.card", loadingState(8)));
+  const database = isSnapshot() ? null : new Database(load, signal);
   fill(root,
-    h("div.row.path-bar",
+    database?.element,
+    h("div.row.wrap.path-bar",
       pathLinks(prefix, separator, (step) => address({ prefix: step.length ? step : null })), h("span.grow"),
-      h("nav.segments", { "aria-label": "Measure" }, link("Size", "size"), link("Keys", "keys")),
-      h("button.quiet.small", { "aria-label": "Refresh", title: "Refresh", onclick: load }, icon("refresh"))),
+      h("nav.segments", { "aria-label": "Rows" }, link("By prefix", { each: null }, !isByKey), link("By key", { each: "key" }, isByKey)),
+      h("nav.segments", { "aria-label": "Measure" },
+        Object.entries(MEASURES).map(([name, title]) => link(title, { by: name === "total" ? null : name }, name === measure)))),
     body);
+  freshness.events.addEventListener("renewed", load, { signal });
   load();
 
   async function load() {
-    const list = (limit, depth) => storeV3.list(prefix, { separator, order: measure, limit, depth }, signal);
+    const list = (changes) => loadUsage({ prefix, separator, measure, ...changes }, signal);
     try {
-      const listing = await list(CHILDREN_MAX, 1);
-      if (listing.children.length === 0) return fill(body, h("div.card", emptyState("load", "No keys here", "Keys appear here by their size.")));
+      const usage = await list({ limit: CHILDREN_MAX, depth: isByKey ? DEPTH_OF_KEYS : 1 });
       const treemap = new Treemap(signal);
-      treemap.setTiles(tiles(view, listing, [], measure));
-      const note = [`${size(listing.size)} in ${plural(listing.keys, "key")} at revision ${count(listing.revision)}, without their history`];
-      const actions = listing.isPartial && badge("warn", "Only what you may read");
-      fill(body, card({ title: "Space by prefix", note, actions }, treemap.element), h("div.card", shares(view, listing, measure)));
-      if (!listing.children.some((child) => child.isFolder)) return;
-      treemap.setTiles(tiles(view, listing, (await list(GRANDCHILDREN_MAX, 2)).children, measure));
+      treemap.setTiles(tiles(view, usage, [], measure));
+      const actions = [usage.isPartial && badge("warn", "Only what you may read"), !isSnapshot() && asOf(usage, load)];
+      const head = { title: isByKey ? "Space by key" : "Space by prefix", note: summary(usage), actions };
+      if (usage.children.length === 0) fill(body, card(head, nothing(usage, measure)));
+      else fill(body, card(head, treemap.element), h("div.card", shares(view, usage, measure)));
+      database?.setUsage(prefix.length === 0 ? usage : await list({ prefix: NO_BYTES, limit: 0 }));
+      if (!usage.children.some((child) => child.isFolder)) return;
+      treemap.setTiles(tiles(view, usage, (await list({ limit: GRANDCHILDREN_MAX, depth: 2 })).children, measure));
     } catch (error) {
       if (!isAbort(error)) fill(body, h("div.card", errorState(error, load)));
     }
   }
+}
+
+/** @param {import("./usage.js").Amounts & {hasHistory?: boolean}} usage @returns {string} */
+function summary({ keys, live, history, hasHistory = true }) {
+  return `${size(live)} in ${plural(keys, "key")}, ${hasHistory ? `and ${size(history)} of history` : "without their history"}`;
+}
+
+/** @param {Usage} usage @param {string} measure @returns {HTMLElement} */
+function nothing({ hasHistory }, measure) {
+  if (measure !== "history") return emptyState("load", "No keys here", "Keys appear here by their size.");
+  if (hasHistory) return emptyState("clock", "No history here", "These keys have no old versions.");
+  return emptyState("clock", "The history is not known", "Go members, earlier releases and snapshot files do not sum it.");
 }
 
 /** A folder leads further into the treemap, and a key to its value. @param {View} view */
@@ -56,41 +79,40 @@ function target({ address, keysAddress }, { name, isFolder }) {
   return isFolder ? address({ prefix: name }) : keysAddress(name, false);
 }
 
-/** @param {Listing} listing @returns {{count: number, keys: bigint, size: bigint}} the children that are not listed, together */
-function others({ children, ...totals }) {
-  const rest = (measure) => children.reduce((left, child) => left - BigInt(child[measure]), BigInt(totals[measure]));
-  return { count: Number(totals.count) - children.length, keys: rest("keys"), size: rest("size") };
-}
-
-/** @param {View} view @param {Listing} listing @returns {import("./treemap.js").Tile[]} */
-function tiles(view, listing, grandchildren, measure) {
-  const amount = (child) => (measure === "size" ? size(child.size) : plural(child.keys, "key"));
+/** @param {View} view @param {Usage} usage @returns {import("./treemap.js").Tile[]} */
+function tiles(view, usage, grandchildren, measure) {
+  const amount = (child) => (measure === "keys" ? plural(child.keys, "key") : size(child[measure]));
   const tile = (child, parent) => ({
-    weight: Number(child[measure]), label: shortName(child.name, parent, view.separator), amount: amount(child), href: target(view, child),
-    title: `${escapeBytes(child.name.subarray(0, 300))}\n${size(child.size)} in ${plural(child.keys, "key")}`,
+    weight: child[measure], label: shortName(child.name, parent, view.separator), amount: amount(child), href: target(view, child),
+    title: `${escapeBytes(child.name.subarray(0, 300))}\n${summary({ ...child, hasHistory: usage.hasHistory })}`,
   });
-  const listed = listing.children.map((child, index) => ({
+  const listed = usage.children.map((child, index) => ({
     ...tile(child, view.prefix), colour: Math.min(index, LAST_COLOUR),
     parts: grandchildren.filter(({ name }) => child.isFolder && startsWith(name, child.name)).map((part) => tile(part, child.name)),
   }));
-  const rest = others(listing);
-  return rest.count > 0 ? [...listed, { weight: Number(rest[measure]), label: `${count(rest.count)} others`, amount: amount(rest) }] : listed;
+  const rest = others(usage);
+  return usage.hasMore && rest[measure] > 0 ? [...listed, { weight: rest[measure], label: "Others", amount: amount(rest) }] : listed;
 }
 
-/** @param {View} view @param {Listing} listing @returns {HTMLElement} */
-function shares(view, listing, measure) {
-  const rest = others(listing);
-  const rows = listing.children.map((child, index) => ({ ...child, colour: Math.min(index, LAST_COLOUR) }));
-  const share = (row) => Number(row[measure]) / Number(listing[measure]);
+/** @param {View} view @param {Usage} usage @returns {HTMLElement} */
+function shares(view, usage, measure) {
+  const rows = usage.children.map((child, index) => ({ ...child, colour: Math.min(index, LAST_COLOUR) }));
   const name = (row) => h("div.row",
     h("span.swatch", { "data-colour": row.colour }),
-    row.name ? h("a.mono.clip", { href: target(view, row) }, visible(row.name, { bytesMax: 200 })) : h("span.muted", `${count(row.count)} others`));
-  const browse = (row) => row.isFolder && h("a.button.quiet.small", { href: view.keysAddress(row.name, true) }, "Browse");
+    row.name ? h("a.mono.clip", { href: target(view, row) }, visible(row.name, { bytesMax: 200 })) : h("span.muted", "Others"),
+    row.name && row.keys === 0 && !row.isRough && badge("neutral", "Deleted"));
+  const part = (row, name) => h("span", { "data-part": name, style: { width: `${(row[name] / usage[measure]) * 100}%` } });
+  const share = (row) => h("div.row",
+    h("span.parts", { "aria-hidden": "true" }, (measure === "total" ? ["live", "history"] : [measure]).map((name) => part(row, name))),
+    h("span.number", percent(row[measure] / usage[measure])));
+  const number = (title, field, format) => ({ title, class: "number", cell: (row) => (row.isRough && !row[field] ? UNKNOWN : format(row[field])) });
+  const browse = (row) => row.isFolder && row.keys > 0 && h("a.button.quiet.small", { href: view.keysAddress(row.name, true) }, "Browse");
   return table([
     { title: "Prefix or key", class: "name", cell: name },
-    { title: "Share", class: "share", cell: (row) => h("div.row", meter(share(row)), h("span.number", percent(share(row)))) },
-    { title: "Size", class: "number", cell: (row) => size(row.size) },
-    { title: "Keys", class: "number", cell: (row) => count(row.keys) },
+    { title: "Share", class: "share", cell: share },
+    number("Live data", "live", size),
+    usage.hasHistory && number("History", "history", size),
+    number("Keys", "keys", count),
     { title: "Browse", class: "actions", cell: browse },
-  ], rest.count > 0 ? [...rows, rest] : rows, () => "");
+  ].filter(Boolean), usage.hasMore && others(usage)[measure] > 0 ? [...rows, others(usage)] : rows, () => "");
 }

@@ -1,0 +1,40 @@
+// The user's rights on the cluster as a whole. A right below root is a permission to read exactly one key (docs/security.md, "Rights below root").
+
+import { toBase64, toBytes } from "../../lib/bytes.js";
+import { authStatus, ownRoles } from "../../lib/rights.js";
+
+export class Rights {
+  /** Null while it is not known. @type {boolean | null} */
+  isRoot = null;
+  /** Null for a user who is known only to the server, which then has to decide. @type {import("../../lib/rights.js").Permission[] | null} */
+  #permissions = [];
+  #signal;
+  #onChange;
+
+  /** @param {AbortSignal} signal @param {() => void} onChange */
+  constructor(signal, onChange) {
+    [this.#signal, this.#onChange] = [signal, onChange];
+  }
+
+  /** @param {"snapshot" | "maintain" | "monitor"} right @returns {boolean} */
+  has(right) {
+    const key = toBase64(toBytes(`__etcd/right/${right}`));
+    return this.isRoot === true || (this.#permissions?.some((one) => one.key === key && !one.range_end && one.permType !== "WRITE") ?? true);
+  }
+
+  /** Asks for a login if one is needed. @returns {Promise<boolean>} false if it is worth trying again */
+  async learn() {
+    try {
+      const { isAdmin } = await authStatus({ signal: this.#signal });
+      const roles = isAdmin ? [] : await ownRoles(this.#signal);
+      [this.isRoot, this.#permissions] = [isAdmin, roles?.flatMap((role) => role.permissions) ?? null];
+    } catch (error) {
+      if (error.needsLogin) return true;
+      // A learner does not answer these calls. The server still refuses what the user may not do.
+      if (error.message.endsWith("for learner")) this.isRoot ??= true;
+      return false;
+    }
+    this.#onChange();
+    return true;
+  }
+}

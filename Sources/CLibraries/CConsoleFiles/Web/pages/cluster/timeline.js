@@ -1,0 +1,96 @@
+// What has happened lately, as the members remember it.
+
+import { get } from "../../lib/api.js";
+import { h } from "../../lib/dom.js";
+import { clock, count } from "../../lib/format.js";
+import { poll } from "../../lib/poll.js";
+import { href } from "../../lib/router.js";
+import { visible } from "../../lib/visible.js";
+import { card, explain, loadingState } from "../../lib/widgets.js";
+import { nameOf } from "./model.js";
+import { names } from "./verdict.js";
+
+/**
+ * @typedef {object} Event
+ * @property {number} at milliseconds since 1970
+ * @property {string} kind
+ * @property {"info" | "warning" | "critical"} severity
+ * @property {string} text
+ * @property {string} detail
+ * @property {{id: string, name: string}[]} seen_by
+ */
+
+const REFRESH_MILLISECONDS = 4000;
+const ROWS_AT_FIRST = 6;
+export const TONES = { info: "neutral", warning: "warn", critical: "bad" };
+
+const GROUPS = {
+  Elections: ["election", "quorum"], Members: ["member", "connection"], Space: ["alarm", "compaction", "defragmentation"],
+  Slowness: ["disk", "slow-request"],
+};
+const KINDS = {
+  election: "Election", quorum: "Quorum", member: "Member", connection: "Connection", alarm: "Alarm", compaction: "Compaction",
+  defragmentation: "Defragmentation", disk: "Disk", "slow-request": "Slow request",
+};
+
+export class Timeline {
+  /** The oldest first. @type {Event[]} */
+  events = [];
+  /** @type {{partial: boolean, missing: {id: string, name: string, reason: string}[]} | null} */
+  #answer = null;
+  #error = null;
+  #group = null;
+  #showsAll = false;
+  #redraw;
+
+  /** @param {AbortSignal} signal @param {() => void} redraw */
+  constructor(signal, redraw) {
+    this.#redraw = redraw;
+    const load = async () => {
+      [this.#answer, this.#error] = [await get("timeline", { signal, asksForLogin: false }), null];
+      this.events = this.#answer.events.map((event) => ({ ...event, at: Date.parse(event.time) }));
+      redraw();
+    };
+    this.refresh = poll(load, { milliseconds: REFRESH_MILLISECONDS, signal, onError: (error) => this.#change(() => (this.#error = error)) });
+  }
+
+  /** @returns {HTMLElement} */
+  card() {
+    const choice = (title, group) =>
+      h("button", { "aria-pressed": String(group === this.#group), onclick: () => this.#change(() => (this.#group = group)) }, title);
+    const actions = h("div.segments", { role: "group", "aria-label": "Kinds of event" },
+      choice("All", null), Object.keys(GROUPS).map((group) => choice(group, group)));
+    const chosen = this.events.filter((event) => !this.#group || GROUPS[this.#group].includes(event.kind)).reverse();
+    const rest = this.#showsAll ? 0 : chosen.length - ROWS_AT_FIRST;
+    const remarks = [
+      this.#error && h("p.toned.warn", "This is out of date. ", explain(this.#error)),
+      this.#answer?.missing.map((member) => h("p.muted", "No events of ", visible(nameOf(member)), ": ", visible(member.reason), ".")),
+      this.#answer?.partial && h("p.muted", "Keys and addresses are shown only to users with the role root."),
+    ].flat().filter(Boolean);
+    return card({ title: "Timeline", actions },
+      !this.#answer && !this.#error && loadingState(2),
+      this.#answer && chosen.length === 0 && h("p.card-body.muted", "No events. A member remembers them until it restarts."),
+      chosen.length > 0 && h("ol.events", (rest > 0 ? chosen.slice(0, ROWS_AT_FIRST) : chosen).map(row)),
+      (rest > 0 || remarks.length > 0) && h("footer", h("div.grow", remarks),
+        rest > 0 && h("button.small", { onclick: () => this.#change(() => (this.#showsAll = true)) }, `Show ${count(rest)} earlier`)));
+  }
+
+  /** @param {() => void} change */
+  #change(change) {
+    change();
+    this.#redraw();
+  }
+}
+
+/** @param {Event} event @returns {HTMLElement} */
+function row({ at, kind, severity, text, detail, seen_by: witnesses }) {
+  const date = new Date(at);
+  const day = date.toDateString() !== new Date().toDateString() && `${date.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} `;
+  const place = kind === "slow-request" ? ["Traffic", { tab: "traffic" }] : text.startsWith("the alarm NOSPACE") && ["Space", {}];
+  return h("li", { class: TONES[severity], "data-key": `${at} ${kind}` },
+    h("time.muted", { datetime: date.toISOString() }, day, clock(at)),
+    h("span.kind", h("span.dot", { role: "img", "aria-label": severity }), KINDS[kind] ?? kind),
+    h("div.grow", h("span.bytes", text.replace(/^(the|member) /, (word) => word[0].toUpperCase() + word.slice(1))),
+      place && h("a", { href: href("load", place[1]) }, place[0]), detail && h("div.mono.muted.bytes", detail)),
+    h("span.muted.witnesses.clip.wide-only", "Seen by ", names(witnesses.map(nameOf).sort())));
+}

@@ -8,7 +8,7 @@ enum ConsoleRoute: Equatable {
     /// `/ui` without the slash, on which the page's relative addresses depend.
     case entrance
     case file(String)
-    case about, session, decode
+    case about, session, decode, importFile
     case cluster, doctor, leader, top, watches, timeline, defragment
     /// With what follows `v3/`.
     case call(String)
@@ -46,6 +46,7 @@ enum ConsoleRoute: Equatable {
         case "about": .about
         case "session": .session
         case "decode": .decode
+        case "import": .importFile
         case "cluster": .cluster
         case "doctor": .doctor
         case "leader": .leader
@@ -73,6 +74,7 @@ enum ConsoleRoute: Equatable {
         switch self {
         case .entrance, .file: false
         case .about, .session, .decode, .cluster, .doctor, .leader, .top, .watches, .timeline, .defragment, .call, .keysV2, .unknown: true
+        case .importFile: true
         }
     }
 
@@ -81,6 +83,7 @@ enum ConsoleRoute: Equatable {
         case .entrance, .file: ["GET", "HEAD"]
         case .about, .cluster, .watches, .timeline: ["GET"]
         case .session, .decode, .doctor, .leader, .top, .defragment, .call: ["POST"]
+        case .importFile: ["POST"]
         case .keysV2: ["GET", "PUT", "DELETE"]
         case .unknown: []
         }

@@ -202,6 +202,7 @@ extension SingleMember {
             ("hashKV", .hashKV, Messages.HashKVRequest()), ("watchClients", .watchClients, Messages.StatusRequest()),
             ("all keys", .range, read("\0", "\0")), ("revision", .range, read("\0")), ("one key", .range, read("a")), ("put", .put, write("a")),
             ("users", .userList, Messages.AuthUserListRequest()), ("members", .memberRemove, Messages.MemberRemoveRequest()),
+            ("root", .probeRoot, Messages.StatusRequest()),
             ("disarm", .alarm, Messages.AlarmRequest.with { $0.action = .deactivate }),
         ]
         var passed: [String] = []

@@ -9,7 +9,7 @@ from etcdtest.waiting import until
 
 PASSWORD, WRONG, VALUE = "pass-4711", "wrong-4712", "value-4713"
 PAGES = ("/debug/requests", "/debug/requests?fam=grpc.Recv.etcdserverpb.Auth&b=0&exp=1", "/debug/events", "/debug/vars", "/debug/watches", "/debug/pprof/",
-         "/metrics", "/health", "/version")
+         "/debug/timeline", "/metrics", "/health", "/version")
 
 
 def test_cve_2021_28235_no_page_and_no_line_of_the_log_shows_a_password(stopped):

@@ -369,7 +369,7 @@ def test_a_cluster_of_go_members_in_a_browser(browser, authority):  # noqa: F811
     with filled_member("3.5.16", secure=lambda name: Security(authority, authority.issue(name, file="for-browser"), client)) as member:
         with console_of(member) as console:
             page = browser.open(console.addresses()[0])
-            expect(page.get_by_text("No member may fail").first).to_be_visible()
+            expect(page.get_by_text("The cluster is healthy").first).to_be_visible()
             assert "secret" not in page.url
             page.goto(console.url + "/ui/#/keys?prefix=/registry/")
             expect(page.get_by_role("treeitem", name="pods/ 300")).to_be_visible()

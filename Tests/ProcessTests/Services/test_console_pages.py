@@ -70,7 +70,7 @@ def test_a_learner_is_added_started_promoted_made_leader_and_removed_by_clicking
     first = cluster.members[0]
     first.put(b"before", b"1")
     page = browser.open(first.endpoint + "/ui")
-    expect(verdict(page)).to_have_text("1 member may fail")
+    expect(verdict(page)).to_have_text("The cluster is healthy")
     expect(row(page, "m2")).to_contain_text(f"{cluster.members[1].id:x}")
     expect(row(page, "m2")).to_contain_text(re.compile(r"[\d.]+ m?s.*[\d.]+ m?s.*iB of [\d.]+ GiB"))
 
@@ -115,17 +115,17 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
     leader = cluster.leader()
     serving, other = cluster.followers()
     page = browser.open(serving.endpoint + "/ui/")
-    expect(verdict(page)).to_have_text("1 member may fail")
+    expect(verdict(page)).to_have_text("The cluster is healthy")
     expect(region(page, "Doctor")).to_contain_text("Examined at")
     focused = page.get_by_role("button", name=other.name, exact=True)
     focused.focus()
 
     serving.call("Alarm", action="ACTIVATE", alarm="NOSPACE", memberID=other.id)
-    expect(region(page, "Fault tolerance")).to_contain_text("1 member may fail3 of 3 voters are voting")
+    expect(region(page, "Fault tolerance")).to_contain_text("An alarm stops writes3 of 3 voters are voting")
     serving.call("Alarm", action="DEACTIVATE", alarm="NOSPACE", memberID=other.id)
 
     leader.kill()
-    expect(verdict(page)).to_have_text("No member may fail")
+    expect(verdict(page)).to_have_text("The next failure stops all writes")
     expect(row(page, leader.name).get_by_role("img", name="unhealthy")).to_be_visible()
     expect(row(page, cluster.leader().name).get_by_text("Leader", exact=True)).to_be_visible()
     expect(focused).to_be_focused()
@@ -136,7 +136,7 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
     expect(page.get_by_role("dialog").get_by_role("button", name="Remove")).to_be_disabled()
     page.keyboard.press("Escape")
     page.get_by_role("button", name="Examine again").click()
-    expect(region(page, "Doctor").get_by_role("heading", name=f"no-tolerance {leader.name}")).to_be_visible()
+    expect(region(page, "Doctor").get_by_role("heading", name=f"The next failure stops all writes {leader.name}")).to_be_visible()
 
     other.kill()
     page.reload()
@@ -149,7 +149,7 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
     expect(verdict(page)).to_contain_text("Last seen at")
     for member in cluster.members:
         member.spawn()
-    expect(verdict(page)).to_have_text("1 member may fail")
+    expect(verdict(page)).to_have_text("The cluster is healthy")
     expect(page.get_by_text("No connection to")).to_have_count(0)
     expect(region(page, "What to do")).to_have_count(0)
 
@@ -249,7 +249,7 @@ def test_all_pages_are_reached_by_keyboard_and_fit_800_pixels(member, client, br
         expect(page.get_by_role("status", name="Loading")).to_have_count(0)
         assert page.evaluate("document.documentElement.scrollWidth") <= 800, page.url
 
-    expect(verdict(page)).to_have_text("No member may fail")
+    expect(verdict(page)).to_have_text("The cluster is healthy")
     page.keyboard.press("Tab")
     expect(page.get_by_role("button", name="Skip to the content")).to_be_focused()
     for key in ("Enter", "Tab", "Enter"):
@@ -305,20 +305,22 @@ def test_a_read_only_console_shows_an_alarm_and_offers_no_changes(stopped, brows
     client.close()
     page = browser.open(stopped.endpoint + "/ui/")
     expect(page.get_by_text("Alarm NOSPACE on default.")).to_be_visible()
-    expect(page.get_by_text("Go members also need etcdctl defrag")).to_be_visible()
-    expect(region(page, "Fault tolerance")).to_contain_text("1 of 1 voter is voting, and a quorum needs 1. An alarm stops writes already.")
+    expect(page.get_by_role("link", name="Make room").first).to_be_visible()
+    expect(region(page, "Fault tolerance")).to_contain_text("An alarm stops writes1 of 1 voter is voting, and a quorum needs 1.")
     expect(page.get_by_text("Read-only", exact=True)).to_be_visible()
-    for title, sign in [("Cluster", "Examining|Examined"), ("Leases and locks", "0000000000000007"), ("Users and roles", "alice")]:
+    for title, sign in [
+        ("Cluster", "Examining|Examined"), ("Space and load", "A defragmentation frees"), ("Leases and locks", "0000000000000007"), ("Users and roles", "alice"),
+    ]:
         page.get_by_role("link", name=title).click()
         expect(page.get_by_role("main")).to_contain_text(re.compile(sign))
-        expect(page.get_by_role("button", name=re.compile("Add|Remove|Revoke|Delete|Password"))).to_have_count(0)
+        expect(page.get_by_role("button", name=re.compile("Add|Remove|Revoke|Delete|Password|Compact|Defragment|Disarm"))).to_have_count(0)
 
 
 def test_an_address_of_etcdctl_opens_a_cluster_of_the_official_etcd_once(browser):
     with Server(paths.REFERENCE) as server, Console("--endpoints", server.start().endpoint) as console:
         used = console.addresses()[0]
         page = browser.open(used)
-        expect(verdict(page)).to_have_text("No member may fail")
+        expect(verdict(page)).to_have_text("The cluster is healthy")
         expect(row(page, "default")).to_contain_text("3.5.16")
         assert "secret" not in page.url
         page.get_by_role("link", name="Users and roles").click()

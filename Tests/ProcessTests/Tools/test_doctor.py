@@ -131,6 +131,26 @@ def test_members_that_are_lost_one_after_the_other(clusters, kind):
     assert "connection refused" in finds([m1], {"no-quorum": "m2 m3"})["findings"]["no-quorum"]["evidence"]
 
 
+def test_a_forced_cluster_of_one_is_not_called_healthy(clusters):
+    cluster = clusters("ours", "ours", "ours", **QUICK)
+    m1, m2, m3 = cluster.members
+    m1.stop()
+    m1.flags.append("--force-new-cluster")
+    m1.start()
+    finds([m1], {"forced-cluster": "m1"})
+    cluster.leader(among=[m2, m3])
+
+    for at in ([m2], [m1, m2]):
+        until(lambda at=at: "two clusters have the id" in (done := etcdctl(at, "cluster", "status")).stderr and done.returncode == 1, "a split")
+        until(lambda at=at: "CRITICAL split-cluster" in etcdctl(at, "doctor", "--observe=500ms", "--command-timeout=2s").stdout, "its finding")
+
+
+def test_the_hash_of_a_learner_is_compared(clusters):
+    cluster = clusters("ours", **QUICK)
+    cluster.join("ours", learner=True)
+    until(lambda: "hashes" not in omitted(finds(cluster.members[:1], {}, seconds=2)), "both hashes")
+
+
 @both_kinds
 def test_a_member_that_is_cut_off_from_its_peers(clusters, kind):
     cluster = clusters(kind, kind, kind, start=False, **QUICK)

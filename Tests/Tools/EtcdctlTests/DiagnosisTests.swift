@@ -47,6 +47,14 @@ import Testing
         #expect(found(facts).isEmpty)
     }
 
+    @Test(arguments: [("systemd", "journalctl"), ("container", "docker"), ("kubernetes", "kubectl")])
+    func commandsSuitWhatRunsTheMembers(manager: String, program: String) {
+        var facts = cluster()
+        change(2, &facts) { $0.raftAppliedIndex = 0 }
+        set(.processManager, labels: "manager=\"\(manager)\"", of: 1, &facts) { _ in 1 }
+        #expect(Diagnosis(facts).findings.flatMap(\.commands).map { $0.hasPrefix(program + " ") } == [true])
+    }
+
     @Test func aMemberThatLagsBecauseOfItsDiskHasOneFinding() {
         var facts = cluster()
         change(2, &facts) { $0.raftAppliedIndex = 0 }

@@ -120,13 +120,21 @@ def main() -> None:
         cluster.start().wait_health()
         console = cluster.members[0].endpoint + "/ui/"
         with load(cluster):
-            page = browser.open(console, height=760)
+            page = browser.open(console, height=1010)
             expect(page.get_by_text("Examined at")).to_be_visible()
-            page.wait_for_timeout((options.minutes * 60 - 20) * 1000)
+            page.wait_for_timeout((options.minutes * 30 - 10) * 1000)
+            cluster.move_leader(cluster.followers()[0])
+            page.wait_for_timeout((options.minutes * 30 - 10) * 1000)
             save(page, options.folder / "console-cluster.png")
             page = browser.open(f"{console}#/keys?prefix=/&key={SHOWN_KEY}", height=640, theme="dark")
             expect(page.get_by_text("pool_size").first).to_be_visible()
             save(page, options.folder / "console-keys.png")
+        for number in range(500):
+            cluster.members[0].put(b"/status/controller", b"%d" % number * 30_000)
+        page = browser.open(f"{console}#/load", height=900)
+        expect(page.get_by_text("A compaction frees about")).to_be_visible()
+        expect(page.locator(".tile-part").first).to_be_visible()
+        save(page, options.folder / "console-space.png")
 
 
 if __name__ == "__main__":

@@ -45,11 +45,13 @@ package struct DebugPages {
         reply.send(200, "application/json; charset=utf-8", json.take())
     }
 
-    /// It refuses nobody, because a login needs a quorum, and the timeline is needed most without one. Only root gets the details.
+    /// It refuses nobody, because a login needs a quorum, and the timeline is needed most without one. Only root gets the details,
+    /// and not through a proxy, which may confine its clients to a namespace.
     private func timeline(_ request: HTTPRequest, _ reply: PageReply) {
+        let isForwarded: Bool = request.header("x-forwarded-for") != nil
         replica.ask(ReplicaQuestion(.probeRoot, token: request.token), for: reply) { answer in
-            let isRoot: Bool = if case .message = answer { true } else { false }
-            reply.send(200, "application/json", Bytes(MemberTimeline(member: memberID.rawValue, isPartial: !isRoot, events: events()).json))
+            let isPartial: Bool = if case .message = answer { isForwarded } else { true }
+            reply.send(200, "application/json", Bytes(MemberTimeline(member: memberID.rawValue, isPartial: isPartial, events: events()).json))
         }
     }
 

@@ -48,7 +48,7 @@ SCENARIOS = {
         "m1,m2,m3$ echo ETCD_QUOTA_BACKEND_BYTES=200000 >> /etc/default/etcd && systemctl reload etcd",
         "ops$ printf %60000s | etcdctl put full; etcdctl alarm list\n…NOSPACE…", "recovery.md#no-space",
         "ops$ etcdctl put full no\nops$ etcdctl endpoint health",
-        crash("m2"), "doctor.md#run-it", "recovery.md#a-member-is-down",
+        crash("m2"), "doctor.md#run-it", "recovery.md#a-member-is-down", "timeline.md#what-happened",
         crash("m2"), "m2$ truncate --size 10000 /var/lib/etcd/m2/member/snap/lmdb", "recovery.md#the-database-file-is-damaged", ALL_HAVE_THE_KEY,
         crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member", voters(3), ALL_HAVE_THE_KEY,
     ],

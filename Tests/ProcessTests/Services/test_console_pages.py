@@ -309,7 +309,8 @@ def test_a_read_only_console_shows_an_alarm_and_offers_no_changes(stopped, brows
     expect(region(page, "Fault tolerance")).to_contain_text("An alarm stops writes1 of 1 voter is voting, and a quorum needs 1.")
     expect(page.get_by_text("Read-only", exact=True)).to_be_visible()
     for title, sign in [
-        ("Cluster", "Examining|Examined"), ("Space and load", "A defragmentation frees"), ("Leases and locks", "0000000000000007"), ("Users and roles", "alice"),
+        ("Cluster", "Examining|Examined"), ("Space and load", "A defragmentation frees"),
+        ("Leases and locks", "0000000000000007"), ("Users and roles", "alice"),
     ]:
         page.get_by_role("link", name=title).click()
         expect(page.get_by_role("main")).to_contain_text(re.compile(sign))

@@ -5,6 +5,8 @@ import subprocess
 
 from etcdtest import paths
 from etcdtest.cluster import patiently
+from etcdtest.proxy import Proxy
+from etcdtest.server import http
 from etcdtest.users import READ, permission
 from etcdtest.waiting import PATIENCE, until
 
@@ -76,6 +78,9 @@ def test_only_root_sees_the_keys_of_slow_requests(clusters):
         return [event["detail"] for event in tells(member, "slow to answer", flags=flags)["events"] if event["detail"]]
 
     assert details("--user=root:root") and details("--user=monitor:monitor") == details() == []
+    with Proxy("grpc", [member.address], "--namespace=/other/") as proxy:
+        headers = {"Authorization": member.call("Authenticate", name="root", password="root").token}
+        assert json.loads(http(proxy.start().endpoint + "/debug/timeline", headers=headers)[2])["partial"]
     assert "authentication failed" in etcdctl(member, "timeline", "--user=root:wrong").stderr
 
 

@@ -36,7 +36,7 @@ enum TimelineCommand {
         let first: Int64 = since == .zero ? 0 : Clock.wallNanoseconds / 1_000_000 - since.milliseconds
         timeline.entries.removeAll { $0.event.until < first || !kinds.isEmpty && !kinds.contains($0.event.kind) }
         for text in timeline.missingTexts { Terminal.warn("no events of " + text) }
-        if timeline.isPartial { Terminal.warn("keys and addresses are left out: they need --user with the role root") }
+        if timeline.isPartial { Terminal.warn("keys and addresses are left out: they need --user with the role root, and no proxy in between") }
         try context.output.print(simple: { lines(timeline) }, fields: { "" }, table: { table(timeline) }, json: { json(timeline) })
         try StandardStreams.checkOutput()
     }

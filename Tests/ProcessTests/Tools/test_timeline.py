@@ -5,8 +5,8 @@ import subprocess
 
 from etcdtest import paths
 from etcdtest.cluster import patiently
+from etcdtest.pair import http
 from etcdtest.proxy import Proxy
-from etcdtest.server import http
 from etcdtest.users import READ, permission
 from etcdtest.waiting import PATIENCE, until
 

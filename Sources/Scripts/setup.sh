@@ -12,18 +12,19 @@
 #   setup.sh venv         .build/venv alone, which also has the linter and the type checker
 #   setup.sh for-ARCH     what a release for amd64 or arm64 needs: .build/trixie/ARCH with the newest C libraries of Debian trixie, and for
 #                         another processor than this machine's .build/cross, with Swift of Debian sid and an emulator
+#   setup.sh kubernetes-api   .build/kubernetes-api: the sources of Kubernetes' API, from Debian sid
 #   setup.sh docker       Docker Engine, and the compose plugin in the user's ~/.docker where the machine has none
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$root/.build
 
 # google/protobuf/descriptor.proto, which our .proto files import, is in libprotobuf-dev.
-build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev libzstd-dev
+build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libre2-dev libzstd-dev
     protobuf-compiler libprotobuf-dev python3 make git binutils"
 # A release has those of trixie, whose OpenSSL needs trixie's C library. Tests need the shared libraries, and the compat image the shells.
-release_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libpcre2-dev libzstd-dev
+release_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libre2-dev libabsl-dev libzstd-dev
     libc6-dev linux-libc-dev libgcc-14-dev libstdc++-14-dev gcc-14-base busybox-static bash-static
-    libnghttp2-14 libssl3t64 liblmdb0 libcares2 libyaml-0-2 zlib1g libcrypt1 libpcre2-8-0 libzstd1 libc6 libgcc-s1 libstdc++6"
+    libnghttp2-14 libssl3t64 liblmdb0 libcares2 libyaml-0-2 zlib1g libcrypt1 libre2-11 libabsl20240722 libzstd1 libc6 libgcc-s1 libstdc++6"
 # `openssl` makes certificates, `ip` makes the networks that the partition tests cut, h2load measures, the shells read etcdctl's completion scripts,
 # systemd-analyze reads the unit, dnsmasq serves names, curl sends the README's requests, cfssl and easyrsa make certificates as
 # Kubernetes' manual does, bindfs is a file system in user space, libseccomp loads the unit's filter, xz unpacks the stored formats,
@@ -228,6 +229,15 @@ reference() {
     say "reference: $("$reference/bin/etcd" --version | head -n 1)"
 }
 
+kubernetes_api() {
+    tree=$build/kubernetes-api
+    [ -d "$tree" ] && return
+    say "unpacking Kubernetes' API of Debian sid into .build/kubernetes-api"
+    begin_apt "$tree.work" sid "$(dpkg --print-architecture)"
+    private_apt download golang-k8s-api-dev golang-k8s-apimachinery-dev
+    end_apt "$tree"
+}
+
 # Debian's package would also start a server if it were installed.
 prometheus() {
     [ -x "$build/prometheus" ] && [ -x "$build/promtool" ] && return
@@ -299,6 +309,7 @@ plugin() {
 for step in "$@"; do
     case $step in
     packages | programs | tests | docker | venv | debian | lintian | zookeeper) $step ;;
+    kubernetes-api) kubernetes_api ;;
     for-amd64) release_for amd64 x86_64 ;;
     for-arm64) release_for arm64 aarch64 ;;
     for-*) echo "setup.sh: ARCH is \"${step#for-}\": write amd64 or arm64" >&2; exit 2 ;;

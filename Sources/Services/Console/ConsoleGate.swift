@@ -90,7 +90,8 @@ package final class ConsoleGate: RequestGate {
         case .entrance, .file, .about, .session, .decode, .cluster, .doctor, .top, .watches, .timeline: true
         case .call(let name): reads.contains(name)
         case .keysV2: method == "GET"
-        case .importFile, .leader, .defragment, .unknown: false
+        case .leader, .defragment, .unknown: false
+        case .importFile: false
         }
     }
 

@@ -73,8 +73,8 @@ enum ConsoleRoute: Equatable {
     var isOfAPI: Bool {
         switch self {
         case .entrance, .file: false
-        case .about, .session, .decode, .importFile, .cluster, .doctor, .leader, .top, .watches, .timeline, .defragment, .call, .keysV2, .unknown:
-            true
+        case .about, .session, .decode, .cluster, .doctor, .leader, .top, .watches, .timeline, .defragment, .call, .keysV2, .unknown: true
+        case .importFile: true
         }
     }
 
@@ -82,7 +82,8 @@ enum ConsoleRoute: Equatable {
         switch self {
         case .entrance, .file: ["GET", "HEAD"]
         case .about, .cluster, .watches, .timeline: ["GET"]
-        case .session, .decode, .importFile, .doctor, .leader, .top, .defragment, .call: ["POST"]
+        case .session, .decode, .doctor, .leader, .top, .defragment, .call: ["POST"]
+        case .importFile: ["POST"]
         case .keysV2: ["GET", "PUT", "DELETE"]
         case .unknown: []
         }

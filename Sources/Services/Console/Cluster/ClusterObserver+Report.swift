@@ -102,6 +102,7 @@ extension ClusterObserver {
             }
             json.list("members", Array(zip(answers.members, health.members))) { both, json in
                 write(both.0, both.1, for: caller, &json)
+                json.field("is_current", always: answers.confirmed.contains(both.0.id))
                 json.field("connected", always: connected.contains(both.0.id))
                 Self.write(readings[both.0.id], committed: committed, &json)
             }
@@ -150,7 +151,6 @@ extension ClusterObserver {
         json.field("is_official", always: reading.isOfficial)
         json.field("process_manager", string: reading.metrics?.processManager?.rawValue ?? "")
         json.field("is_forced", bool: reading.metrics?[.forcedNewCluster] == 1)
-        json.field("compact_revision", int64: Int64(max(0, reading.metrics?[.compactRevision] ?? 0)))
         json.field("sync_seconds", number: reading.sync?.seconds)
     }
 }

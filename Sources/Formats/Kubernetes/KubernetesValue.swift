@@ -40,8 +40,9 @@ package struct KubernetesValue {
         isSecret = kind == "Secret" || (mentionsFolder && (KubernetesKey(key).mayBeSecret || (!isTyped && format != .encrypted)))
         if mentionsKind, !isSecret {
             let whole = KubernetesField.object(members(.named))
-            isHolder = SecretMask.apply(inside: whole) != whole
-            isSecret = isHolder
+            isSecret = SecretMask.apply(inside: whole) != whole
+            // If damage has taken the kind, the fields before it may be those of the Secret.
+            isHolder = isSecret && (kind != nil || whole["undecoded"] == nil)
         }
         // Other programs store JSON and CBOR too, and their keys tell nothing.
         let isOurs = isTyped || mentionsFolder || format == .protobuf || format == .encrypted

@@ -52,6 +52,9 @@ def test_every_stored_object_is_what_kubectl_gets(member, tmp_path):
             # It is stored in JSON, in an older version than the one that is served.
             assert (ours["apiVersion"], ours["metadata"]) == ("apiextensions.k8s.io/v1beta1", thing["metadata"])
             continue
+        if ours["apiVersion"] == "resource.k8s.io/v1beta2":
+            # It is served as v1, which has the same fields.
+            ours["apiVersion"], text = "resource.k8s.io/v1", text.replace("/v1beta2\n", "/v1\n", 1)
         assert ours == thing
         if thing["metadata"]["name"] == "sample":
             assert text == printed.pop(thing["kind"])
@@ -62,7 +65,7 @@ def test_every_field_of_every_kind_is_named_and_printed_as_in_the_samples_of_kub
     """Each sample is there in protobuf, JSON and YAML. If Debian has a newer release than the table, run `make kubernetes-fields`."""
     known = set(re.findall(r"^    (\S+) 1:metadata:", TABLE.read_text(), re.M))
     expected = {path: json.loads(path.read_text()) for path in (SOURCES / "testdata/HEAD").glob("*.json") if "after_roundtrip" not in path.name}
-    expected = {path: thing for path, thing in expected.items() if f"{thing['apiVersion']}.{thing['kind']}" in known}
+    expected = {path: thing for path, thing in expected.items() if f"{thing.get('apiVersion')}.{thing.get('kind')}" in known}
     with contextlib.closing(Client(member.address)) as client:
         for path in expected:
             client.call("Put", key=f"/registry/{path.name}".encode(), value=path.with_suffix(".pb").read_bytes())

@@ -38,7 +38,7 @@ def test_a_secret_is_masked_in_its_views_the_search_and_the_history(member, clie
     put(client, key, value.replace(b"XNo", b"XNp"))
     put(client, key, value)
     put(client, b"/z", b"c3dv is no secret here, " * 10)
-    page = browser.open(address(member, key=key, view="text", q=PIN[:4]))
+    page = browser.open(address(member, key=key, view="text", prefix="/", q=PIN[:4]))
     expect(page.get_by_role("option")).to_contain_text(["In the value of a secret", "is no secret here"])
     expect(panel(page)).to_contain_text("(hidden, ")
     for view in panel(page).get_by_role("navigation", name="Show as").get_by_role("link").all():

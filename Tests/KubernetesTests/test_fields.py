@@ -26,9 +26,9 @@ def member() -> Iterator[Server]:
         yield started
 
 
-def decoded(snapshot) -> dict[str, tuple[Object, str]]:
+def decoded(snapshot, revision: int = 0) -> dict[str, tuple[Object, str]]:
     """By key: the JSON, and the YAML without the comment that has the data of a Secret."""
-    command = ["inspect", "get", snapshot, "/registry/", "--prefix", "--show-secrets"]
+    command = ["inspect", "get", snapshot, "/registry/", "--prefix", "--show-secrets", "--rev", revision]
     rows = json.loads(utl(*command, "-w", "json").stdout)["keys"]
     texts = re.split(r"^/registry/.*\n", utl(*command).stdout, flags=re.M)[1:]
     return {row["key"]: (row["object"], text.partition("# The data as text:\n")[0]) for row, text in zip(rows, texts, strict=True)}
@@ -42,7 +42,9 @@ def test_every_stored_object_is_what_kubectl_gets(member, tmp_path):
         resources = sorted(set(server.kubectl("api-resources", "--verbs=list", "-o", "name").split()) - UNSTORED)
         served = json.loads(server.kubectl("get", ",".join(resources), "-A", "-o", "json", "--show-managed-fields"))["items"]
         printed = {thing["kind"]: server.yaml(thing["kind"], "sample") for thing in things}
-        stored = decoded(save(member, tmp_path / "snapshot.db")).values()
+        snapshot = save(member, tmp_path / "snapshot.db")
+    # The API server keeps renewing its own lease, which is the last thing to have changed.
+    stored = decoded(snapshot, max(int(thing["metadata"]["resourceVersion"]) for thing in served)).values()
     assert len({thing["kind"] for thing in served}) == len(resources), "a kind has no object"
     by_uid = {thing["metadata"].get("uid"): (thing, text) for thing, text in stored}
     for thing in served:

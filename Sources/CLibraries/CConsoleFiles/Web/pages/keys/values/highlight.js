@@ -6,7 +6,9 @@
 const LINE_MAX = 2000;
 const JSON_PIECE = /("(?:[^"\\]|\\.)*")(?=:)|("(?:[^"\\]|\\.)*")|([\w.+-]+)|[^"\w.+-]+|"/gs;
 const YAML_NAME = /^( *(?:- +)*)("(?:[^"\\]|\\.)*"|'[^']*'|[^\s"'#[{][^:#]*)(:)(?= |$)/;
-const YAML_LITERAL = /^(?:[-+]?\.?\d[\w.+-]*|true|false|null|~)$/i;
+const YAML_LITERAL = /^(?:[-+]?\.?\d[\d_]*(?:\.\d*)?(?:e[-+]?\d+)?|0x[\da-f]+|true|false|null|~)$/i;
+/** What the server writes in the place of a secret. */
+const MASK = /^\(hidden(?:, \d+ bytes)?\)$/;
 
 /** @type {(line: string) => Piece[]} */
 export const plainPieces = (line) => [["", line]];
@@ -22,7 +24,8 @@ export function yamlPieces(line) {
   if (line.length > LINE_MAX) return plainPieces(line);
   const [head, indent, name = "", colon = ""] = YAML_NAME.exec(line) ?? /^( *(?:- +)*)/.exec(line);
   const [, space, value, comment] = /^( *)((?:"(?:[^"\\]|\\.)*"|'[^']*')?.*?)((?:^|(?<= ))#.*|)$/s.exec(line.slice(head.length));
-  const kind = YAML_LITERAL.test(value.trim()) ? "literal" : /^(?:---|[|>][-+]?|\{\}|\[\])$/.test(value.trim()) ? "" : "string";
+  const kind = MASK.test(value) ? "comment" : YAML_LITERAL.test(value.trim()) ? "literal"
+    : /^(?:---|[|>]\d?[-+]?|\{\}|\[\])$/.test(value.trim()) ? "" : "string";
   return [["", indent], ["name", name], ["", colon + space], [kind, value], ["comment", comment]].filter(([, text]) => text);
 }
 

@@ -74,7 +74,7 @@ _BODIES: dict[str, dict[str, Object]] = {
         "Node": {"spec": {"taints": [{"key": "busy", "effect": "NoExecute", "timeAdded": TIME}], "podCIDRs": ["10.1.0.0/24"]},
                  "status": {"capacity": {"cpu": "2"}, "images": [{"sizeBytes": 5 << 32}], "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}}}},
         "PersistentVolume": {"spec": {"accessModes": ["ReadWriteOnce"], "capacity": {"storage": "1Gi"}, "nfs": {"server": "nas", "path": "/a"}}},
-        "PersistentVolumeClaim": {"spec": _CLAIM},
+        "PersistentVolumeClaim": {"spec": _CLAIM, "status": {"phase": "Bound", "capacity": {"storage": "2Gi"}}},
         "ResourceQuota": {"spec": {"hard": {"count/nothings.example.com": "1k"}}},
     },
     "apps/v1": {

@@ -18,6 +18,8 @@ SOURCES = paths.BUILD / "kubernetes-api/usr/share/gocode/src/k8s.io/api"
 TABLE = paths.ROOT / "Sources/Formats/Kubernetes/Generated/FieldTable.swift"
 # The API server answers these from its memory, or from the objects of another resource.
 UNSTORED = {"componentstatuses", "events.events.k8s.io"}
+# It stores some kinds in an earlier version that has the same fields.
+SERVED_AS = {"resource.k8s.io/v1beta2": "resource.k8s.io/v1", "storage.k8s.io/v1beta1": "storage.k8s.io/v1"}
 
 
 @pytest.fixture
@@ -54,9 +56,12 @@ def test_every_stored_object_is_what_kubectl_gets(member, tmp_path):
             # It is stored in JSON, in an older version than the one that is served.
             assert (ours["apiVersion"], ours["metadata"]) == ("apiextensions.k8s.io/v1beta1", thing["metadata"])
             continue
-        if ours["apiVersion"] == "resource.k8s.io/v1beta2":
-            # It is served as v1, which has the same fields.
-            ours["apiVersion"], text = "resource.k8s.io/v1", text.replace("/v1beta2\n", "/v1\n", 1)
+        if version := SERVED_AS.get(ours["apiVersion"]):
+            text, ours["apiVersion"] = text.replace(ours["apiVersion"], version, 1), version
+        if thing["kind"] == "StatefulSet":
+            # Protobuf has no place for the version and the kind of an inner object.
+            ours["spec"]["volumeClaimTemplates"][0] |= {"apiVersion": "v1", "kind": "PersistentVolumeClaim"}
+            text = text.replace("Templates:\n  - ", "Templates:\n  - apiVersion: v1\n    kind: PersistentVolumeClaim\n    ")
         assert ours == thing
         if thing["metadata"]["name"] == "sample":
             assert text == printed.pop(thing["kind"])

@@ -8,7 +8,7 @@ import { store, stored } from "../../lib/storage.js";
 import { escapeBytes, shellWord } from "../../lib/visible.js";
 import { card, commands, field, meter, notice } from "../../lib/widgets.js";
 import { changeMembers, promote } from "./changes.js";
-import { givenNames, isHealthy, isVoter, nameOf } from "./model.js";
+import { givenNames, isHealthy, isVoter, nameOf, processManager } from "./model.js";
 
 /** @typedef {import("./cluster.js").Context} Context */
 /** @typedef {import("./model.js").Cluster} Cluster */
@@ -97,8 +97,10 @@ function instructions(cluster, member) {
     ETCD_INITIAL_CLUSTER_STATE: "existing",
   };
   const onMachine = [
-    h("p", "On its machine, add these settings to ", h("code", "/etc/default/etcd"), ", beside its own listen and client URLs. ",
-      "Start it with an empty data directory: ", h("code", "systemctl start etcd"), "."),
+    processManager(cluster) === "systemd"
+      ? h("p", "On its machine, add these settings to ", h("code", "/etc/default/etcd"), ", beside its own listen and client URLs. ",
+        "Start it with an empty data directory: ", h("code", "systemctl start etcd"), ".")
+      : h("p", "Start it with an empty data directory and these variables in its environment, beside its own listen and client URLs."),
     commands(Object.entries(settings).map(([name, value]) => `${name}=${shellWord(value)}`).join("\n")),
   ];
   const withCompose = [

@@ -125,7 +125,7 @@ extension Diagnosis {
     private static let oldVersionsMax: Int64 = 50_000
     private static let defragmentation = "etcdctl defrag --cluster --command-timeout=10m"
     private static let compactRegularly =
-        "Compact, which gives up the history before that revision, and set --auto-compaction-retention=1h on all members."
+        "Compact, which gives up the old versions, and set --auto-compaction-retention=1h on all members."
 
     private static func name(ofKey key: [UInt8]) -> String { String(GoText.quote(key).dropFirst().dropLast()) }
 
@@ -195,8 +195,8 @@ extension Diagnosis {
             ? "The quota is not reached: check the free space of the members' disks, and whether an operator has raised the alarm. " : ""
         let cure: String =
             space.isMostlyHistory
-            ? "Old revisions take the space. To keep them, raise --quota-backend-bytes on all members. Otherwise compact, which gives up the history "
-                + "before that revision, and set --auto-compaction-retention=1h on all members. Members of the official etcd then need a defragmentation."
+            ? "Old revisions take the space. To keep them, raise --quota-backend-bytes on all members. Otherwise compact, which gives up the old "
+                + "versions, and set --auto-compaction-retention=1h on all members. Members of the official etcd then need a defragmentation."
             : "Present keys take the space. Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed"
                 + (facts.isForConsole ? "" : " (`etcdctl du` shows the largest prefixes)") + ", then compact and defragment."
         return disk + cure + " See docs/recovery.md, \"No space\"."

@@ -81,7 +81,6 @@ def test_a_leader_with_a_slow_disk_hands_over(clusters, browser):
     cluster = clusters("ours", "ours", "ours", flags=["--enable-ui"], election=5000)
     slow, serving = cluster.leader(), cluster.followers()[0]
     writer = Writer(cluster, pause=0.05)
-    writer.start()
     with contextlib.ExitStack() as stack:
         stack.callback(writer.stop)
         stack.enter_context(delayed_syncs(slow, 0.4))

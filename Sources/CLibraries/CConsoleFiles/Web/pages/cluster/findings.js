@@ -57,11 +57,18 @@ export function finding(context, found) {
     severity === "critical" ? badge("bad", "Critical") : badge("warn", "Warning"),
     h("div.grow",
       h("h3", title, h("span.muted", " ", memberNames(members))),
-      h("p", prose(evidence.replace(/^(the|it|its|a|no|only|at|after) /, (word) => word[0].toUpperCase() + word.slice(1)))),
+      h("p", prose(sentences(evidence))),
       h("p.muted", prose(cure.replace(REFERENCE, ""))),
       button ? script && h("details", h("summary", "From a terminal"), script) : script,
       references.length > 0 && h("small.muted", `In the manual: ${references.join(", ")}`)),
     button);
+}
+
+/** The evidence is a list of clauses. What is quoted, and the names of members, stay as they are. @param {string} evidence @returns {string} */
+function sentences(evidence) {
+  const clauses = evidence.match(/(?:"(?:\\.|[^"\\])*"|(?!; ).)+/gs)?.map((clause) => clause.replace(/^ /, "")) ?? [];
+  return clauses.map((clause) => clause.replace(/^(the|its?|a|no|only|at|after|history|live|two) /, (word) => word[0].toUpperCase() + word.slice(1)))
+    .join(". ");
 }
 
 /** A text of the report as a sentence, with `commands` as code. @param {string} text @returns {Child} */

@@ -35,7 +35,9 @@ export function membersCard(context) {
 
 /** @param {import("./model.js").Cluster} cluster @param {Member} member @returns {HTMLElement} */
 function identity(cluster, member) {
-  const problems = member.problems?.join("; ") || (isHealthy(member) ? "" : `health ${member.health}`);
+  // The notice above the table says who has raised an alarm.
+  const problems = [...new Set(member.problems?.map((problem) => problem.replace(/^(alarm \w+) of .*/, "$1")))].join("; ") ||
+    (isHealthy(member) ? "" : `health ${member.health}`);
   return h("div.member", { class: toneOf(member) },
     h("span.dot", { role: "img", "aria-label": member.health }),
     h("div.grow",

@@ -33,7 +33,7 @@ const MEASURES = [
   { field: "read_seconds", title: "Mean read latency", format: latency, least: 0.001 },
   { field: "sync_seconds", title: "Disk sync", format: latency, least: 0.001 },
   { field: "lag", title: "Lag in entries", format: short, least: 10 },
-  { field: "db_size", title: "Database size", format: size, least: 1024, base: 2 },
+  { field: "db_size", title: "Database file", format: size, least: 1024, base: 2 },
   { field: "watchers", title: "Watchers", format: short, least: 2 },
 ];
 

@@ -32,7 +32,7 @@ extension Diagnosis {
             return suspect(Finding(.splitCluster, .critical, split.sides, split.text, cure: ClusterAnswers.cureForSplit))
         }
         guard voters.count == 1, let only = voters.first, only.metrics?[.forcedNewCluster] == 1 else { return }
-        let evidence = "it was started with --force-new-cluster and is the only voter, so that its failure stops the cluster"
+        let evidence = "it was started with --force-new-cluster and the cluster has 1 voter, whose failure stops it"
         let cure =
             "Make sure that the former members stay stopped, and remove that setting. Then add members with empty data directories. "
             + "See docs/recovery.md, \"Force a new cluster\"."

@@ -13,13 +13,14 @@ extension Examination {
     func compareHashes() {
         let diagnosis = Diagnosis(facts)
         // A learner of the official etcd refuses the call.
-        let asked = diagnosis.answering.filter { $0.votes || $0.metrics?.isOurs == true }
+        let asked = diagnosis.answering.filter { $0.votes || $0.metrics?.isOurs == true && !diagnosis.failed.contains($0.id) }
         let current = asked.filter { !diagnosis.failed.contains($0.id) }
         for (position, member) in facts.members.enumerated() {
             let late = "no hash within \(patience.text)" + (facts.isForConsole ? "" : "; raise --command-timeout")
             let ofAsked = asked.count > 1 ? late : "no other member gives a hash"
             let isAsked = asked.contains { $0.id == member.id }
-            facts.members[position].failures[.hash] = isAsked ? ofAsked : "a learner is compared only if its metrics show that it is one of ours"
+            facts.members[position].failures[.hash] =
+                isAsked ? ofAsked : "a learner is compared only if it keeps up, and its metrics show that it is one of ours"
         }
         guard asked.count > 1 else { return }
         let deadline = Clock.now + patience

@@ -38,7 +38,7 @@ def test_a_quota_full_of_history_is_found_compacted_and_defragmented(clusters, b
     page = browser.open(cluster.members[0].endpoint + "/ui/")
     expect(verdict(page)).to_have_text("An alarm stops writes")
     found = region(page, "Doctor").get_by_role("article").filter(has_text="There is no space for writes")
-    expect(found).to_contain_text(re.compile(r'history takes [\d.]+ MiB \([\d.]+ MiB of it in the key "/status/controller"\)'))
+    expect(found).to_contain_text(re.compile(r'History takes [\d.]+ MiB \([\d.]+ MiB of it in the key "/status/controller"\)'))
     found.get_by_role("link", name="Make room").click()
 
     expect(page.locator("tbody .name")).to_have_text(["/status/", "/catalog/"])
@@ -68,6 +68,7 @@ def test_a_go_member_is_also_defragmented_and_disarmed(clusters, browser):
     fill_with_history(member)
     with Console("--endpoints", member.endpoint) as console:
         page = browser.open(console.addresses()[0])
+        expect(verdict(page)).to_have_text("An alarm stops writes")
         page.get_by_role("link", name="Make room").first.click()
         expect(region(page, "Database")).to_contain_text("History and overhead")
         expect(page.get_by_role("columnheader", name="History")).to_have_count(0)

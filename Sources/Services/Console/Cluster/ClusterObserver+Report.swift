@@ -66,6 +66,7 @@ extension ClusterObserver {
         for member in answers.members {
             guard let address = route(to: member.id), let reading = address.reading, caller.isAdmitted || reading.metrics != nil else { continue }
             var status = reading.status
+            if caller.isAdmitted, reading.isOfficial, status.errors.isEmpty { status.errors = address.alarms }
             if status.leader != 0, leader != 0 { status.leader = leader }
             (readings[member.id], answers.statuses[member.id]) = (reading, status)
             answers.reached.insert(member.id)
@@ -95,7 +96,7 @@ extension ClusterObserver {
             json.field("unknown_voters", count: health.voters(.unknown))
             json.field("quorum", count: health.quorum)
             json.field("may_fail", count: health.mayFail)
-            let errors = Set(readings.values.flatMap(\.status.errors)).sorted()
+            let errors = Set(answers.statuses.values.flatMap(\.errors)).sorted()
             json.list("alarms", errors.compactMap(ClusterHealth.alarm)) { alarm, json in
                 json.field("member", always: alarm.member ?? 0)
                 json.field("alarm", always: alarm.kind)

@@ -296,10 +296,15 @@ final class ClusterObserver {
     }
 
     private func askStatus(_ address: MemberAddress, as caller: Caller) {
-        guard address.lacksMetrics, Clock.now >= address.statusDueAt, address.statusPoll.begin() else { return }
-        address.statusDueAt = Clock.now + Self.statusPause
+        let isForAlarms = address.reading?.isOfficial == true
+        guard address.lacksMetrics || isForAlarms, Clock.now >= address.statusDueAt, address.statusPoll.begin() else { return }
+        address.statusDueAt = Clock.now + (isForAlarms ? Self.pollPauseMin : Self.statusPause)
         call(.status, Etcdserverpb.StatusRequest().encoded(), at: address, as: caller) { outcome in
-            address.statusPoll.end(isLate: false)
+            address.statusPoll.end(isLate: isForAlarms && outcome.failure?.isPassing == true)
+            if isForAlarms {
+                let errors: [String] = (try? Etcdserverpb.StatusResponse(answer: outcome))?.errors ?? []
+                return address.alarms = errors.filter { ClusterHealth.alarm($0) != nil }
+            }
             do throws(ClientError) { address.reading = MemberReading(try Etcdserverpb.StatusResponse(answer: outcome)) } catch {
                 address.failure = error.description
             }

@@ -40,6 +40,8 @@ final class MemberAddress {
     /// Something answers, but not with metrics: a member may serve only gRPC here.
     var lacksMetrics = false
     var statusDueAt = Instant.never
+    /// From the last status of a Go member. Before 3.7 its metrics have no alarms.
+    var alarms: [String] = []
     /// Whether the last linearizable read has succeeded; nil: none could be made.
     var isConfirmed: Bool?
 

@@ -12,7 +12,7 @@ import { compareAndSwap } from "./store.js";
 import { fromHex, toHex } from "./values/hex.js";
 import { formatJSON, jsonError, parseJSON } from "./values/json.js";
 import { diffListing } from "./values/listing.js";
-import { readValue } from "./values/readings.js";
+import { isSecret, readValue } from "./values/readings.js";
 import { asText, fromEditable, toEditable } from "./values/text.js";
 
 /** @typedef {import("./store.js").Entry} Entry */
@@ -217,7 +217,9 @@ export class Editor {
       const expiry = base?.lease || base?.ttl ? " If you create it again, it will never expire." : "";
       return notice("warn", h("strong", "Somebody has deleted this key, or it has expired. "), `Nothing was saved, and your edit is below.${expiry}`);
     }
-    const read = (bytes) => readValue(key, bytes, { showsSecrets: Boolean(this.entry), signal: this.signal });
+    // Whoever edits a secret has asked to see it.
+    const showsSecrets = await isSecret(key, this.original, this.signal);
+    const read = (bytes) => readValue(key, bytes, { showsSecrets, signal: this.signal });
     const [before, theirs, yours] = await Promise.all([base?.value ?? NO_BYTES, current.value, value].map(read));
     const what = base ? "Somebody else has changed this key. " : "This key exists already. ";
     const when = `${this.store.isV2 ? "index" : "revision"} ${count(current.revision)}`;

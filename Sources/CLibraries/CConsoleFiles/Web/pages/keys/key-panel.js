@@ -181,10 +181,11 @@ export class KeyPanel {
     patch(this.#bar,
       h("nav.segments", { "aria-label": "Show as" }, views.map(link)),
       h("span.grow.clip", object?.kind && badge("neutral", visible(`${object.api_version} ${object.kind}`.trim(), { bytesMax: 100 }))),
-      this.secretButton(reading),
       !isMasked && view.text && copyButton(view.text(), "Copy the value as it is shown"),
       !isMasked && h("button.quiet.small", { "aria-label": "Download the value", title: "Download", onclick: () => download(this.key, value) },
-        icon("download")));
+        icon("download")),
+      // Last, so that it stays under the pointer when the other buttons appear.
+      this.secretButton(reading));
     const scrolled = this.#value.firstChild?.scrollTop ?? 0;
     fill(this.#value, valueListing(reading, view, query));
     this.#value.firstChild.scrollTop = scrolled;

@@ -6,7 +6,7 @@ import pytest
 
 from etcdtest import paths
 from etcdtest.browser import browser, chromium, expect  # noqa: F401
-from keys_page import address, button, lines, link, member, panel, put  # noqa: F401
+from keys_page import address, button, edit, lines, link, member, panel, put  # noqa: F401
 
 # ruff: noqa: F811
 
@@ -50,3 +50,18 @@ def test_a_secret_is_masked_in_its_views_the_search_and_the_history(member, clie
     assert PIN[4:10] not in page.content()
     button(page, "Reveal").click()
     expect(panel(page).locator("ins").last).to_contain_text(PIN)
+
+
+def test_a_secret_is_masked_in_a_conflict_and_in_the_queue_of_a_lock(member, client, browser):
+    client.call("LeaseGrant", TTL=3600, ID=0x7A7A7A7A7A7A7A7A)
+    key = b"/lock/7a7a7a7a7a7a7a7a"
+    put(client, key, b"plain", lease=0x7A7A7A7A7A7A7A7A)
+    page = browser.open(address(member, key=key))
+    edit(page, "mine")
+    put(client, key, MANIFEST.encode(), ignore_lease=True)
+    button(page, "Save").click()
+    expect(panel(page)).to_contain_text("What they changed")
+    assert PIN not in page.content()
+    page = browser.open(address(member, page="leases", view="locks"))
+    expect(page.locator(".lock")).to_contain_text("(hidden)")
+    assert PIN not in page.content()

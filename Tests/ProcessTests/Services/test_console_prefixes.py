@@ -33,7 +33,8 @@ def choose_file(page, content: bytes):
 
 
 def test_an_export_is_the_file_of_etcdctl_and_is_imported_in_several_transactions(member, client, browser):
-    odd = {b"/app/\xff": b"\0", b"/app/text": 'a "b"\\\r\n\t\x7f é\u00a0\u202e😀\U000e0041'.encode(), b"/app/empty": b"", b"/app/bom": b"\xef\xbb\xbfa"}
+    odd = {b"/app/\xff": b"\0", b"/app/text": 'a "b"\\\r\n\t\x7f é\u00a0\u202e😀\U000e0041'.encode()}
+    odd |= {b"/app/empty": b"", b"/app/bom": b"\xef\xbb\xbfa"}
     put_all(client, odd | {b"/app/many/%d" % number: b"v" for number in range(300)} | {b"/apple": b"outside"})
     put(client, b"/app/leased", b"l", lease=client.call("LeaseGrant", TTL=3600, ID=(1 << 62) + 1).ID)
     page = browser.open(address(member, prefix="/app/"))

@@ -41,7 +41,8 @@ export function dialog({
   const heading = h("h2", { id: `dialog-${++dialogCount}` }, title);
   const cluster = namesCluster && h("p.dialog-cluster");
   const nameCluster = () => cluster && patch(cluster, icon("cluster"), h("span", `On ${clusterName()}`));
-  const form = h("form", { onsubmit, onkeydown: ignoreRepeat }, heading, cluster, h("div.dialog-body", body, typed, failure), h("footer", close, submit));
+  const form = h("form", { onsubmit, onkeydown: ignoreRepeat },
+    heading, cluster, h("div.dialog-body", body, typed, failure), h("footer", close, submit));
   const element = h("dialog", { class: isWide && "wide", "aria-labelledby": heading.id, oncancel: () => !close.disabled }, form);
 
   /** @param {SubmitEvent} event */
@@ -71,7 +72,8 @@ export function dialog({
   freshness.events.addEventListener("change", nameCluster);
   document.body.append(element);
   element.showModal();
-  (form.querySelector("[autofocus]") ?? form.querySelector("input, select, textarea") ?? (isDangerous || !submit || closeLabel === "Close" ? close : submit)).focus();
+  const firstButton = isDangerous || !submit || closeLabel === "Close" ? close : submit;
+  (form.querySelector("[autofocus]") ?? form.querySelector("input, select, textarea") ?? firstButton).focus();
   signal?.addEventListener("abort", () => element.close());
   return new Promise((resolve) => {
     element.onclose = () => {

@@ -38,7 +38,8 @@ function doubtNotice() {
     case "noMember":
       return line("bad", "No member answers.", `${old} Check whether the members run.`);
     case "noQuorum":
-      return line("bad", "No quorum can be reached from here.", `Writes fail. ${old}`, otherMembers((member) => member.connected === false), whatToDo);
+      return line("bad", "No quorum can be reached from here.", `Writes fail. ${old}`,
+        otherMembers((member) => member.connected === false), whatToDo);
     case "cutOff":
       return line("bad", [visible(session.about.name), " is cut off from the cluster."], `The other members go on without it. ${old}`,
         otherMembers((member) => member.is_current), whatToDo);
@@ -69,9 +70,11 @@ function pageLink(name, label) {
 /** Links to the present page in the consoles of other members. @param {(member: object) => boolean} isWorthTrying @returns {HTMLElement[]} */
 function otherMembers(isWorthTrying) {
   if (session.about.served_by !== "member") return [];
-  const links = (freshness.cluster?.members ?? []).filter((member) => !member.is_self && member.role !== "learner" && isWorthTrying(member)).map((member) => {
+  const others = (freshness.cluster?.members ?? []).filter((member) => !member.is_self && member.role !== "learner");
+  const links = others.filter(isWorthTrying).map((member) => {
     const url = member.client_urls?.map((text) => URL.parse(text)).find((url) => /^https?:$/.test(url?.protocol));
-    return url && h("a.button.small", { href: `${url.origin}/ui/${location.hash}` }, h("span", "Open on ", visible(member.name, { bytesMax: 40 })));
+    const label = h("span", freshness.doubt === "cutOff" ? "Open on " : "Try ", visible(member.name, { bytesMax: 40 }));
+    return url && h("a.button.small", { href: `${url.origin}/ui/${location.hash}` }, label);
   });
   return links.filter(Boolean).slice(0, OTHER_MEMBERS_MAX);
 }

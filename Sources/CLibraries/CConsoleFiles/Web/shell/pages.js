@@ -51,7 +51,8 @@ export async function showPage() {
 export async function mayLeave() {
   if (!shown.page.hasUnsavedWork?.()) return true;
   const body = h("p", "What you have changed here is not saved.");
-  return Boolean(await dialog({ title: "Discard your changes?", body, action: "Discard", closeLabel: "Keep editing", isDangerous: true, namesCluster: false }));
+  const options = { action: "Discard", closeLabel: "Keep editing", isDangerous: true, namesCluster: false };
+  return Boolean(await dialog({ title: "Discard your changes?", body, ...options }));
 }
 
 /** @returns {Promise<void>} */

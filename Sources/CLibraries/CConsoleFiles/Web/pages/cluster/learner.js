@@ -26,7 +26,8 @@ export async function addLearner(context) {
   const draft = (name) => `learner-draft-${context.cluster.cluster_id}-${name}`;
   const input = (tag, name, placeholder) => {
     const oninput = (event) => store(draft(name), event.target.value);
-    return h(tag, { name, placeholder, value: stored(draft(name)) ?? suggested[name], required: true, autocomplete: "off", spellcheck: "false", oninput });
+    const value = stored(draft(name)) ?? suggested[name];
+    return h(tag, { name, placeholder, value, required: true, autocomplete: "off", spellcheck: "false", oninput });
   };
   await dialog({
     title: "Add a learner",
@@ -109,7 +110,7 @@ function instructions(cluster, member) {
   const isCompose = /^etcd3\b/.test(hostOf(member));
   const [first, second] = isCompose ? [withCompose, onMachine] : [onMachine, withCompose];
   const guess = !member.name && !givenNames.has(member.id) &&
-    notice("accent", "This browser does not know the name that was meant for it, so the settings have its host name. Any name that is not taken works.");
+    notice("accent", "This browser does not know the name that was meant for it, so the settings have its host name. Any free name works.");
   return [guess, first, h("details", h("summary", isCompose ? "Without Compose" : "With Compose"), h("div.stack", second))];
 }
 

@@ -112,6 +112,7 @@ export class Editor {
       !isHex && this.wasJSON && h("button.small", { type: "button", disabled: Boolean(isBroken), onclick: () => this.#format() }, "Format"),
       h("button.small", { type: "button", "data-key": "file", onclick: () => this.#chooseFile() }, "From a file…"));
     patch(this.#foot,
+      this.name?.value && !this.place.mayWrite(this.#key()) && h("span.toned.warn", "You may not write this key."),
       h("span.grow.muted.clip", lease ? ["Keeps the lease ", h("code", hexID(lease, 16))] : ttl && "Keeps the time to live"),
       h("button", { type: "button", onclick: () => this.onClose(null) }, "Cancel"),
       h("button.primary",

@@ -40,7 +40,8 @@ export function drawFolderPanel(element, { place, tree, live, onWrite }) {
           place.mayCreate && button("button", "file", "Import…", () => importFile(context)),
           mayChangeAll && button("button", "clock", "Undo…", () => undoPrefix(prefix, live, context)),
         ],
-        mayDelete && button("button.danger", "trash", isV2 ? "Delete directory…" : "Delete prefix…", () => deletePrefix(place, onWrite, tree.signal))),
+        mayDelete &&
+          button("button.danger", "trash", isV2 ? "Delete directory…" : "Delete prefix…", () => deletePrefix(place, onWrite, tree.signal))),
       facts([
         !isV2 && ["Keys", known(count, listing?.keys)],
         !isV2 && ["Size", known(size, listing?.size)],

@@ -176,7 +176,8 @@ export class KeyPanel {
     const { views, object, isMasked, value } = reading;
     const query = this.place.query?.target === "keys" ? null : this.place.query;
     // A search is for the stored bytes, which a view may lay out differently.
-    const view = views.find(({ name }) => name === this.place.get("view")) ?? views.find((view) => query && hasMatch(reading, view, query)) ?? views[0];
+    const view = views.find(({ name }) => name === this.place.get("view"))
+      ?? views.find((view) => query && hasMatch(reading, view, query)) ?? views[0];
     const link = ({ name, title }) => h("a", { href: this.place.href({ view: name }), "aria-current": name === view.name && "true" }, title);
     patch(this.#bar,
       h("nav.segments", { "aria-label": "Show as" }, views.map(link)),

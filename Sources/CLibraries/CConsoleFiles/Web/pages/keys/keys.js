@@ -165,7 +165,7 @@ class KeysPage {
     this.panel?.check();
   }
 
-  /** What a shortcut is about: the row under the cursor while the list has the focus, and else the open key. @returns {import("./store.js").Child | null} */
+  /** For a shortcut: the cursor's row while the list has the focus, else the open key. @returns {import("./store.js").Child | null} */
   #subject() {
     const { cursor } = this.search ?? this.treeView;
     return cursor !== undefined ? cursor : this.place.key && { name: this.place.key, isFolder: false };

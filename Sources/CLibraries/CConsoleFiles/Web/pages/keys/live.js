@@ -113,8 +113,11 @@ export class Live {
       isHeld = !signal.aborted;
       if (isHeld) this.#setMode("polling", REASONS.held);
     }, CONFIRMATION_MILLISECONDS);
-    // A buffer that has filled up passes on the confirmation, and then holds back the next events.
-    const onCreated = () => (clearTimeout(timer), !isHeld);
+    const onCreated = () => {
+      clearTimeout(timer);
+      // A buffer that has filled up passes on the confirmation, and then holds back the next events.
+      return !isHeld;
+    };
     return this.#follow(onCreated, signal).finally(() => clearTimeout(timer));
   }
 

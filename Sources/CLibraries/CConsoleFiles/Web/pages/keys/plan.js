@@ -33,7 +33,7 @@ export async function readAll(range, revision, options) {
     pairs.push(...kvs);
     if (!more) return { pairs, revision };
     const bytes = kvs.reduce((sum, pair) => sum + bytesOf(pair), 0);
-    if ((total += bytes) > TOTAL_BYTES_MAX) throw new Error(`These keys take more than ${size(TOTAL_BYTES_MAX)} in the browser. Use etcdctl for them.`);
+    if ((total += bytes) > TOTAL_BYTES_MAX) throw new Error(`These keys take more than ${size(TOTAL_BYTES_MAX)} in the browser: use etcdctl.`);
     key = toBase64(concat(fromBase64(kvs.at(-1).key), "\0"));
     limit = Math.max(1, Math.min(PAGE.keys, 4 * limit, Math.floor((PAGE.bytes * kvs.length) / bytes)));
   }
@@ -164,7 +164,8 @@ export class Plan {
   /** @param {Change[]} batch @returns {Promise<Change[]>} those that are still to be written */
   async #attempt(batch) {
     const compare = batch.map(({ key, base }) => ({ key, target: "MOD", result: "EQUAL", mod_revision: base }));
-    const success = batch.map(({ key, value, lease }) => (value === null ? { request_delete_range: { key } } : { request_put: { key, value, lease } }));
+    const success = batch.map(({ key, value, lease }) =>
+      (value === null ? { request_delete_range: { key } } : { request_put: { key, value, lease } }));
     let answer;
     try {
       answer = await post("v3/kv/txn", { compare, success });

@@ -22,7 +22,7 @@ export async function undoPrefix(prefix, live, context) {
   const asking = new AbortController();
   const input = h("input.mono", { name: "to", required: true, inputmode: "numeric", autocomplete: "off" });
   const body = [
-    h("p", prefix.length ? ["The keys that begin with ", h("code", visible(prefix))] : "All keys", " become what they were. You get a preview first."),
+    h("p", prefix.length ? ["The keys that begin with ", h("code", visible(prefix))] : "All keys", " become what they were. A preview comes first."),
     recentChanges(prefix, live, (revision) => (input.value = revision), asking.signal),
     field("Go back to revision", input),
     option("radio", "mode", "exact", "Exactly as it was", null, true),
@@ -34,7 +34,8 @@ export async function undoPrefix(prefix, live, context) {
     if (!/^[1-9][\d,]{0,22}$/.test(to.trim())) throw new Error(`"${to}" is not a revision. Give a number from 1 on, or choose a change in the list.`);
     return planUndo(prefix, to.trim().replaceAll(",", ""), mode, Boolean(withoutLease), context.signal);
   };
-  const plan = await dialog({ title: "Undo changes", body, action: "Preview", isWide: true, isInterruptible: true, onSubmit, signal: context.signal });
+  const { signal } = context;
+  const plan = await dialog({ title: "Undo changes", body, action: "Preview", isWide: true, isInterruptible: true, onSubmit, signal });
   asking.abort();
   if (plan) await confirm(plan, context);
 }
@@ -47,7 +48,8 @@ export async function undoTo(prefix, revision, mode, context) {
 /** @param {Plan} plan @param {Context} context @returns {Promise<void>} */
 async function confirm(plan, context) {
   const texts = {
-    title: `Go back to revision ${plan.since}?`, source: `revision ${plan.since}`, mayUndo: true,
+    title: `Go back to revision ${plan.since}?`, mayUndo: true,
+    source: [plan.prefix.length > 0 && [h("code", visible(plan.prefix)), " at "], `revision ${plan.since}`],
     deletionNote: "The keys to delete did not exist then.", doubt: plan.prefix.length === 0 && "This concerns every key of the cluster.",
   };
   if (await carryOut(plan, texts, context)) await undoTo(plan.prefix, plan.revisionBefore, "exact", context);

@@ -19,7 +19,7 @@ const PART = { rows: 500, characters: 40_000 };
 const ROW_TEXT = /[^]{1,2000}/gu;
 const SIGNS = { same: " ", removed: "−", added: "+" };
 
-/** @param {Reading} reading @param {import("./readings.js").View} view @param {Query | null} [query] its first match is shown @returns {HTMLElement} */
+/** @param {Reading} reading @param {import("./readings.js").View} view @param {Query | null} [query] to show a match @returns {HTMLElement} */
 export function valueListing({ value }, view, query) {
   if (value.length === 0) return h("p.listing-note", "The value is empty.");
   const content = view.text?.() ?? value;

@@ -138,7 +138,10 @@ package final class ConsolePages: HTTPService, TurnHandler {
         let login: String? = request.header("x-etcd-login") ?? request.header("authorization")
         // The page has been checked, and a member behind a proxy would refuse it. The session stays in this process.
         request.headers = request.headers.filter { ["content-type", "x-forwarded-for"].contains($0.name) }
-        if let login, login != "none" { request.headers.append(("authorization", login)) }
+        if let login, login != "none" {
+            request.headers.append(("authorization", login))
+            if request.token.isEmpty { request.token = Bytes(login) }
+        }
         request.headers.append((HTTPRequest.consoleHeader, "1"))
         pass(stream, request)
     }

@@ -181,7 +181,7 @@ def test_the_login_of_nginx_and_that_of_the_cluster_work_together(member, client
             return (await send("v3/kv/range", { method: "POST", body: '{"key": "YQ=="}', headers: { "Grpc-Metadata-Token": "ended.1" } })).status;
         }""") == 403
         link(page, "v2").click()
-        expect(page.get_by_text("No keys yet")).to_be_visible()
+        expect(page.get_by_text("the v2 API is closed since authentication was enabled")).to_be_visible()
         page.close()
 
 

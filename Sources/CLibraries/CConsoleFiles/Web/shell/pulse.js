@@ -1,12 +1,13 @@
 // Asks the server every two seconds for its proof that the cluster's present state can be read here. It needs no login.
 
-import { Code, get, post } from "../lib/api.js";
+import { Code, get, isAbort, post } from "../lib/api.js";
 import { freshness, setDoubt } from "../lib/freshness.js";
 import { poll } from "../lib/poll.js";
 import { changeSession, isSnapshot, session } from "../lib/session.js";
 
 const PAUSE_MILLISECONDS = 2000;
 const ANSWER_MILLISECONDS_MAX = 10_000;
+const READ_MILLISECONDS_MAX = 3000;
 
 export function startPulse() {
   const onError = () => setDoubt(session.isOnline ? "noMember" : "offline");
@@ -42,6 +43,8 @@ async function findDoubt() {
 
 /** Whether a linearizable read is answered. A refusal of the user is an answer too. @returns {Promise<boolean>} */
 function canRead() {
-  const read = post("v3/kv/range", { key: "AA==", count_only: true }, { asksForLogin: false, mustBeCurrent: true });
-  return read.then(() => true, (error) => !error.lacksQuorum && error.code !== Code.unknown && session.isOnline);
+  const waiting = new AbortController();
+  setTimeout(() => waiting.abort(), READ_MILLISECONDS_MAX);
+  const read = post("v3/kv/range", { key: "AA==", count_only: true }, { signal: waiting.signal, asksForLogin: false, mustBeCurrent: true });
+  return read.then(() => true, (error) => !isAbort(error) && !error.lacksQuorum && error.code !== Code.unknown && session.isOnline);
 }

@@ -28,6 +28,9 @@ static const struct console_file files[] = {
     {"lib/format.js", (const unsigned char[]){
 #embed "Web/lib/format.js" suffix(, 0)
     }},
+    {"lib/freshness.js", (const unsigned char[]){
+#embed "Web/lib/freshness.js" suffix(, 0)
+    }},
     {"lib/icons.js", (const unsigned char[]){
 #embed "Web/lib/icons.js" suffix(, 0)
     }},
@@ -48,6 +51,9 @@ static const struct console_file files[] = {
     }},
     {"lib/shortcuts.js", (const unsigned char[]){
 #embed "Web/lib/shortcuts.js" suffix(, 0)
+    }},
+    {"lib/storage.js", (const unsigned char[]){
+#embed "Web/lib/storage.js" suffix(, 0)
     }},
     {"lib/visible.js", (const unsigned char[]){
 #embed "Web/lib/visible.js" suffix(, 0)
@@ -91,6 +97,9 @@ static const struct console_file files[] = {
     {"pages/cluster/file.js", (const unsigned char[]){
 #embed "Web/pages/cluster/file.js" suffix(, 0)
     }},
+    {"pages/cluster/findings.js", (const unsigned char[]){
+#embed "Web/pages/cluster/findings.js" suffix(, 0)
+    }},
     {"pages/cluster/learner.js", (const unsigned char[]){
 #embed "Web/pages/cluster/learner.js" suffix(, 0)
     }},
@@ -103,6 +112,12 @@ static const struct console_file files[] = {
     {"pages/cluster/plots.js", (const unsigned char[]){
 #embed "Web/pages/cluster/plots.js" suffix(, 0)
     }},
+    {"pages/cluster/rights.js", (const unsigned char[]){
+#embed "Web/pages/cluster/rights.js" suffix(, 0)
+    }},
+    {"pages/cluster/timeline.js", (const unsigned char[]){
+#embed "Web/pages/cluster/timeline.js" suffix(, 0)
+    }},
     {"pages/cluster/verdict.js", (const unsigned char[]){
 #embed "Web/pages/cluster/verdict.js" suffix(, 0)
     }},
@@ -112,11 +127,17 @@ static const struct console_file files[] = {
     {"pages/keys/editor.js", (const unsigned char[]){
 #embed "Web/pages/keys/editor.js" suffix(, 0)
     }},
+    {"pages/keys/export.js", (const unsigned char[]){
+#embed "Web/pages/keys/export.js" suffix(, 0)
+    }},
     {"pages/keys/folder-panel.js", (const unsigned char[]){
 #embed "Web/pages/keys/folder-panel.js" suffix(, 0)
     }},
     {"pages/keys/history.js", (const unsigned char[]){
 #embed "Web/pages/keys/history.js" suffix(, 0)
+    }},
+    {"pages/keys/import.js", (const unsigned char[]){
+#embed "Web/pages/keys/import.js" suffix(, 0)
     }},
     {"pages/keys/key-panel.js", (const unsigned char[]){
 #embed "Web/pages/keys/key-panel.js" suffix(, 0)
@@ -135,6 +156,12 @@ static const struct console_file files[] = {
     }},
     {"pages/keys/place.js", (const unsigned char[]){
 #embed "Web/pages/keys/place.js" suffix(, 0)
+    }},
+    {"pages/keys/plan-dialog.js", (const unsigned char[]){
+#embed "Web/pages/keys/plan-dialog.js" suffix(, 0)
+    }},
+    {"pages/keys/plan.js", (const unsigned char[]){
+#embed "Web/pages/keys/plan.js" suffix(, 0)
     }},
     {"pages/keys/prefix.js", (const unsigned char[]){
 #embed "Web/pages/keys/prefix.js" suffix(, 0)
@@ -162,6 +189,9 @@ static const struct console_file files[] = {
     }},
     {"pages/keys/tree.js", (const unsigned char[]){
 #embed "Web/pages/keys/tree.js" suffix(, 0)
+    }},
+    {"pages/keys/undo.js", (const unsigned char[]){
+#embed "Web/pages/keys/undo.js" suffix(, 0)
     }},
     {"pages/keys/values/diff.js", (const unsigned char[]){
 #embed "Web/pages/keys/values/diff.js" suffix(, 0)
@@ -208,6 +238,12 @@ static const struct console_file files[] = {
     {"pages/leases/search.js", (const unsigned char[]){
 #embed "Web/pages/leases/search.js" suffix(, 0)
     }},
+    {"pages/load/cures.js", (const unsigned char[]){
+#embed "Web/pages/load/cures.js" suffix(, 0)
+    }},
+    {"pages/load/database.js", (const unsigned char[]){
+#embed "Web/pages/load/database.js" suffix(, 0)
+    }},
     {"pages/load/load.css", (const unsigned char[]){
 #embed "Web/pages/load/load.css" suffix(, 0)
     }},
@@ -229,8 +265,14 @@ static const struct console_file files[] = {
     {"pages/load/treemap.js", (const unsigned char[]){
 #embed "Web/pages/load/treemap.js" suffix(, 0)
     }},
+    {"pages/load/usage.js", (const unsigned char[]){
+#embed "Web/pages/load/usage.js" suffix(, 0)
+    }},
     {"pages/load/watches.js", (const unsigned char[]){
 #embed "Web/pages/load/watches.js" suffix(, 0)
+    }},
+    {"shell/banner.js", (const unsigned char[]){
+#embed "Web/shell/banner.js" suffix(, 0)
     }},
     {"shell/frame.js", (const unsigned char[]){
 #embed "Web/shell/frame.js" suffix(, 0)
@@ -240,6 +282,9 @@ static const struct console_file files[] = {
     }},
     {"shell/pages.js", (const unsigned char[]){
 #embed "Web/shell/pages.js" suffix(, 0)
+    }},
+    {"shell/pulse.js", (const unsigned char[]){
+#embed "Web/shell/pulse.js" suffix(, 0)
     }},
     {"shell/routes.js", (const unsigned char[]){
 #embed "Web/shell/routes.js" suffix(, 0)

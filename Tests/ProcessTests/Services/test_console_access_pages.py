@@ -9,7 +9,8 @@ import pytest
 
 from etcdtest.browser import browser, chromium, expect  # noqa: F401
 from etcdtest.rpc import Client, kv
-from etcdtest.users import READ, READWRITE, permission
+from etcdtest.server import free_port
+from etcdtest.users import READ, READWRITE, WRITE, permission
 from etcdtest.waiting import until
 
 # ruff: noqa: F811
@@ -82,14 +83,14 @@ def test_a_user_sees_only_her_own_roles_and_leases(member, client, browser):
     page = browser.open(member.endpoint + "/ui/")
     main = page.get_by_role("main")
     page.get_by_role("dialog", name="Log in").get_by_role("button", name="Cancel").click()
-    expect(main).to_contain_text("No member may fail")
+    expect(main).to_contain_text("The cluster is healthy")
     expect(main).not_to_contain_text("default")
     click(page, "Log in")
     log_in(page, "alice", "wrong")
     expect(page.get_by_role("dialog")).to_contain_text("The user or the password is wrong.")
     log_in(page, "alice")
     expect(main).to_contain_text("default")
-    expect(main).to_contain_text("Only users with the role root can examine the cluster.")
+    expect(main).to_contain_text("Only users with the role root or the right to monitor can examine the cluster.")
     expect(page.get_by_role("button", name=re.compile("Add learner|Download snapshot"))).to_have_count(0)
 
     page.get_by_role("link", name="Users and roles").click()
@@ -97,10 +98,7 @@ def test_a_user_sees_only_her_own_roles_and_leases(member, client, browser):
     page.get_by_role("link", name="Leases and locks").click()
     expect(main.get_by_role("table").get_by_role("link")).to_have_text(["000000000000000a", "/a/mine"])
     expect(main).to_contain_text("1 lease with keys that you may read")
-    click(page, "Revoke 000000000000000a")
-    page.get_by_role("dialog").get_by_role("button", name="Revoke").click()
-    expect(page.get_by_role("dialog")).to_contain_text("The user alice has no role that allows this.")
-    page.keyboard.press("Escape")
+    expect(page.get_by_role("button", name="Revoke")).to_have_count(0)
     page.get_by_role("link", name="Locks and elections").click()
     expect(main).to_contain_text("No locks are held")
     page.goto(member.endpoint + "/ui/#/leases?id=b")
@@ -287,3 +285,41 @@ def test_many_leases_are_asked_for_a_page_at_a_time_and_found_by_id_or_key(membe
     page.goto(member.endpoint + "/ui/#/leases?view=locks")
     expect(page.get_by_role("region", name="Lock /found/lock")).to_be_visible()
     assert asked == {*range(1, 51), 0x800}
+
+
+def test_only_the_changes_that_a_user_may_make_are_offered(member, client, browser):
+    client.call("LeaseGrant", TTL=3600, ID=7)
+    client.call("Put", key=b"/theirs/key", value=b"1", lease=7)
+    client.call("Put", key=b"/mine/key", value=b"2")
+    client.call("RoleAdd", name="some")
+    client.call("RoleGrantPermission", name="some", perm=permission(READ, b"/", b"0"))
+    client.call("RoleGrantPermission", name="some", perm=permission(WRITE, b"/mine/", b"/mine0"))
+    for user, role in (("root", "root"), ("alice", "some")):
+        client.call("UserAdd", name=user, password=user)
+        client.call("UserGrantRole", user=user, role=role)
+    client.call("AuthEnable")
+    page = browser.open(member.endpoint + "/ui/#/keys?key=/mine/key")
+    log_in(page, "alice", "alice")
+    changes = page.get_by_role("main").locator("a, button").filter(has_text=re.compile("New key|Edit|Delete|Import|Undo|Revoke|Create it"))
+    expect(changes).to_have_text(["New key", "Edit"])
+    for place, sign, offered in [
+        ("keys?prefix=/mine/", "Export…", ["New key", "Import…", "Undo…", "Delete prefix…"]), ("keys?key=/theirs/key", "Created at", []),
+        ("keys?prefix=/theirs/", "Export…", []), ("keys?key=/theirs/none", "There is no such key", []), ("leases", "/theirs/key", []),
+    ]:
+        page.goto(f"{member.endpoint}/ui/#/{place}")
+        expect(page.get_by_role("main")).to_contain_text(sign)
+        expect(changes).to_have_text(offered)
+
+
+def test_what_was_typed_for_a_learner_survives_a_reload(member, browser):
+    page = browser.open(member.endpoint + "/ui/")
+    page.get_by_role("button", name="Add learner").click()
+    page.get_by_label("Name", exact=True).fill("spare")
+    page.get_by_label("Peer URL").fill(f"http://127.0.0.1:{free_port()}")
+    page.reload()
+    page.get_by_role("button", name="Add learner").click()
+    expect(page.get_by_label("Name", exact=True)).to_have_value("spare")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("region", name="Learner spare")).to_be_visible()
+    page.reload()
+    expect(page.get_by_role("region", name="Learner spare")).to_contain_text("ETCD_NAME=spare")

@@ -109,8 +109,8 @@ def test_the_list_of_embedded_files_is_the_folder():
         assert not name.startswith("api/")
 
 
-def test_all_files_together_take_at_most_150_kB_as_they_are_sent():
-    assert sum(len(gzip.compress(content, 6)) for content in FILES.values()) <= 150_000
+def test_all_files_together_take_at_most_200_kB_as_they_are_sent():
+    assert sum(len(gzip.compress(content, 6)) for content in FILES.values()) <= 200_000
 
 
 def test_each_file_is_served_with_its_type_also_compressed(console):
@@ -160,6 +160,7 @@ def test_every_answer_restricts_the_browser_and_none_lets_another_site_read(cons
 
 @pytest.mark.parametrize("headers", [
     {}, {"X-Etcd-Console": ""}, PAGE | {"Origin": "http://other.example"}, PAGE | {"Origin": "null"}, PAGE | {"Origin": "http://127.0.0.1:1"},
+    PAGE | {"Origin": "http://rebound.example", "X-Etcd-Page": "http://rebound.example"},
     PAGE | {"Sec-Fetch-Site": "cross-site"}, PAGE | {"Sec-Fetch-Site": "same-site"},
 ])
 def test_another_page_cannot_use_the_api(console, headers):

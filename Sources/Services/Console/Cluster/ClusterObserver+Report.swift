@@ -66,6 +66,7 @@ extension ClusterObserver {
         for member in answers.members {
             guard let address = route(to: member.id), let reading = address.reading, caller.isAdmitted || reading.metrics != nil else { continue }
             var status = reading.status
+            if caller.isAdmitted, reading.isOfficial, status.errors.isEmpty { status.errors = address.alarms }
             if status.leader != 0, leader != 0 { status.leader = leader }
             (readings[member.id], answers.statuses[member.id]) = (reading, status)
             answers.reached.insert(member.id)
@@ -95,13 +96,14 @@ extension ClusterObserver {
             json.field("unknown_voters", count: health.voters(.unknown))
             json.field("quorum", count: health.quorum)
             json.field("may_fail", count: health.mayFail)
-            let errors = Set(readings.values.flatMap(\.status.errors)).sorted()
+            let errors = Set(answers.statuses.values.flatMap(\.errors)).sorted()
             json.list("alarms", errors.compactMap(ClusterHealth.alarm)) { alarm, json in
                 json.field("member", always: alarm.member ?? 0)
                 json.field("alarm", always: alarm.kind)
             }
             json.list("members", Array(zip(answers.members, health.members))) { both, json in
                 write(both.0, both.1, for: caller, &json)
+                json.field("is_current", always: answers.confirmed.contains(both.0.id))
                 json.field("connected", always: connected.contains(both.0.id))
                 Self.write(readings[both.0.id], committed: committed, &json)
             }
@@ -147,6 +149,9 @@ extension ClusterObserver {
         json.field("db_size", always: status.dbSize)
         json.field("db_size_in_use", always: status.dbSizeInUse)
         if status.dbSizeQuota > 0 { json.field("quota", always: status.dbSizeQuota) }
+        json.field("is_official", always: reading.isOfficial)
+        json.field("process_manager", string: reading.metrics?.processManager?.rawValue ?? "")
+        json.field("is_forced", bool: reading.metrics?[.forcedNewCluster] == 1)
         json.field("sync_seconds", number: reading.sync?.seconds)
     }
 }

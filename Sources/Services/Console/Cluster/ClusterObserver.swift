@@ -13,7 +13,7 @@ import Gateway
 final class ClusterObserver {
     enum Work: Sendable {
         case question(ClusterDesk.Question, token: String, ClusterDesk.Done)
-        case diagnosed(PlainAnswer)
+        case diagnosed(PlainAnswer, namesKeys: Bool)
         case endpoints([Endpoint])
     }
 
@@ -83,7 +83,7 @@ final class ClusterObserver {
             for work in batch {
                 switch work {
                 case .question(let question, let token, let done): answer(question, for: caller(token), done)
-                case .diagnosed(let report): diagnosed(report)
+                case .diagnosed(let report, let namesKeys): diagnosed(report, namesKeys: namesKeys)
                 case .endpoints(let endpoints): settings.setEndpoints(endpoints)
                 }
             }
@@ -134,10 +134,12 @@ final class ClusterObserver {
         look(as: caller) { [self] in
             switch question {
             case .cluster(let since): done(share(since: since, for: caller))
-            case .doctor(let isFresh): requireRoot(caller, mayRemember: false, done) { [self] in diagnose(as: caller, isFresh: isFresh, done) }
+            case .doctor(let isFresh): requireMonitor(caller, mayRemember: false, done) { [self] in diagnose(as: caller, isFresh: isFresh, done) }
             case .leader(let target): moveLeader(to: target, as: caller, done)
+            case .defragment(let target): defragment(target, as: caller, done)
+            case .timeline: timeline(as: caller, done)
             case .top(let request): top(request, as: caller, done)
-            case .watches: requireRoot(caller, mayRemember: true, done) { [self] in watches(as: caller, done) }
+            case .watches: requireMonitor(caller, mayRemember: true, done) { [self] in watches(as: caller, done) }
             }
         }
     }
@@ -294,10 +296,15 @@ final class ClusterObserver {
     }
 
     private func askStatus(_ address: MemberAddress, as caller: Caller) {
-        guard address.lacksMetrics, Clock.now >= address.statusDueAt, address.statusPoll.begin() else { return }
-        address.statusDueAt = Clock.now + Self.statusPause
+        let isForAlarms = address.reading?.isOfficial == true
+        guard address.lacksMetrics || isForAlarms, Clock.now >= address.statusDueAt, address.statusPoll.begin() else { return }
+        address.statusDueAt = Clock.now + (isForAlarms ? Self.pollPauseMin : Self.statusPause)
         call(.status, Etcdserverpb.StatusRequest().encoded(), at: address, as: caller) { outcome in
-            address.statusPoll.end(isLate: false)
+            address.statusPoll.end(isLate: isForAlarms && outcome.failure?.isPassing == true)
+            if isForAlarms {
+                let errors: [String] = (try? Etcdserverpb.StatusResponse(answer: outcome))?.errors ?? []
+                return address.alarms = errors.filter { ClusterHealth.alarm($0) != nil }
+            }
             do throws(ClientError) { address.reading = MemberReading(try Etcdserverpb.StatusResponse(answer: outcome)) } catch {
                 address.failure = error.description
             }

@@ -52,6 +52,9 @@ final class UsageSource {
 
     func children(_ request: Usagepb.ChildrenRequest) throws(ClientError) -> Usagepb.ChildrenResponse {
         if let response: Usagepb.ChildrenResponse = try ownCall(.children, request) { return response }
+        guard request.order != .history else {
+            throw ClientError(code: GRPCCode.unimplemented, message: "the official etcd does not sum its history")
+        }
         var tally: ChildTally
         do throws(UsageRefusal) { tally = try ChildTally(request, isPaged: isWanted != nil) } catch { throw ClientError(error) }
         var pages = try pages(request.prefix, from: [], at: request.revision, isSerializable: request.serializable)
@@ -78,6 +81,18 @@ final class UsageSource {
         (response.next, response.remaining) = (unread.first?.key ?? pages.parts.first?.start ?? [], pages.remaining + Int64(unread.count))
         (response.revision, response.partial) = (pages.range.request.revision, pages.isPartial)
         return response
+    }
+
+    /// Nil if the revision is compacted, or has no such key.
+    func value(of key: [UInt8], at revision: Int64, isSerializable: Bool) throws(ClientError) -> [UInt8]? {
+        var request = Etcdserverpb.RangeRequest()
+        (request.key, request.revision, request.serializable) = (key, revision, isSerializable)
+        do throws(ClientError) {
+            return try client.call(.range, request, returning: Etcdserverpb.RangeResponse.self).kvs.first?.value
+        } catch {
+            guard error.known == .compacted else { throw error }
+            return nil
+        }
     }
 
     /// Nil: the member lacks it.

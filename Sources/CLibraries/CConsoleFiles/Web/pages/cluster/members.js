@@ -7,13 +7,12 @@ import { icon } from "../../lib/icons.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { badge, card, meter, table } from "../../lib/widgets.js";
 import { moveLeader, promote, remove } from "./changes.js";
-import { isHealthy, isVoter, nameByID, nameOf, toneOf } from "./model.js";
+import { fullness, isHealthy, isVoter, nameByID, nameOf, SLOW_SYNC_SECONDS, toneOf, usedBytes } from "./model.js";
 
 /** @typedef {import("./model.js").Member} Member */
 /** @typedef {import("../../lib/dom.js").Child} Child */
 
-// The limits of `etcdctl doctor`.
-const SLOW_SYNC_SECONDS = 0.025;
+/** The limit of `etcdctl doctor`. */
 const SLOW_LINK_SECONDS = 0.1;
 
 /** @param {import("./cluster.js").Context} context @returns {HTMLElement} */
@@ -36,7 +35,9 @@ export function membersCard(context) {
 
 /** @param {import("./model.js").Cluster} cluster @param {Member} member @returns {HTMLElement} */
 function identity(cluster, member) {
-  const problems = member.problems?.join("; ") || (isHealthy(member) ? "" : `health ${member.health}`);
+  // The notice above the table says who has raised an alarm.
+  const problems = [...new Set(member.problems?.map((problem) => problem.replace(/^(alarm \w+) of .*/, "$1")))].join("; ") ||
+    (isHealthy(member) ? "" : `health ${member.health}`);
   return h("div.member", { class: toneOf(member) },
     h("span.dot", { role: "img", "aria-label": member.health }),
     h("div.grow",
@@ -64,10 +65,10 @@ function slowestLink(member) {
 }
 
 /** @param {Member} member @returns {Child} */
-function space({ db_size: bytes, quota }) {
-  if (bytes == null) return UNKNOWN;
+function space(member) {
+  if (member.db_size == null) return UNKNOWN;
+  const [bytes, quota, used] = [usedBytes(member), member.quota, fullness(member)];
   if (!(Number(quota) > 0)) return size(bytes);
-  const used = Number(bytes) / Number(quota);
   return [
     h("div.row", h("span.grow", size(bytes), h("span.muted", ` of ${size(quota)}`)), h("span.muted.wide-only", percent(used))),
     meter(used, used > 0.95 ? "bad" : used > 0.8 ? "warn" : "accent"),

@@ -77,7 +77,8 @@ class ClusterPage {
     // A login needs a quorum, so without one the page shows what anyone may see.
     const state = `${session.login?.token} ${cluster.needs_login}`;
     if (cluster.has_quorum && this.#checked !== state) this.#checkRights(state);
-    if (!cluster.needs_login && (this.#rights.has("monitor") || (this.#rights.isRoot == null && !cluster.has_quorum))) this.#doctor.start();
+    const isUnknown = this.#rights.isRoot == null && (this.#rights.hasFailed || !cluster.has_quorum);
+    if (!cluster.needs_login && (isUnknown || this.#rights.has("monitor"))) this.#doctor.start();
     this.draw();
   }
 

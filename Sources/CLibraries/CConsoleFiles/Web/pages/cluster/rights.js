@@ -6,6 +6,8 @@ import { authStatus, ownRoles } from "../../lib/rights.js";
 export class Rights {
   /** Null while it is not known. @type {boolean | null} */
   isRoot = null;
+  /** The member has not told, as when it is cut off. */
+  hasFailed = false;
   /** Null for a user who is known only to the server, which then has to decide. @type {import("../../lib/rights.js").Permission[] | null} */
   #permissions = [];
   #signal;
@@ -32,6 +34,7 @@ export class Rights {
       if (error.needsLogin) return true;
       // A learner does not answer these calls. The server still refuses what the user may not do.
       if (error.message.endsWith("for learner")) this.isRoot ??= true;
+      this.hasFailed = true;
       return false;
     }
     this.#onChange();

@@ -32,7 +32,7 @@ export class Database {
     this.#draw();
   }
 
-  /** @param {import("./usage.js").Usage} usage */
+  /** @param {import("./usage.js").Usage | null} usage */
   setUsage(usage) {
     this.#usage = usage;
     this.#rights.learn();

@@ -57,7 +57,10 @@ export function showSpace(view) {
       if (!usage.children.some((child) => child.isFolder)) return;
       treemap.setTiles(tiles(view, usage, (await list({ limit: GRANDCHILDREN_MAX, depth: 2 })).children, measure));
     } catch (error) {
-      if (!isAbort(error)) fill(body, h("div.card", errorState(error, load)));
+      if (isAbort(error)) return;
+      fill(body, h("div.card", errorState(error, load)));
+      // Who may read no key may still have the right to compact.
+      if (!error.needsLogin) database?.setUsage(null);
     }
   }
 }

@@ -75,7 +75,8 @@ export async function moveLeader(context, member) {
 export function handOverButton(context, slowID) {
   const target = fastestFollower(context.cluster);
   if (!context.mayChange || !target || !context.cluster.members.some(({ id, role }) => id === slowID && role === "leader")) return null;
-  return h("button.small.primary", { onclick: () => moveLeader(context, target) }, h("span", "Let ", visible(nameOf(target), { bytesMax: 40 }), " lead"));
+  return h("button.small.primary", { onclick: () => moveLeader(context, target) },
+    h("span", "Let ", visible(nameOf(target), { bytesMax: 40 }), " lead"));
 }
 
 /**
@@ -126,5 +127,5 @@ function comparison(before, after) {
 function warning({ voters, healthy, quorum, mayFail }) {
   const numbers = `A quorum will need ${quorum} of ${plural(voters, "voter")}, with ${healthy} healthy`;
   if (mayFail < 0) return notice("bad", h("strong", "This costs the quorum. "), `${numbers}: all writes stop.`);
-  return mayFail === 0 ? notice("warn", h("strong", "Afterwards the cluster survives no failure. "), `${numbers}: the next failure stops all writes.`) : null;
+  return mayFail === 0 ? notice("warn", h("strong", "Afterwards it survives no failure. "), `${numbers}: the next failure stops all writes.`) : null;
 }

@@ -42,7 +42,8 @@ export class Doctor {
 
   /** @param {boolean} isForbidden @returns {HTMLElement} */
   card(isForbidden) {
-    if (isForbidden) return card({ title: "Doctor" }, h("p.card-body.muted", "Only users with the role root or the right to monitor can examine the cluster."));
+    const refusal = "Only users with the role root or the right to monitor can examine the cluster.";
+    if (isForbidden) return card({ title: "Doctor" }, h("p.card-body.muted", refusal));
     const isOutdated = this.#examined !== this.#state() && !this.#isRunning;
     const note = this.#report && h("span.row", `Examined at ${clock(this.#report.at)}`, isOutdated && badge("warn", "The cluster has changed since"));
     const actions = h("button.small", { "aria-busy": String(this.#isRunning), onclick: () => this.#run(true) }, "Examine again");

@@ -16,7 +16,10 @@ const link = (title, page, values) => () => h("a.button.small.primary", { href: 
 const makeRoom = link("Make room", "load");
 const seeWatches = link("See who watches", "load", { tab: "watches" });
 
-/** The title of each finding of docs/doctor.md, and its cure in the console. @type {Record<string, [string, ((context: any, found: Finding) => Child)?]>} */
+/**
+ * The title of each finding of docs/doctor.md, and its cure in the console.
+ * @type {Record<string, [string, ((context: any, found: Finding) => Child)?]>}
+ */
 const FINDINGS = {
   "no-quorum": ["There is no quorum"],
   "no-tolerance": ["The next failure stops all writes"],

@@ -50,7 +50,7 @@ export async function defragment(members, signal) {
   const isDone = await dialog({
     title: members.length > 1 ? "Defragment the members, one at a time?" : "Defragment the member?",
     body: [
-      h("p", "Each writes its database anew, and gives the unused pages back to its disk. It needs room there for a copy. No data or history is lost."),
+      h("p", "Each writes its database anew, and gives the unused pages back to its disk. It needs room for a copy. No data or history is lost."),
       progress,
       members.some((member) => member.is_official) && notice("warn", "A Go member serves nothing while it is defragmented."),
     ],

@@ -97,7 +97,8 @@ export class Database {
         "Compact", mayMaintain && hasQuorum && history !== 0, isShort && isMostlyHistory,
         () => compact(usage?.revision ?? freshness.cluster.revision, history, this.#signal)),
       cure(`A defragmentation frees ${members.length > 1 ? "up to" : "about"} ${size(unused)} of ${members.length > 1 ? "each" : "the"} disk.`,
-        countsUnused ? "A Go member needs it after a compaction, and serves nothing meanwhile." : "It gives up no data, and makes no room under the quota.",
+        countsUnused ? "A Go member needs it after a compaction, and serves nothing meanwhile."
+          : "It gives up no data, and makes no room under the quota.",
         "Defragment", mayMaintain, isShort && countsUnused && unused > Number(members[0].db_size) / 2, () => defragment(members, this.#signal)),
       isShort && share >= ROOMY && history != null && !isMostlyHistory && cure("Live data takes most of the space.",
         "Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed, and then compact."),

@@ -1,4 +1,4 @@
-// What takes the space: the database against its quota, a treemap and a table. Summing visits every key, so it is done once, and again only on request.
+// What takes the space: the database against its quota, a treemap and a table. Summing visits every key, so it is repeated only on request.
 
 import { isAbort } from "../../lib/api.js";
 import { startsWith } from "../../lib/bytes.js";

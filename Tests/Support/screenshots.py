@@ -120,7 +120,7 @@ def main() -> None:
         cluster.start().wait_health()
         console = cluster.members[0].endpoint + "/ui/"
         with load(cluster):
-            page = browser.open(console, height=1010)
+            page = browser.open(console, height=992)
             expect(page.get_by_text("Examined at")).to_be_visible()
             page.wait_for_timeout((options.minutes * 30 - 10) * 1000)
             cluster.move_leader(cluster.followers()[0])

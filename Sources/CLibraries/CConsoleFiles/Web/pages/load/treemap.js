@@ -66,7 +66,8 @@ function parts(tile, { width, height }) {
 function face(className, { label, amount, title, href }, { width, height }, style) {
   const hasLabel = width >= LABEL_WIDTH_MIN && height >= HEAD_HEIGHT;
   return h("a", { class: className, href, title, style, tabindex: -1 },
-    hasLabel && h("span.tile-label", h("span.clip.mono", visible(label, { bytesMax: 100 })), h("span.tile-amount", amount)));
+    hasLabel && h("span.tile-label", { class: height < 2 * HEAD_HEIGHT && "one-line" },
+      h("span.clip.mono", visible(label, { bytesMax: 100 })), h("span.tile-amount", amount)));
 }
 
 const shrink = (box, gap) => ({ ...box, width: Math.max(0, box.width - gap), height: Math.max(0, box.height - gap) });

@@ -128,6 +128,7 @@ def main() -> None:
             save(page, options.folder / "console-cluster.png")
             page = browser.open(f"{console}#/keys?prefix=/&key={SHOWN_KEY}", height=640, theme="dark")
             expect(page.get_by_text("pool_size").first).to_be_visible()
+            expect(page.get_by_role("treeitem", name="settings")).to_be_visible()
             save(page, options.folder / "console-keys.png")
         for number in range(500):
             cluster.members[0].put(b"/status/controller", b"%d" % number * 30_000)

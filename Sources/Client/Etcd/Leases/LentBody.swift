@@ -2,7 +2,7 @@
 ///
 /// Unchecked, because it is called at most once, on that actor, while the caller waits for it.
 final class LentBody<Input: Sendable, Value: Sendable>: @unchecked Sendable {
-    typealias Body = nonisolated(nonsending) (Input) async throws -> Value
+    typealias Body = (Input) async throws -> Value
 
     private var body: Body?
 
@@ -13,15 +13,26 @@ final class LentBody<Input: Sendable, Value: Sendable>: @unchecked Sendable {
         _ body: nonisolated(nonsending) (Input) async throws -> Value, isolation: isolated (any Actor)? = #isolation,
         to use: @Sendable (@escaping @Sendable (Input) async throws -> Value) async throws -> Value
     ) async throws -> Value {
-        try await withoutActuallyEscaping(body) { body in
-            let (lent, actor): (LentBody, (any Actor)?) = (LentBody(body), isolation)
-            // The task may be released after this has returned.
-            defer { lent.body = nil }
-            do { return try await use { try await lent.run($0, on: actor) } } catch { throw untyped(error) }
+        // Swift 6.2 crashes if `body` itself is made escaping. A closure runs on the actor if it captures `isolation`.
+        try await lend(to: use, isolation: isolation) { input in
+            _ = isolation
+            return try await body(input)
         }
     }
 
-    private func run(_ input: Input, on isolation: isolated (any Actor)?) async throws -> Value {
+    private static func lend(
+        to use: @Sendable (@escaping @Sendable (Input) async throws -> Value) async throws -> Value, isolation: isolated (any Actor)?, body: Body
+    ) async throws -> Value {
+        try await withoutActuallyEscaping(body) { body in
+            _ = isolation
+            let lent: LentBody = LentBody(body)
+            // The task may be released after this has returned.
+            defer { lent.body = nil }
+            do { return try await use { try await lent.run($0) } } catch { throw untyped(error) }
+        }
+    }
+
+    private func run(_ input: Input) async throws -> Value {
         guard let body else { preconditionFailure("a body runs after its call has returned") }
         return try await body(input)
     }

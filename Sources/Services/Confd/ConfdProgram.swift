@@ -35,15 +35,17 @@ package enum ConfdProgram {
     }
 
     private static func serve(_ input: CommandInput, followsOriginal: Bool) -> Int32 {
+        // A file of settings may be a pipe that nobody writes to.
+        Signals.unblock()
         let settings: ConfdSettings
         do throws(UsageError) { settings = try ConfdSettings(input, Variables(ProcessEnvironment.all), followsOriginal: followsOriginal) } catch {
             return ServiceProgram.refuse(error)
         }
-        // Commands, the application and the template function getenv are not to see it.
-        unsafe unsetenv(ConfdFlags.variable("password"))
+        // Commands, the application and the template function getenv are not to see it. For confd 0.16 it is a variable like any other.
+        if !followsOriginal { unsafe unsetenv(ConfdFlags.variable("password")) }
         // Before the logger starts its thread. Children of a process that ignores SIGCHLD leave no exit status.
         signal(SIGCHLD, SIG_DFL)
-        if settings.task == .render { Signals.block(and: ConfdService.furtherSignals(settings)) } else { Signals.unblock() }
+        if settings.task == .render { Signals.block(and: ConfdService.furtherSignals(settings)) }
         let logger = Logger(level: settings.logLevel, format: settings.logFormat)
         return ServiceProgram.run("confd", logger: logger) { () throws(StartError) in
             if followsOriginal { logger.info("Starting confd") }

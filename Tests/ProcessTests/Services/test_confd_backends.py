@@ -1,7 +1,10 @@
 """The backends of `etcd-confd` that need no cluster, and the functions that templates have with the backend metad."""
 
 import json
+import os
 import pathlib
+import shutil
+import signal
 from collections.abc import Iterator
 
 import pytest
@@ -102,13 +105,120 @@ def test_a_watch_sees_files_that_are_changed_added_removed_and_switched_by_a_lin
     confd.wait_text(file, "volume 2")
 
 
+def mount(volume: pathlib.Path, version: str, files: dict[str, str]) -> None:
+    """As the kubelet does."""
+    for name, text in files.items():
+        (volume / f"..{version}" / name).parent.mkdir(parents=True, exist_ok=True)
+        (volume / f"..{version}" / name).write_text(text)
+    (volume / "..data_tmp").symlink_to(f"..{version}")
+    (volume / "..data_tmp").rename(volume / "..data")
+    for top in {name.split("/")[0] for name in files}:
+        if not (volume / top).is_symlink():
+            (volume / top).symlink_to(f"..data/{top}")
+
+
+@pytest.mark.parametrize("name", ["confd", "etcd-confd"])
+def test_kubernetes_volumes_with_subdirectories_give_keys_resources_and_templates(confd: Confd, name: str) -> None:
+    file = confd.out / "a"
+    mount(confd.directory / "conf.d", "1", {"sub/a.toml": f'[template]\nsrc = "sub/a"\ndest = "{file}"\nkeys = ["/a"]\n'})
+    mount(confd.directory / "templates", "1", {"sub/a": '{{include "sub/b"}}', "sub/b": '{{getv "/a" "none"}}'})
+    mount(confd.directory / "data", "1", {"prod/v.yaml": "a: 1"})
+    with confd.called(name) as program:
+        program.start("-watch", "-file", "data")
+        program.wait_text(file, "1")
+        mount(confd.directory / "data", "2", {"prod/v.yaml": "a: 2"})
+        program.wait_text(file, "2")
+        assert "both write" not in program.log()
+
+
+def test_other_links_to_directories_are_followed_except_under_the_name_confd(confd: Confd) -> None:
+    file = confd.resource("a", '{{getv "/a"}}', keys=["/a"])
+    for name in ("data", "other"):
+        (confd.directory / name).mkdir()
+        (confd.directory / name / "a.yaml").write_text(f"a: {name}")
+    (confd.directory / "data/link").symlink_to("../other")
+    (confd.directory / "other/loop").symlink_to("../data")
+    for program, text in ((confd, "other"), (confd.called("confd"), "data")):
+        program.once("-file", "data")
+        assert file.read_text() == text
+
+
+@pytest.mark.parametrize("name, mode", [("confd", "-watch"), ("etcd-confd", "-watch"), ("confd", "-interval=0")])
+def test_a_file_or_directory_that_is_being_rewritten_keeps_the_output(confd: Confd, name: str, mode: str) -> None:
+    file, data = confd.resource("a", '{{getv "/a" "none"}} ', keys=["/a"], reload_cmd="cat out/a >> loaded"), confd.directory / "data"
+    data.mkdir()
+    (data / "v.yaml").write_text("a: 1")
+    (confd.directory / "base").write_text("b: 1")
+    with confd.called(name) as program:
+        program.start(mode, "-file", "base", "-file", "data")
+        program.wait_text(confd.directory / "loaded", "1 ")
+        (data / "v.yaml").write_text("# Generated.\n")
+        program.wait_log("data/v.yaml has become empty")
+        (data / "v.yaml").write_text("a: 2")
+        program.wait_text(confd.directory / "loaded", "1 2 ")
+        shutil.rmtree(data)
+        data.mkdir()
+        program.wait_log("data has become empty")
+        assert file.read_text() == "2 "
+        (data / "w.yaml").write_text("{}")
+        program.wait_text(confd.directory / "loaded", "1 2 none ")
+
+
+def test_a_filter_or_directory_that_gives_no_file_is_reported(confd: Confd) -> None:
+    file, original = confd.resource("a", '{{getv "/a" "none"}}', keys=["/a"]), confd.called("confd")
+    for name in ("data", "empty"):
+        (confd.directory / name).mkdir()
+    for name in ("data/v.yaml", "base"):
+        (confd.directory / name).write_text("a: 1")
+    for words in (["-file", "data"], ["-file", "base", "-file", "data"], ["-file", "empty"]):
+        assert "matches --filter '*.yml'" in confd.once(*words, "-filter", "*.yml", status=1) and not file.exists()
+        assert "matches --filter '*.yml'" in original.once(*words, "-filter", "*.yml")
+        file.unlink()
+    confd.once("-file", "base", "-file", "empty", "-filter", "*.yml")
+
+
+def test_what_editors_leave_in_a_directory_is_not_read(confd: Confd) -> None:
+    file, data = confd.resource("a", '{{getv "/a"}}', keys=["/a"]), confd.directory / "data"
+    data.mkdir()
+    for name, text in {"v.yaml": "a: new", "v.yaml~": "a: old", "v.yaml.bak": "a: saved", ".v.yaml.swp": "\0", "#v.yaml#": "["}.items():
+        (data / name).write_text(text)
+    for pattern, text in (("*", "new"), ("v*", "new"), ("*.bak", "saved")):
+        confd.once("-file", "data", "-filter", pattern)
+        assert file.read_text() == text
+    (data / "picture").write_bytes(b"\x89PNG\0")
+    assert "leave it out with --filter" in confd.once("-file", "data", status=1)
+
+
+def test_a_comment_in_json_is_reported(confd: Confd) -> None:
+    file, original = confd.resource("a", '{{getv "/b" "none"}}', keys=["/"]), confd.called("confd")
+    for name, text in (("v.json", '{"a":1, // c\n"b":2}'), ("v", '{"b":1 /* c */}'), ("v", '{ // c\n"b":2}')):
+        (confd.directory / name).write_text(text)
+        assert f"{name}:1: JSON has no comments" in confd.once("-file", name, status=1) and not file.exists()
+    assert "JSON has no comments" in original.once("-file", "v.json")
+    (confd.directory / "v.json").write_text('{"b": "\\" // /*", "c": http://host/, } # a // b')
+    confd.once("-file", "v.json")
+    assert file.read_text() == '" // /*'
+
+
+@pytest.mark.parametrize("flag, status", [("-file", 128 + signal.SIGTERM), ("-config-file", -signal.SIGTERM)])
+def test_a_signal_ends_the_wait_for_a_pipe(confd: Confd, flag: str, status: int) -> None:
+    confd.resource("a", keys=["/"])
+    os.mkfifo(confd.directory / "pipe")
+    confd.start("-onetime", flag, "pipe")
+    # This succeeds once the program has opened its end.
+    silent = confd.wait(lambda: os.open(confd.directory / "pipe", os.O_WRONLY | os.O_NONBLOCK), "the pipe is opened")
+    assert confd.stop() == status
+    os.close(silent)
+
+
 def test_with_metad_numbers_in_text_are_numbers(confd: Confd) -> None:
     table = {
         'div "4096" 2': "2048", 'div "5" 2': "2", 'div "5.0" 2': "2.5", 'mul "4096" 0.75': "3072", 'sub 1 "-3"': "4",
         'add "0.0" 0 | printf "%T"': "int", 'eq "a" "b" "a"': "true",
         'mod "7" "4"': "3", 'seq 1 (add "1" 1)': "[1 2]", 'eq "16" 16': "true", 'eq "1.0" "01"': "true", 'eq "a" 1': "false",
         'ne (ls "/none") ""': "true", 'eq (split "a" ",") (split "a" ",")': "true", 'eq true "true"': "false", 'lt "9" "10"': "true",
-        'gt "b" "a"': "true", 'ge "a" "a"': "true", 'gt (split "a,b" ",") 1': "true", 'lt "" 1': "true", 'le "1e3" 999.5': "false"}
+        'gt "b" "a"': "true", 'ge "a" "a"': "true", 'gt (split "a,b" ",") 1': "true", 'lt "" 1': "true", 'le "1e3" 999.5': "false",
+        'gt "inf" 1': "true", 'lt "-Infinity" -1': "true", 'ge "NaN" 0': "false", 'mul "0" 0.5 | printf "%T"': "float64"}
     # A resource without keys asks no node.
     confd.backend = ["-backend", "metad", "-node", "127.0.0.1:1"]
     file = confd.resource("a", "".join("{{" + action + "}}\n" for action in table))

@@ -35,11 +35,38 @@ def test_the_name_is_that_of_the_link_and_not_of_its_directory(confd: Confd) -> 
     assert "Starting confd" not in confd.once()
 
 
-@pytest.mark.parametrize("values", [{"owner": "nobody-at-all"}, {"group": "nobody-at-all"}, {"owner": 1234}, {"debounce": 5}])
+@pytest.mark.parametrize("values", [
+    {"owner": "nobody-at-all"}, {"group": "nobody-at-all"}, {"owner": 1234}, {"debounce": 5}, {"output_format": "nginx"}, {"lang": "de"},
+    {"require_keys": ["/other"]}])
 def test_keys_that_the_original_lacks_cannot_fail_a_resource(confd: Confd, strict: Confd, values: dict) -> None:
     file = confd.resource("a", "text", **values)
     strict.once(status=1)
     assert "is ignored" in confd.once() and file.stat().st_uid == os.geteuid()
+
+
+def test_settings_that_the_original_lacks_cannot_stop_it(confd: Confd, strict: Confd) -> None:
+    confd.resource("a", "text")
+    for name, value in {"CONFD_LOG_FORMAT": "combined", "CONFD_DEBOUNCE": "true", "CONFD_RELOAD_SIGNAL": "HUP"}.items():
+        strict.once(status=2, **{name: value})
+        assert f"{name} is ignored" in confd.once(**{name: value})
+    confd.settings.write_text('debounce = true\nrequire_keys = "all"\n')
+    log = confd.once()
+    assert "debounce is ignored" in log and "require_keys is ignored" in log
+
+
+def test_the_variable_with_the_password_is_not_hidden(confd: Confd, strict: Confd) -> None:
+    file = confd.resource("a", '{{getenv "CONFD_PASSWORD"}},{{getv "/confd/password" ""}}', keys=["/confd"])
+    for program, text in ((confd, "p,p"), (strict, ",")):
+        program.once(CONFD_PASSWORD="p")
+        assert file.read_text() == text
+
+
+def test_nothing_is_replaced_in_a_reload_command(confd: Confd, strict: Confd) -> None:
+    file = confd.resource("a", "text", reload_cmd="echo '{{.dest}}' > ran")
+    for program, text in ((confd, "{{.dest}}\n"), (strict, f"{file}\n")):
+        program.once()
+        assert (confd.directory / "ran").read_text() == text
+        file.unlink()
 
 
 def test_a_second_run_succeeds_although_the_reload_has_failed(confd: Confd, strict: Confd) -> None:

@@ -370,3 +370,45 @@ def test_a_metad_that_is_cut_off_takes_no_file_back(confd, keys):
             confd.wait_text(file, "new")
         confd.wait_log("metad at")
         throughout(1, lambda: file.read_text() == "new", "the newer file")
+
+
+@ours_only
+@pytest.mark.parametrize("name", ["confd", "etcd-confd"])
+def test_a_host_that_metad_has_forgotten_keeps_its_file(confd, name):
+    file = confd.resource("a", '{{getv "/app/a" "none"}} ', keys=["/app"], reload_cmd="cat out/a >> loaded")
+    loaded, mapping = confd.directory / "loaded", {"127.0.0.1": {"app": "/app", "host": "/host"}}
+    with Metad() as metad, confd.called(name) as program:
+        metad.loaded().write("PUT", "/v1/data", {"app": {"a": "1"}, "host": {"name": "h"}})
+        metad.write("PUT", "/v1/mapping", mapping)
+        program.backend = ["-backend", "metad", "-node", metad.address, "-prefix", "/self"]
+        program.start("-watch", "-retry-max-delay", "250ms")
+        program.wait_text(loaded, "1 ")
+        metad.write("DELETE", "/v1/mapping/127.0.0.1")
+        program.wait_log("metad has nothing at the prefix /self", 2)
+        assert file.read_text() == "1 "
+        metad.write("PUT", "/v1/data/app", {"a": "2"})
+        metad.write("PUT", "/v1/mapping", mapping)
+        program.wait_text(loaded, "1 2 ")
+        # The host is known, so keys that are gone count.
+        metad.write("DELETE", "/v1/data/app")
+        program.wait_text(loaded, "1 2 none ")
+        program.stop()
+        metad.write("DELETE", "/v1/mapping/127.0.0.1")
+        assert "metad has nothing" in program.once(status=0 if name == "confd" else 1)
+
+
+@ours_only
+def test_a_metad_that_hangs_is_left_with_a_warning(confd, keys):
+    keys.put("/a", "old")
+    file, flags = confd.resource("a", VALUE, keys=["/a"]), ["--prefix", keys.root, "--group", "hanging"]
+    with Metad(keys.server.endpoint, flags=flags) as first, Metad(keys.server.endpoint, flags=flags) as second:
+        first.loaded().reach(second.loaded().write("PUT", "/v1/rule", {"127.0.0.1": [{"path": "/", "mode": 1}]}))
+        # No request runs into its time limit, so only the question whether the node answers can find the other.
+        confd.backend = ["-backend", "metad", "-node", first.address, "-node", second.address, "-dial-timeout", "1h", "-backend-timeout", "1h"]
+        confd.start("-watch")
+        confd.wait_text(file, "old")
+        first.freeze()
+        keys.put("/a", "new")
+        confd.wait_text(file, "new")
+        first.resume()
+    assert "does not answer; going on with" in confd.log()

@@ -12,13 +12,16 @@ final class HTTPKeySource: KeySource {
     let dialect: TreeDialect
     private let settings: BackendSettings
     private let dialer: Dialer
-    private var nodes: [WebAddress] = []
-    /// It stays the same as long as it answers.
-    private var preferred = 0
+    private(set) var nodes: [WebAddress] = []
+    /// It stays the same as long as it answers. The watches follow it.
+    private(set) var preferred = 0 {
+        didSet { if preferred != oldValue { for poll in polls.values { poll.restart() } } }
+    }
     /// Of the last answer that was taken.
     private var lastVersion: Int64 = 0
     private lazy var client = makeClient()
     private var polls: [KeysPath: TreePoll] = [:]
+    private var probe: NodeProbe?
 
     private static let attemptsMax = 4
 
@@ -45,8 +48,14 @@ final class HTTPKeySource: KeySource {
 
     func use(_ paths: Set<KeysPath>, listener: KeysListener?) {
         for path in polls.keys where listener == nil || !paths.contains(path) { polls.removeValue(forKey: path)?.cancel() }
+        probe.take()?.cancel()
         guard let listener else { return }
         for path in paths where polls[path] == nil { polls[path] = TreePoll(self, path, listener) }
+        guard nodes.count > 1, !polls.isEmpty else { return }
+        probe = NodeProbe(self, limit: settings.dialTimeout) { [unowned self] other in
+            listener.health(ConfdError("\(dialect.name) at \(nodes[preferred]) does not answer; going on with \(nodes[other])"))
+            preferred = other
+        }
     }
 
     // MARK: Reading
@@ -128,6 +137,10 @@ final class HTTPKeySource: KeySource {
             request.headers.append(("Authorization", "Basic " + String(decoding: text.span.array, as: UTF8.self)))
         }
         request.deadline = limit
-        client.send(request, to: [node.server], bodyBytesMax: 64 << 20, done: done)
+        // A kept connection may have been closed. After a timeout, a second attempt would double the limit.
+        client.send(request, to: [node.server], bodyBytesMax: 64 << 20, isRepeatable: false) { [request, unowned client] answer in
+            guard case .failure(let failure) = answer, failure.kind == .closed else { return done(answer) }
+            client.send(request, to: [node.server], bodyBytesMax: 64 << 20, done: done)
+        }
     }
 }

@@ -60,9 +60,9 @@ extension BackendSettings {
         switch kind {
         case .etcdv3: try V3KeySource(loop, self)
         case .etcdv2, .metad: try HTTPKeySource(loop, self)
-        case .etcd: EitherKeySource(v2: try HTTPKeySource(loop, self), v3: try V3KeySource(loop, self), prefersV2: prefersV2, logger)
+        case .etcd: EitherKeySource(v2: try HTTPKeySource(loop, self), v3: try V3KeySource(loop, self), prefersV2: followsOriginal, logger)
         case .env: EnvironmentKeySource()
-        case .file: FileKeySource(loop, self)
+        case .file: FileKeySource(loop, self, logger)
         }
     }
 

@@ -13,7 +13,7 @@ final class TreePoll {
     private let alarm: LoopAlarm
     private var version: Int64?
 
-    /// So long can a node that hangs keep a change from being seen.
+    /// So long can a connection that is lost without notice keep a change from being seen.
     private static let waitMax = Interval.seconds(10)
 
     init(_ source: HTTPKeySource, _ path: KeysPath, _ listener: KeysListener) {
@@ -26,6 +26,14 @@ final class TreePoll {
     func cancel() {
         alarm.cancel()
         client.close()
+    }
+
+    /// Gives up the request that is under way, because another node is to be asked.
+    func restart() {
+        alarm.set(Clock.now) { [self] in
+            client.close()
+            begin(at: Clock.now)
+        }
     }
 
     private func begin(at time: Instant, lastBegan: Instant? = nil) {

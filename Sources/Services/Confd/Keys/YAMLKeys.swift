@@ -8,7 +8,8 @@ import GoTemplate
 enum YAMLKeys {
     private static let specialFloats = [".nan": "NaN", ".inf": "+Inf", "+.inf": "+Inf", "-.inf": "-Inf"]
 
-    static func add(_ text: [UInt8], named file: String, to values: inout [[UInt8]: [UInt8]]) throws(ConfdError) {
+    /// Returns false if the text has nothing but white space and comments.
+    static func add(_ text: [UInt8], named file: String, to values: inout [[UInt8]: [UInt8]]) throws(ConfdError) -> Bool {
         let root: YAMLNode
         do throws(YAMLError) { root = try YAMLParser.parse(text) } catch {
             // YAML lacks a little of JSON, such as the two escapes for an emoji.
@@ -19,10 +20,36 @@ enum YAMLKeys {
                 throw ConfdError("\(file):\(error.line): \(reason)")
             }
             for entry in entries { values[entry.key] = entry.value }
-            return
+            return true
         }
-        if case .mapping = root.content { return add(root, at: KeysPath("/"), to: &values) }
-        guard root.isNull else { throw ConfdError("\(file) is not a map of names and values; correct it, or leave it out with --filter") }
+        guard !root.isNull else { return false }
+        guard case .mapping = root.content else { throw ConfdError("\(file) is not a map of names and values") }
+        add(root, at: KeysPath("/"), to: &values)
+        return true
+    }
+
+    /// The line of the first `//` or `/*` in a text that is meant as JSON. YAML takes it for the beginning of a name or a part of a value.
+    static func lineOfJSONComment(in text: [UInt8], named file: String) -> Int? {
+        // Only ASCII matters, so this also drops a byte order mark and the other half of UTF-16.
+        var rest = text.filter { (1..<0x80).contains($0) }[...]
+        let beginning = Array(rest.lazy.filter { $0 > 0x20 }.prefix(2))
+        guard file.hasSuffix(".json") || ["{\"", "{/"].contains(where: { beginning.elementsEqual($0.utf8) }) else { return nil }
+        var (line, last, closer) = (1, Unicode.Scalar(UInt8(0)), Unicode.Scalar?.none)
+        while let byte = rest.popFirst() {
+            let next = Unicode.Scalar(byte)
+            if next == "\n" { line += 1 }
+            switch (next, closer) {
+            case ("\\", "\""): _ = rest.popFirst()
+            case (closer, _): closer = nil
+            case ("\"", nil), ("'", nil): closer = next
+            case ("#", nil): closer = "\n"
+            // Behind a colon it belongs to a URL.
+            case ("/", nil) where last != ":" && last != "/": if rest.first.map({ "/*".utf8.contains($0) }) == true { return line }
+            default: break
+            }
+            last = next
+        }
+        return nil
     }
 
     private static func add(_ node: YAMLNode, at path: KeysPath, to values: inout [[UInt8]: [UInt8]]) {

@@ -49,14 +49,30 @@ final class ResourceRun {
     }
 
     /// If the keys still are `rendered`, nothing is done.
-    func start(_ backend: KeyBackend, unless rendered: [KeysReading.Entry]?) {
+    func start(_ backend: KeyBackend, unless rendered: [KeysReading.Entry]?, isFirst: Bool) {
         backend.read(resource.keys) { [self] outcome in
             proceed(outcome) { found in
                 guard found.entries != rendered || !found.absent.isEmpty else { return done(.success(Outcome(entries: found.entries))) }
-                (reading, isReading) = (found, false)
-                context.work.run({ [update] () throws(ConfdError) in try update.prepare(found) }, then: { [self] in prepared($0) })
+                guard resource.backend.kind == .metad, found.entries.isEmpty, !resource.keys.isEmpty else { return render(found) }
+                backend.read([resource.prefix]) { [self] outcome in proceed(outcome) { render(fromPrefix: $0, isFirst: isFirst) } }
             }
         }
+    }
+
+    /// metad has the same answer for keys that are gone and for a host that it does not know. In the second case the whole prefix is gone.
+    /// yunify/confd then keeps the file only while it watches, and has rendered it before.
+    private func render(fromPrefix all: KeysReading, isFirst: Bool) {
+        if all.entries.isEmpty {
+            let complaint = "metad has nothing at the prefix \(resource.prefix) for this host; check its mapping and its data"
+            guard context.settings.followsOriginal, isFirst || context.settings.mode != .watch else { return done(.failure(ConfdError(complaint))) }
+            context.logger.warn(complaint, ["dest": .string(resource.destination)])
+        }
+        render(KeysReading(entries: all.entries.filter { entry in resource.keys.contains { $0.contains(entry.key) } }, revision: all.revision))
+    }
+
+    private func render(_ found: KeysReading) {
+        (reading, isReading) = (found, false)
+        context.work.run({ [update] () throws(ConfdError) in try update.prepare(found) }, then: { [self] in prepared($0) })
     }
 
     private func proceed<Value>(_ outcome: Result<Value, ConfdError>, _ next: (Value) -> Void) {

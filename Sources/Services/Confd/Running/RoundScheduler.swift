@@ -162,7 +162,7 @@ final class RoundScheduler {
         job.run = run
         runs.append(run)
         wait(for: job)
-        run.start(job.backend, unless: job.rendered)
+        run.start(job.backend, unless: job.rendered, isFirst: !job.hasSucceeded)
     }
 
     private func succeeded(_ job: ResourceJob, _ outcome: ResourceRun.Outcome) {

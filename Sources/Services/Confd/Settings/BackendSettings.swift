@@ -16,8 +16,8 @@ struct BackendSettings: Equatable, Sendable {
     let kind: Kind
     /// As the user has written it.
     let name: String
-    /// Where `EitherKeySource` is in doubt, it takes the v2 API.
-    let prefersV2: Bool
+    /// Where a source is in doubt, it does what confd 0.16 does.
+    let followsOriginal: Bool
     var nodes: [String]
     let files: [String]
     let filter: String
@@ -45,7 +45,7 @@ struct BackendSettings: Equatable, Sendable {
         let service = named == .etcdv2 ? "etcd" : name
         let record = values.nonEmpty("srv-record") ?? values.nonEmpty("srv-domain").map { "_\(service)._tcp.\($0)\($0.hasSuffix(".") ? "" : ".")" }
         serviceRecord = named.hasNodes ? record : nil
-        prefersV2 = followsOriginal
+        self.followsOriginal = followsOriginal
         // Only abtreece/confd takes a comma as the end of a file's name.
         files = isFork ? Self.list(values.text("file")) : values.list("file")
         filter = values.text("filter")

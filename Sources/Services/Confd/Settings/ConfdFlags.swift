@@ -80,11 +80,14 @@ enum ConfdFlags {
     /// Those that variables and confd.toml can set.
     static let settable = backend + general
 
-    /// The flags of confd 0.16 for which it has no variable. Its users' scripts have variables such as CONFD_PREFIX for their own purposes.
-    static let withoutVariableInOriginal: Set<String> = [
+    /// The flags whose variables count under the name `confd`. Its users' scripts have variables such as CONFD_PREFIX for their own purposes.
+    static let withVariableInOriginal: Set<String> = ["client-ca-keys", "client-cert", "client-key", "username", "password"]
+
+    /// The flags that confd 0.16 has too.
+    static let inOriginal = withVariableInOriginal.union([
         "backend", "node", "file", "filter", "srv-domain", "srv-record", "scheme", "confdir", "config-file", "prefix", "onetime", "watch", "interval",
         "noop", "sync-only", "keep-stage-file", "secret-keyring", "log-level",
-    ]
+    ])
 
     static func hasNoEffect(_ name: String) -> Bool { ignored.contains { $0.name == name } }
 

@@ -77,10 +77,10 @@ struct ConfdSettings: Sendable {
         isFork = try Self.takeBackend(from: words[...], input.flags, into: &values)
         let isOriginalForm = followsOriginal && !isFork
         values.add(input.flags)
-        values.add(variables, ignoring: isOriginalForm ? ConfdFlags.withoutVariableInOriginal : [])
+        values.add(variables, isOriginalForm: isOriginalForm)
         let file = values.text("config-file")
         if Files.stamp(file) != nil || errno != ENOENT {
-            try values.add(try TOMLTable(file: file), of: file, known: ConfdFlags.settable, warnsOfOverrides: isOriginalForm)
+            try values.add(try TOMLTable(file: file), of: file, known: ConfdFlags.settable, isOriginalForm: isOriginalForm)
         } else if values.isSet("config-file"), !file.isEmpty {
             warnings.append("\(values.describe("config-file")): there is no such file, so it is not read")
         }

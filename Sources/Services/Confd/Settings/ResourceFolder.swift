@@ -38,7 +38,9 @@ struct ResourceFolder {
 
     private static func paths(_ settings: ConfdSettings) throws(StartError) -> [String] {
         if let name = settings.onlyResource { return [name.hasPrefix("/") ? name : settings.resourcesDirectory + "/" + name] }
-        do throws(FileError) { return try FolderTree.files(below: settings.resourcesDirectory) { $0.hasSuffix("toml") } } catch {
+        do throws(FileError) {
+            return try FolderTree.files(below: settings.resourcesDirectory, followsOriginal: settings.followsOriginal).filter { $0.hasSuffix("toml") }
+        } catch {
             throw StartError("\(error)\(error.isNotFound ? " --confdir must name the directory that has conf.d and templates." : "")")
         }
     }

@@ -39,9 +39,14 @@ struct ResourceTable {
     private mutating func read<Value>(_ key: String, _ form: String, _ convert: (TOMLValue) -> Value?) throws(UsageError) -> Value? {
         guard let value = value(key), value.string != "" else { return nil }
         if let converted = convert(value) { return converted }
-        guard followsOriginal, !Self.originalKeys.contains(key) else { throw mistake(key, "must be " + form) }
-        notes.append(mistake(key, "is ignored, because it must be " + form).message)
+        try refuse(key, "must be " + form)
         return nil
+    }
+
+    /// Only warns where confd 0.16 would not look at the key.
+    mutating func refuse(_ key: String, _ text: String) throws(UsageError) {
+        guard followsOriginal, !Self.originalKeys.contains(key) else { throw mistake(key, text) }
+        notes.append(mistake(key, "is ignored, because it " + text).message)
     }
 
     mutating func table(_ key: String) throws(UsageError) -> TOMLTable? {

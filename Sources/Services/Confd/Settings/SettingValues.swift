@@ -21,11 +21,11 @@ struct SettingValues {
         }
     }
 
-    mutating func add(_ variables: Variables, ignoring ignored: Set<String>) {
+    mutating func add(_ variables: Variables, isOriginalForm: Bool) {
         for flag in ConfdFlags.settable {
             let variable = ConfdFlags.variable(flag.name)
             guard let text = variables[variable], !isSet(flag.name) else { continue }
-            if ignored.contains(flag.name) {
+            if isOriginalForm, !ConfdFlags.withVariableInOriginal.contains(flag.name) {
                 warnings.append("\(variable) is ignored, as by confd 0.16; give -\(flag.name), or call this program etcd-confd")
             } else {
                 supply(flag.name, text, origin: variable)
@@ -33,14 +33,18 @@ struct SettingValues {
         }
     }
 
-    /// `warnsOfOverrides` is for the users of confd 0.16, where the file overrides the flags by mistake.
-    mutating func add(_ table: TOMLTable, of path: String, known: [CommandFlag], warnsOfOverrides: Bool = false) throws(UsageError) {
+    /// `isOriginalForm` is for the users of confd 0.16, where the file overrides the flags by mistake, and unknown keys may have any value.
+    mutating func add(_ table: TOMLTable, of path: String, known: [CommandFlag], isOriginalForm: Bool = false) throws(UsageError) {
         for entry in table.entries {
             let (name, origin) = (ConfdFlags.name(ofKey: entry.key), entry.place(in: path))
             if let flag = known.first(where: { $0.name == name }) {
+                if isOriginalForm, !ConfdFlags.inOriginal.contains(name), !Self.fits(entry.value, flag.kind) {
+                    warnings.append("\(origin) is ignored, because its value is not one for -\(name)")
+                    continue
+                }
                 let texts = try Self.texts(of: entry.value, flag.kind, origin)
                 guard !texts.joined().isEmpty else { continue }
-                if warnsOfOverrides, let earlier = given[name], earlier.texts != texts {
+                if isOriginalForm, let earlier = given[name], earlier.texts != texts {
                     warnings.append("\(origin) is overridden by \(earlier.origin)")
                 }
                 supply(name, texts, origin: origin)
@@ -48,6 +52,11 @@ struct SettingValues {
                 warnings.append(entry.unknownWarning(in: path, known: known.map { $0.name.replacing("-", with: "_") }))
             }
         }
+    }
+
+    private static func fits(_ value: TOMLValue, _ kind: CommandFlag.Kind) -> Bool {
+        guard let text = (try? texts(of: value, kind, ""))?.joined() else { return false }
+        return text.isEmpty || (kind == .duration ? Interval(text: text) != nil : kind != .bool || (try? GoText.bool(text)) != nil)
     }
 
     private static func texts(of value: TOMLValue, _ kind: CommandFlag.Kind, _ origin: String) throws(UsageError) -> [String] {

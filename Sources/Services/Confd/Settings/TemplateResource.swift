@@ -70,10 +70,10 @@ struct TemplateResource: Sendable {
         makesDirectories = try table.bool("make_directories") ?? (backend.kind == .metad)
         if let name = try table.string("output_format")?.lowercased() {
             format = RenderedFormat(rawValue: name == "yml" ? "yaml" : name)
-            guard format != nil else { throw table.mistake("output_format", "is \(GoText.quote(name)); give json, yaml, toml or xml") }
+            if format == nil { try table.refuse("output_format", "is \(GoText.quote(name)); give json, yaml, toml or xml") }
         }
-        guard try table.string("lang") ?? "golang" == "golang" else {
-            throw table.mistake("lang", "must be golang: there is no other template language")
+        if try table.string("lang") ?? "golang" != "golang" {
+            try table.refuse("lang", "must be golang: there is no other template language")
         }
     }
 
@@ -94,7 +94,8 @@ struct TemplateResource: Sendable {
         default: requiredKeys = try table.strings("require_keys")?.map(root.appending) ?? []
         }
         if let stray = requiredKeys.first(where: { required in !keys.contains { $0.contains(required.bytes) } }) {
-            throw table.mistake("require_keys", "has \(stray), which is not within keys")
+            try table.refuse("require_keys", "has \(stray), which is not within keys")
+            requiredKeys = []
         }
     }
 
@@ -105,7 +106,7 @@ struct TemplateResource: Sendable {
         do throws(ConfdError) {
             _ = try check?.expanded(fields, name: "check_cmd")
             // kelseyhightower/confd replaces nothing in it, so that its users may have braces there for another program.
-            if isFork || reload?.namesFile == true { reload = try reload?.expanded(fields, name: "reload_cmd") }
+            if isFork || (!settings.followsOriginal && reload?.namesFile == true) { reload = try reload?.expanded(fields, name: "reload_cmd") }
         } catch { throw UsageError("\(path): \(error)") }
         checkTimeout = try table.duration("check_cmd_timeout") ?? settings.checkTimeout
         reloadTimeout = try table.duration("reload_cmd_timeout") ?? settings.reloadTimeout

@@ -97,10 +97,15 @@ enum MetadFunctions {
         }
     }
 
+    /// The words that Go's `ParseFloat` reads.
+    private static let specialFloats: [String: Double] = [
+        "inf": .infinity, "+inf": .infinity, "-inf": -.infinity, "infinity": .infinity, "+infinity": .infinity, "-infinity": -.infinity, "nan": .nan,
+    ]
+
     /// Nil for a string that spells no number.
     private static func magnitude(_ value: GoValue) -> Double? {
         switch value {
-        case .string(let text): decimal(text)
+        case .string(let text): decimal(text) ?? specialFloats[String(decoding: text, as: UTF8.self).lowercased()]
         case .list(let list): Double(list.elements.count)
         case .map: Double(value.entries.count)
         case .object(let object): Double((object as? TemplateTime)?.seconds ?? 0)

@@ -1,0 +1,50 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+
+/// Finds out that the node of the watches hangs, which a long poll cannot show, and which other node answers. Loop's thread.
+final class NodeProbe {
+    private unowned let source: HTTPKeySource
+    private let client: PooledHTTPClient
+    private let alarm: LoopAlarm
+    private let limit: Interval
+    private let found: (Int) -> Void
+    /// The node that has not answered yet.
+    private var awaited: Int?
+
+    /// A node that hangs is left within twice this time.
+    private static let pause = Interval.milliseconds(750)
+
+    /// `found` gets a node that has answered sooner than the preferred one, although it was asked later.
+    init(_ source: HTTPKeySource, limit: Interval, found: @escaping (Int) -> Void) {
+        (self.source, self.limit, self.found) = (source, limit, found)
+        client = source.makeClient()
+        alarm = LoopAlarm(source.loop)
+        askSoon()
+    }
+
+    func cancel() {
+        alarm.cancel()
+        client.close()
+    }
+
+    private func askSoon() {
+        alarm.set(Clock.now + Self.pause) { [self] in
+            askSoon()
+            let node = source.preferred
+            guard awaited == node else {
+                awaited = node
+                return ask(node) { [self] _ in if awaited == node { awaited = nil } }
+            }
+            for other in source.nodes.indices where other != node {
+                ask(other) { [self] answer in if case .success = answer, awaited == node, source.preferred == node { found(other) } }
+            }
+        }
+    }
+
+    /// Any answer will do, also metad's 404.
+    private func ask(_ node: Int, _ done: @escaping PooledHTTPClient.Done) {
+        source.send(KeysCall("GET", "/version"), to: node, by: client, limit: limit, done)
+    }
+}

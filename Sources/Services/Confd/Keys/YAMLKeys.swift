@@ -23,9 +23,11 @@ enum YAMLKeys {
             return true
         }
         guard !root.isNull else { return false }
-        guard case .mapping = root.content else { throw ConfdError("\(file) is not a map of names and values") }
+        guard case .mapping(let pairs) = root.content else { throw ConfdError("\(file) is not a map of names and values") }
         add(root, at: KeysPath("/"), to: &values)
-        return true
+        // The parser gives an empty map for `{}` and for no document alike.
+        return !pairs.isEmpty
+            || text.split(separator: UInt8(ascii: "\n")).contains { line in line.first { "#{".utf8.contains($0) } == UInt8(ascii: "{") }
     }
 
     /// The line of the first `//` or `/*` in a text that is meant as JSON. YAML takes it for the beginning of a name or a part of a value.

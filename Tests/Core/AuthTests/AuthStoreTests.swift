@@ -239,7 +239,8 @@ struct TestStore: ~Copyable {
         let store = try TestStore.withUsers()
         let user = store.backend.value(.authUsers, key: alice)
         // 1: name, 2: password, 3: a role, 4: the options, which are always there.
-        #expect(user == [0x0A, 5] + alice + [0x12, 1, 2, 0x1A, 6] + reader + [0x22, 0])
+        let parts: [[UInt8]] = [[0x0A, 5], alice, [0x12, 1, 2, 0x1A, 6], reader, [0x22, 0]]
+        #expect(user == parts.flatMap { $0 })
         let revision = store.backend.value(.auth, key: Array("authRevision".utf8))
         #expect(revision == [0, 0, 0, 0, 0, 0, 0, 6])
     }

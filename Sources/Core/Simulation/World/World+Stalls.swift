@@ -37,7 +37,7 @@ extension World {
     func continued(_ node: Node) {
         guard nodes.count == 1 else { return }
         // Two ticks without a turn are no pause yet, and a slow clock counts less than true time.
-        let time = now - node.pausedAt - limits.replica.tick.scaled(by: 3)
+        let time: Interval = now - (node.pausedAt + limits.replica.tick.scaled(by: 3))
         if time > .zero { observer?.stoodStill(from: node.pausedAt, for: .nanoseconds(time.nanoseconds / 10 * 7)) }
     }
 }

@@ -71,7 +71,8 @@ public struct EtcdClient: Sendable {
 
     /// Replaces the password, the user or the token, also for derived clients. Calls, watches and leases that are under way continue.
     ///
-    /// A new password is used from the next login on. So it can be given before it is changed in the cluster.
+    /// Until a new password of the same user has worked once, a login that fails with it tries the earlier one. So give it before it is
+    /// changed in the cluster.
     public func setCredentials(_ credentials: Credentials) async throws(EtcdError) {
         try credentials.check()
         try await thread.perform { [leases = thread.leases] engine, request in
@@ -80,8 +81,9 @@ public struct EtcdClient: Sendable {
         }
     }
 
-    /// Ends all calls, watches and mirrors with the reason `closed`, cancels the bodies that hold a lease, and closes the connections. It waits
-    /// at most the timeout for leases that are being revoked. Clients that were derived from this one are closed too.
+    /// Ends all calls, watches and mirrors with the reason `closed`, cancels the bodies that hold a lease or a registration, and closes the
+    /// connections. It waits at most the timeout for leases that are being revoked, unless it is called from a body that holds one. Clients that
+    /// were derived from this one are closed too.
     public func close() async { await thread.close() }
 
     /// Waits until the task is cancelled, and then closes the client. With swift-service-lifecycle, call it inside
@@ -128,6 +130,7 @@ extension EtcdClient {
                     engine.release(channel)
                     request.finish(.success(outcome.mapError(engine.endpoints.explain)))
                 }
+                if repeatable, request.isWaiting { request.read = call }
                 request.onAbort {
                     engine.noteCalls(-1)
                     engine.release(channel)

@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdWire
@@ -100,6 +101,9 @@ extension EtcdError {
 
     /// Other credentials may mend it.
     var isOfCredentials: Bool { reason == .authenticationFailed || code == .unauthenticated }
+
+    /// How long a watch or a mirror waits for other credentials before its reader gets such an error.
+    static let credentialsPatience: Interval = .seconds(300)
 
     static let cancelled = EtcdError(.cancelled, "the task was cancelled")
     static let closed = EtcdError(.cancelled, "the client is closed", reason: .closed)

@@ -1,6 +1,3 @@
-import EtcdBase
-import EtcdPlatform
-
 extension EtcdClient {
     /// Waits for a lock, runs `body`, and releases the lock. Clients get it in the order in which they asked, and compete with `etcdctl lock`
     /// and with Go's `concurrency.Mutex`. It is not reentrant, and no name should begin with another name and `/`.
@@ -11,27 +8,29 @@ extension EtcdClient {
     /// - Parameters:
     ///   - name: The lock's keys begin with it.
     ///   - timeToLive: How long others wait for the lock if this process dies. The body outlasts an outage of 55 % of it, less one second.
-    ///   - waitAtMost: After this time the call throws the reason `lockHeld`. Zero tries once; nil waits until the task is cancelled.
+    ///   - waitAtMost: After this time the call throws the reason `lockHeld`, or the code `deadlineExceeded` if the cluster does not answer.
+    ///     A request gets at least a second. Zero tries once, with the client's timeout; nil waits until the task is cancelled.
     ///   - body: What to do with the lock. It runs on the caller's actor.
     @discardableResult
-    public nonisolated(nonsending) func withLock<Result: Sendable>(
+    public nonisolated(nonsending) func withLock<Result>(
         _ name: some ByteStringConvertible, timeToLive: Duration = .seconds(10), waitAtMost: Duration? = nil,
         _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
-        let deadline = waitAtMost.map { Clock.now + Interval($0) }
-        let queue: LockQueue = LockQueue(try forLeases(), name.byteString, value: "", deadline: deadline)
-        return try await LentBody.lend(body) { try await queue.hold(timeToLive, $0) }
+        let queue: LockQueue = LockQueue(try forLeases(), name.byteString, value: "", waitAtMost: waitAtMost)
+        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }) { try await queue.hold(timeToLive, $0) }
+            .value
     }
 
     /// Waits until this client has won an election, runs `body`, and resigns. Observers see `value` meanwhile. It competes with `etcdctl elect`
     /// and with Go's `concurrency.Election`, and has the guarantees of ``withLock(_:timeToLive:waitAtMost:_:)``.
     @discardableResult
-    public nonisolated(nonsending) func withLeadership<Result: Sendable>(
+    public nonisolated(nonsending) func withLeadership<Result>(
         of election: some ByteStringConvertible, as value: some ByteStringConvertible, timeToLive: Duration = .seconds(10),
         _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
-        let queue: LockQueue = LockQueue(try forLeases(), election.byteString, value: value.byteString, deadline: nil)
-        return try await LentBody.lend(body) { try await queue.hold(timeToLive, $0) }
+        let queue: LockQueue = LockQueue(try forLeases(), election.byteString, value: value.byteString, waitAtMost: nil)
+        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }) { try await queue.hold(timeToLive, $0) }
+            .value
     }
 
     /// The leader of an election; nil if there is no candidate.

@@ -2,7 +2,8 @@ extension EtcdClient {
     /// Lists an instance of a service while `body` runs. If the process dies, the entry ends after `timeToLive`.
     ///
     /// The call throws if the first registration fails. After that the body is left alone: if the lease expires in an outage, or someone deletes
-    /// the key, the instance is registered again as soon as possible.
+    /// the key, the instance is registered again as soon as possible. Closing the client cancels the body, and the call then throws the reason
+    /// `closed` in place of a cancellation.
     @discardableResult
     public nonisolated(nonsending) func withRegistration<Result>(
         of service: some ByteStringConvertible, at address: String, metadata: [String: String] = [:], timeToLive: Duration = .seconds(10),
@@ -17,7 +18,12 @@ extension EtcdClient {
         let first = try await untyped { try await registration.enter() }
         let keeper = Task { await registration.keep(first) }
         let result: Swift.Result<Result, any Error>
-        do { result = .success(try await body()) } catch { result = .failure(untyped(error)) }
+        do {
+            let returned: BodyResult<Result> = try await LentBody<Void, BodyResult<Result>>.lend({ _ in BodyResult(try await body()) }) {
+                try await registration.untilClosed($0)
+            }
+            result = .success(returned.value)
+        } catch { result = .failure(error) }
         keeper.cancel()
         await keeper.value
         return try result.get()
@@ -50,6 +56,23 @@ private struct Registration: Sendable {
             await client.release(lease, waits: false)
             throw error
         }
+    }
+
+    func untilClosed<Value: Sendable>(_ body: @escaping @Sendable (()) async throws -> Value) async throws -> Value {
+        let work: Task<Value, any Error> = Task { try await body(()) }
+        let isClosed: Task<Bool, Never> = Task {
+            do throws(EtcdError) { try await client.waitForCancellation() } catch { if error.reason != .closed { return false } }
+            work.cancel()
+            return true
+        }
+        let result: Result<Value, any Error> = await withTaskCancellationHandler {
+            await work.result
+        } onCancel: {
+            work.cancel()
+        }
+        isClosed.cancel()
+        if case .failure(let error) = result, untyped(error) is CancellationError, await isClosed.value { throw EtcdError.closed }
+        return try result.get()
     }
 
     /// Until the task is cancelled or the client is closed.

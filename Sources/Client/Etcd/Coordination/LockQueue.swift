@@ -13,13 +13,21 @@ final class LockQueue: Sendable {
     private let name: ByteString
     private let value: ByteString
     private let deadline: Instant?
+    private let triesOnce: Bool
     private let stage = Mutex(Stage.new)
 
-    init(_ client: EtcdClient, _ name: ByteString, value: ByteString, deadline: Instant?) {
+    init(_ client: EtcdClient, _ name: ByteString, value: ByteString, waitAtMost: Duration?) {
         self.client = client
         self.name = name
         self.value = value
-        self.deadline = deadline
+        deadline = waitAtMost.map { Clock.now + Interval($0) }
+        triesOnce = waitAtMost.map { $0 <= .zero } ?? false
+    }
+
+    /// The client for a request now. While the contender waits, its timeout ends with the deadline.
+    private var caller: EtcdClient {
+        guard let deadline, !triesOnce, stage.withLock({ $0 }) < .holding else { return client }
+        return client.with(timeout: min(client.timeout, max(deadline - Clock.now, .seconds(1))).duration)
     }
 
     /// A contender that loses its lease while it waits goes to the end of the queue. The body runs at most once.
@@ -27,7 +35,7 @@ final class LockQueue: Sendable {
         guard !name.isEmpty else { throw EtcdError(.invalidArgument, "the name of a lock or an election is empty: give one") }
         while true {
             do {
-                return try await client.withTenure(timeToLive) { try await self.hold($0, body) }
+                return try await client.withTenure(timeToLive, caller: { self.caller }) { try await self.hold($0, body) }
             } catch var error as EtcdError {
                 let stage = stage.withLock { $0 }
                 guard stage < .holding else { throw error }
@@ -63,7 +71,7 @@ final class LockQueue: Sendable {
     private func enqueue(_ tenure: Tenure) async throws(EtcdError) -> HeldLock {
         let key: ByteString = "\(name)/\(tenure.lease)"
         let result = try await client.persistently(until: deadline) { () throws(EtcdError) in
-            try await client.repeatableTransaction(if: [.absent(key)], then: [.put(key, value, lease: tenure.lease)], else: [.get(key)])
+            try await caller.repeatableTransaction(if: [.absent(key)], then: [.put(key, value, lease: tenure.lease)], else: [.get(key)])
         }
         return HeldLock(client: client, tenure: tenure, key: key, fencingRevision: result.reads.first?.first?.createRevision ?? result.revision)
     }
@@ -73,7 +81,7 @@ final class LockQueue: Sendable {
         let earlier = 0...Revision(rawValue: lock.fencingRevision.rawValue - 1)
         let options = ReadOptions(limit: 1, order: .descending(.createRevision), keysOnly: true, created: earlier)
         let result = try await client.persistently(until: deadline) { () throws(EtcdError) in
-            try await client.repeatableTransaction(if: [.holds(lock)], then: [.get(.prefix(name + "/"), options)])
+            try await caller.repeatableTransaction(if: [.holds(lock)], then: [.get(.prefix(name + "/"), options)])
         }
         guard result.succeeded else { throw .lost("the key \(lock.key) has been deleted") }
         return result.reads.first?.first.map { ($0.key, result.revision) }

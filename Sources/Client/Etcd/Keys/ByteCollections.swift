@@ -54,7 +54,19 @@ extension HeldLock {
     public func proclaim(_ value: some Collection<UInt8>) async throws(EtcdError) { try await proclaim(ByteString(value)) }
 }
 
+extension ElectedLeader {
+    /// For tests, with any collection of bytes as the value.
+    @_disfavoredOverload
+    public init(value: some Collection<UInt8>, fencingRevision: Revision) { self.init(value: ByteString(value), fencingRevision: fencingRevision) }
+}
+
 extension EtcdClientProtocol {
+    /// Sets a key that exists to any collection of bytes, and keeps its lease.
+    @_disfavoredOverload @discardableResult
+    public func setValue(of key: some ByteStringConvertible, to value: some Collection<UInt8>) async throws -> PutResult {
+        try await setValue(key: key.byteString, value: ByteString(value))
+    }
+
     /// Sets a key to any collection of bytes.
     @_disfavoredOverload @discardableResult
     public func put(_ key: some ByteStringConvertible, _ value: some Collection<UInt8>, lease: LeaseID? = nil, previous: Bool = false)
@@ -65,10 +77,10 @@ extension EtcdClientProtocol {
 
     /// Campaigns with any collection of bytes as the value.
     @_disfavoredOverload @discardableResult
-    public nonisolated(nonsending) func withLeadership<Result: Sendable>(
+    public nonisolated(nonsending) func withLeadership<Result>(
         of election: some ByteStringConvertible, as value: some Collection<UInt8>, timeToLive: Duration = .seconds(10),
         _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
-        try await withLeadership(election: election.byteString, value: ByteString(value), timeToLive: timeToLive, body: body)
+        try await withLeadership(of: election, as: ByteString(value), timeToLive: timeToLive, body)
     }
 }

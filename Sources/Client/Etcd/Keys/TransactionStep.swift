@@ -43,7 +43,7 @@ public struct TransactionStep: Equatable, Sendable {
     public static func delete(_ range: KeyRange, previous: Bool = false) -> Self { Self(kind: .delete(range, previous: previous)) }
 
     /// A transaction inside another. Its conditions see the keys as they were before the outer one.
-    public static func transaction(if conditions: [TransactionCondition], then success: [Self], else failure: [Self] = []) -> Self {
+    public static func transaction(if conditions: [TransactionCondition], then success: [Self] = [], else failure: [Self] = []) -> Self {
         Self(kind: .transaction(conditions, success, failure))
     }
 
@@ -91,7 +91,7 @@ extension EtcdClient {
     /// By default, a server allows 128 conditions and as many steps in each branch.
     @discardableResult
     public func transaction(
-        if conditions: [TransactionCondition] = [], then success: [TransactionStep], else failure: [TransactionStep] = []
+        if conditions: [TransactionCondition] = [], then success: [TransactionStep] = [], else failure: [TransactionStep] = []
     ) async throws(EtcdError) -> TransactionResult {
         let writes = success.contains(where: \.writes) || failure.contains(where: \.writes)
         let request = TransactionStep.request(conditions, success, failure, in: namespace)

@@ -48,10 +48,12 @@ extension EtcdClient {
     /// The body is cancelled before the lease can have expired: when four fifths of its time have passed since the last renewal that the cluster
     /// has acknowledged was sent. The call then waits for the body, and throws the reason `leaseLost`. The thread that renews
     /// leases calls the body's cancellation handlers, which therefore must not block. The body runs on the caller's actor.
-    public nonisolated(nonsending) func withLease<Result: Sendable>(
+    public nonisolated(nonsending) func withLease<Result>(
         timeToLive: Duration = .seconds(10), _ body: nonisolated(nonsending) (LeaseID) async throws -> Result
     ) async throws -> Result {
-        try await LentBody.lend(body) { body in try await forLeases().withTenure(timeToLive) { tenure in try await body(tenure.lease) } }
+        try await LentBody<LeaseID, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }) { body in
+            try await forLeases().withTenure(timeToLive) { tenure in try await body(tenure.lease) }
+        }.value
     }
 
     /// Creates a lease that nothing renews. Without an `id`, a call that fails or is cancelled leaves no lease behind.

@@ -58,9 +58,11 @@ extension EtcdClient {
         }
     }
 
-    /// Runs `body` in a task that is cancelled before the lease can have ended.
-    func withTenure<Result: Sendable>(_ timeToLive: Duration, _ body: @escaping @Sendable (Tenure) async throws -> Result) async throws -> Result {
-        var lease = try await grant(timeToLive, isOwned: true)
+    /// Runs `body` in a task that is cancelled before the lease can have ended. `caller` gives the client for the grant and for the release.
+    func withTenure<Result: Sendable>(
+        _ timeToLive: Duration, caller: (() -> EtcdClient)? = nil, _ body: @escaping @Sendable (Tenure) async throws -> Result
+    ) async throws -> Result {
+        var lease = try await (caller?() ?? self).grant(timeToLive, isOwned: true)
         do {
             // The grant may have waited for an election.
             if Clock.now > lease.renewalDue { lease = try await renew(lease.id) }
@@ -70,11 +72,11 @@ extension EtcdClient {
         }
         let tenure = Tenure(lease)
         if !thread.queue.post({ [lease] engine in tenure.begin(on: engine, lease) }) { tenure.lose(.closed) }
-        let result = await tenure.run { try await body(tenure) }
+        let result = await tenure.run { try await LeaseThread.$holders.withValue(LeaseThread.holders + [thread.leases]) { try await body(tenure) } }
         let loss = tenure.end()
         thread.queue.post { _ in tenure.stopRenewing() }
         // After a loss the cluster is likely to be away.
-        await release(lease, waits: loss == nil)
+        await (caller?() ?? self).release(lease, waits: loss == nil || loss?.reason == .closed)
         if let loss { throw loss }
         return try result.get()
     }
@@ -89,7 +91,8 @@ extension ClientEngine {
         // The first attempts are short, because a leader that is frozen does not fail them.
         func attempt(timeout: Interval) {
             // A lease that is gone is as good as a revoked one.
-            channel.unary(.leaseRevoke, message, deadline: Clock.now + timeout, needsLeader: true, repeatable: true) { [self] outcome in
+            channel.unary(.leaseRevoke, message, deadline: Clock.now + timeout, needsLeader: true, repeatable: true, patience: .seconds(1)) {
+                [self] outcome in
                 if case .failure(let status) = outcome, status.message != GRPCError.leaseNotFound.text {
                     if status.isPassing, Clock.now < limit { return attempt(timeout: timeout.backedOff(upTo: .seconds(8))) }
                     log(.warning, "the lease \(id) could not be revoked, and is left to expire: \(status.message)")

@@ -1,12 +1,13 @@
 import EtcdBase
 import EtcdClientCore
+import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
 
 /// Renews one lease when a quarter of its time has passed, until the cluster refuses.
 ///
-/// Each attempt is a call of its own, so that a response tells when its request was sent, and the next attempt goes to the next member without
-/// waiting for one that is frozen. Loop's thread.
+/// Each attempt is a call of its own, so that a response tells when its request was sent, and the next attempt goes to another member without
+/// waiting for one that is frozen or cannot reach the leader. Loop's thread.
 final class LeaseRenewal: TimerHandler {
     /// Is called after each renewal.
     var onRenewal: ((TimedLease) -> Void)?
@@ -41,7 +42,8 @@ final class LeaseRenewal: TimerHandler {
         let pause = min(lease.timeToLive.divided(by: 12), .seconds(1))
         timer = engine.loop.schedule(sentAt + pause, self)
         let message = Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = lease.id.rawValue }.encoded()
-        let call = engine.channel.unary(.leaseKeepAlive, message, deadline: sentAt + pause.scaled(by: 6), needsLeader: true) { [self] outcome in
+        let (deadline, asked): (Instant, [GRPCClientConnection]) = (sentAt + pause.scaled(by: 6), attempts.values.compactMap(\.connection))
+        let call = engine.channel.unary(.leaseKeepAlive, message, deadline: deadline, needsLeader: true, avoiding: asked) { [self] outcome in
             attempts[sentAt.nanoseconds] = nil
             do throws(ClientError) { take(try Etcdserverpb.LeaseKeepAliveResponse(answer: outcome).ttl, sentAt) } catch { take(EtcdError(error)) }
         }

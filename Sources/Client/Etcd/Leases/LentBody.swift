@@ -1,4 +1,13 @@
-/// The body of a lock or a lease. It runs in a task of its own, which can be cancelled alone, but on the caller's actor.
+/// What a body has returned, on its way back to the body's caller.
+///
+/// Unchecked, because both run on one actor, and nothing looks at the value in between.
+struct BodyResult<Value>: @unchecked Sendable {
+    let value: Value
+
+    init(_ value: Value) { self.value = value }
+}
+
+/// The body of a lock, a lease or a registration. It runs in a task of its own, which can be cancelled alone, but on the caller's actor.
 ///
 /// Unchecked, because it is called at most once, on that actor, while the caller waits for it.
 final class LentBody<Input: Sendable, Value: Sendable>: @unchecked Sendable {

@@ -9,8 +9,8 @@ import EtcdPlatform
 /// ```
 ///
 /// While the cluster is away it keeps its last state. After a compaction or a restore it reads the keys again, and replaces the copy in one
-/// step. If the user may no longer read the keys, whoever waits for the mirror gets that error, and the mirror keeps trying.
-/// It ends with ``cancel()``, or when nothing refers to it any more.
+/// step. If the user may no longer read the keys, whoever waits for the mirror gets that error, and the mirror keeps trying. A refused password
+/// or token is reported only after five minutes, so that it can be replaced. It ends with ``cancel()``, or when nothing refers to it any more.
 public struct KeyMirror: Sendable {
     fileprivate let feed: LoopHandle<MirrorFeed>
 
@@ -84,7 +84,7 @@ public struct MirrorUpdates<Element: Sendable>: AsyncSequence, Sendable {
         var changes = 0
         var last: Element?
 
-        /// Waits for a new state; nil after the mirror was cancelled.
+        /// Waits for a new state; nil after the mirror was cancelled. A cancelled task gets an error with ``EtcdError/isCancellation``.
         public mutating func next() async throws(EtcdError) -> Element? {
             while let state = try await updates.mirror.state(where: { [changes] in $0.changes > changes }) {
                 changes = state.changes

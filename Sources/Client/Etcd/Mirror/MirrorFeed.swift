@@ -29,6 +29,8 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
     private var deadline = Instant.distantFuture
     private var waiters: [ObjectIdentifier: (request: LoopRequest<State?>, isAwaited: (State) -> Bool)] = [:]
     private var isFailing = false
+    /// Since when its credentials are refused.
+    private var refusedSince: Instant?
 
     var state: State { shared.withLock { $0 } }
 
@@ -116,6 +118,11 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
         guard creation == nil else { return error.isTransient && Clock.now < deadline ? () : abort(error) }
         if !isFailing { engine.log(.warning, "a mirror keeps its state of revision \(state.snapshot.revision): \(error)") }
         isFailing = true
+        if error.isOfCredentials {
+            let since: Instant = refusedSince ?? Clock.now
+            refusedSince = since
+            guard Clock.now >= since + EtcdError.credentialsPatience else { return }
+        }
         if error.isDenial { finishWaiters(.failure(error)) }
     }
 
@@ -129,7 +136,7 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
             return state
         }
         if isFailing { engine.log(.info, "a mirror follows the cluster again, at revision \(revision)") }
-        isFailing = false
+        (isFailing, refusedSince) = (false, nil)
         for (key, waiter) in waiters where waiter.isAwaited(state) {
             waiters[key] = nil
             waiter.request.finish(.success(state))

@@ -10,6 +10,18 @@ extension EtcdClient: EtcdClientProtocol {
     }
 
     /// For ``EtcdClientProtocol``.
+    public func setValue(key: ByteString, value: ByteString) async throws -> PutResult {
+        try await untyped { try await setValue(of: key, to: value) }
+    }
+
+    /// For ``EtcdClientProtocol``.
+    public nonisolated(nonsending) func forEachPage(
+        range: KeyRange, size: Int, at revision: Revision?, keysOnly: Bool, body: nonisolated(nonsending) (ReadResult) async throws -> Void
+    ) async throws {
+        try await forEachPage(of: range, size: size, at: revision, keysOnly: keysOnly, body)
+    }
+
+    /// For ``EtcdClientProtocol``.
     public func delete(range: KeyRange, previous: Bool) async throws -> DeleteResult {
         try await untyped { try await delete(range, previous: previous) }
     }

@@ -25,6 +25,20 @@ extension EtcdClientProtocol {
         try await put(key: key.byteString, value: value.byteString, lease: lease, previous: previous)
     }
 
+    /// Sets the value of a key that exists, and keeps its lease.
+    @discardableResult
+    public func setValue(of key: some ByteStringConvertible, to value: some ByteStringConvertible) async throws -> PutResult {
+        try await setValue(key: key.byteString, value: value.byteString)
+    }
+
+    /// Reads a large range page by page.
+    public nonisolated(nonsending) func forEachPage(
+        of range: KeyRange, size: Int = 1000, at revision: Revision? = nil, keysOnly: Bool = false,
+        _ body: nonisolated(nonsending) (ReadResult) async throws -> Void
+    ) async throws {
+        try await forEachPage(range: range, size: size, at: revision, keysOnly: keysOnly, body: body)
+    }
+
     /// Deletes one key.
     @discardableResult
     public func delete(_ key: some ByteStringConvertible, previous: Bool = false) async throws -> DeleteResult {
@@ -39,7 +53,7 @@ extension EtcdClientProtocol {
 
     /// See ``EtcdClient/transaction(if:then:else:)``.
     @discardableResult
-    public func transaction(if conditions: [TransactionCondition] = [], then success: [TransactionStep], else failure: [TransactionStep] = [])
+    public func transaction(if conditions: [TransactionCondition] = [], then success: [TransactionStep] = [], else failure: [TransactionStep] = [])
         async throws -> TransactionResult
     {
         try await transaction(conditions: conditions, success: success, failure: failure)
@@ -74,28 +88,29 @@ extension EtcdClientProtocol {
     }
 
     /// See ``EtcdClient/withLease(timeToLive:_:)``.
-    public nonisolated(nonsending) func withLease<Result: Sendable>(
+    public nonisolated(nonsending) func withLease<Result>(
         timeToLive: Duration = .seconds(10), _ body: nonisolated(nonsending) (LeaseID) async throws -> Result
     ) async throws -> Result {
-        try await withLease(lasting: timeToLive, body: body)
+        try await withLease(lasting: timeToLive) { BodyResult(try await body($0)) }.value
     }
 
     /// See ``EtcdClient/withLock(_:timeToLive:waitAtMost:_:)``.
     @discardableResult
-    public nonisolated(nonsending) func withLock<Result: Sendable>(
+    public nonisolated(nonsending) func withLock<Result>(
         _ name: some ByteStringConvertible, timeToLive: Duration = .seconds(10), waitAtMost: Duration? = nil,
         _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
-        try await withLock(name: name.byteString, timeToLive: timeToLive, waitAtMost: waitAtMost, body: body)
+        try await withLock(name: name.byteString, timeToLive: timeToLive, waitAtMost: waitAtMost) { BodyResult(try await body($0)) }.value
     }
 
     /// Waits until this client has won an election, runs `body`, and resigns.
     @discardableResult
-    public nonisolated(nonsending) func withLeadership<Result: Sendable>(
+    public nonisolated(nonsending) func withLeadership<Result>(
         of election: some ByteStringConvertible, as value: some ByteStringConvertible, timeToLive: Duration = .seconds(10),
         _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
-        try await withLeadership(election: election.byteString, value: value.byteString, timeToLive: timeToLive, body: body)
+        try await withLeadership(election: election.byteString, value: value.byteString, timeToLive: timeToLive) { BodyResult(try await body($0)) }
+            .value
     }
 
     /// The leader of an election; nil if there is no candidate.

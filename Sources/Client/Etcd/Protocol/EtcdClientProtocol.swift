@@ -3,13 +3,28 @@
 /// The application calls it as it calls ``EtcdClient``: `get("key")`, `withLock("name") { … }` and so on. These calls lead to the few
 /// requirements. A stand-in implements those that its test needs, and the others throw the code `unimplemented`.
 ///
-/// Every call throws `CancellationError` if its task is cancelled. A write may then have been applied.
+/// With an ``EtcdClient``, every call throws `CancellationError` if its task is cancelled. A write may then have been applied. A stand-in notices
+/// a cancellation only if it checks for one.
 public protocol EtcdClientProtocol: Sendable {
+    /// The same client, confined to the keys that begin with `prefix`.
+    func namespaced(_ prefix: some ByteStringConvertible) -> Self
+
+    /// The same client with another timeout for its calls.
+    func with(timeout: Duration) -> Self
+
     /// Reads a range of keys.
     func get(range: KeyRange, options: ReadOptions) async throws -> ReadResult
 
     /// Sets a key.
     func put(key: ByteString, value: ByteString, lease: LeaseID?, previous: Bool) async throws -> PutResult
+
+    /// Sets the value of a key that exists, and keeps its lease.
+    func setValue(key: ByteString, value: ByteString) async throws -> PutResult
+
+    /// Reads a range of keys page by page.
+    nonisolated(nonsending) func forEachPage(
+        range: KeyRange, size: Int, at revision: Revision?, keysOnly: Bool, body: nonisolated(nonsending) (ReadResult) async throws -> Void
+    ) async throws
 
     /// Deletes a range of keys.
     func delete(range: KeyRange, previous: Bool) async throws -> DeleteResult
@@ -46,6 +61,22 @@ public protocol EtcdClientProtocol: Sendable {
 
 extension EtcdClientProtocol {
     private func missing(_ name: String = #function) -> EtcdError { EtcdError(.unimplemented, "\(Self.self) does not implement \(name): add it") }
+
+    /// The stand-in itself, which so gets the keys without the prefix.
+    public func namespaced(_ prefix: some ByteStringConvertible) -> Self { self }
+
+    /// The stand-in itself.
+    public func with(timeout: Duration) -> Self { self }
+
+    /// Reads the whole range as one page.
+    public nonisolated(nonsending) func forEachPage(
+        range: KeyRange, size: Int, at revision: Revision?, keysOnly: Bool, body: nonisolated(nonsending) (ReadResult) async throws -> Void
+    ) async throws {
+        try await body(get(range: range, options: ReadOptions(revision: revision, keysOnly: keysOnly)))
+    }
+
+    /// Throws the code `unimplemented`.
+    public func setValue(key: ByteString, value: ByteString) async throws -> PutResult { throw missing() }
 
     /// Throws the code `unimplemented`.
     public func get(range: KeyRange, options: ReadOptions) async throws -> ReadResult { throw missing() }

@@ -128,7 +128,12 @@ final class ClientEngine: TurnHandler, TimerHandler {
         settleLease()
     }
 
-    func timerFired(_ tag: UInt64, now: Instant) { if tag == Timer.closing.rawValue { stop() } else { hasEarlyTimer = false } }
+    func timerFired(_ tag: UInt64, now: Instant) {
+        guard tag == Timer.early.rawValue else { return stop() }
+        hasEarlyTimer = false
+        // Only the reads that are still under way now pay for a timer.
+        for activity in activities.values { activity.read?.askAnotherMember(after: .seconds(1)) }
+    }
 
     private func stop() {
         for channel in [channel] + direct.values where !channel.isClosed { channel.close() }

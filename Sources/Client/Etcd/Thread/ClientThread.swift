@@ -38,8 +38,11 @@ final class ClientThread: Sendable {
     func forLeases() throws(EtcdError) -> ClientThread { owner == nil ? ClientThread(try leases.queue(), of: self) : self }
 
     func close() async {
+        var queues: [JobQueue?] = [leases.retire(), queue]
+        // The caller's own lease is revoked only after its body has returned.
+        if LeaseThread.holders.contains(where: { $0 === leases }) { queues.removeFirst()?.post { $0.close {} } }
         await withDiscardingTaskGroup { group in
-            for case let queue? in [leases.retire(), queue] {
+            for case let queue? in queues {
                 group.addTask {
                     await withCheckedContinuation { continuation in
                         if !queue.post({ $0.close { continuation.resume() } }) { continuation.resume() }

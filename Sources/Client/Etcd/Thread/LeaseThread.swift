@@ -8,10 +8,15 @@ import Synchronization
 final class LeaseThread: Sendable {
     private struct State {
         var settings: ClientConfiguration
+        /// Those that were given before the thread has started, after those of `settings`. Its login may need an earlier password.
+        var credentials: [EtcdClient.Credentials] = []
         var lookupFailure: String?
         var queue: JobQueue?
         var isClosed: Bool = false
     }
+
+    /// Those that hold a lease for a body in which the present task runs.
+    @TaskLocal static var holders: [LeaseThread] = []
 
     private let configuration: EtcdClient.Configuration
     private let state: Mutex<State>
@@ -30,7 +35,8 @@ final class LeaseThread: Sendable {
             if let queue = state.queue { return queue }
             let queue: JobQueue = try ClientEngine.start("etcd-leases", configuration, state.settings, leases: nil)
             queue.post { [failure = state.lookupFailure] in $0.endpoints.lookupFailure = failure }
-            state.queue = queue
+            for credentials in state.credentials { queue.post { $0.channel.login.use(user: credentials.user, secret: credentials.secret) } }
+            (state.queue, state.credentials) = (queue, [])
             return queue
         }
     }
@@ -47,8 +53,12 @@ final class LeaseThread: Sendable {
 
     func use(_ credentials: EtcdClient.Credentials) {
         state.withLock { state in
-            credentials.apply(to: &state.settings)
-            state.queue?.post { $0.channel.login.use(user: credentials.user, secret: credentials.secret) }
+            if let queue = state.queue {
+                queue.post { $0.channel.login.use(user: credentials.user, secret: credentials.secret) }
+            } else if state.credentials.last?.user != credentials.user || state.credentials.last?.secret != credentials.secret {
+                state.credentials.append(credentials)
+                if state.credentials.count > Login.formerPasswordsMax { state.credentials.removeFirst().apply(to: &state.settings) }
+            }
         }
     }
 

@@ -1,7 +1,15 @@
+import EtcdClientCore
+
 /// Something on a client's loop that has to be told when the client is closed.
 protocol LoopActivity: AnyObject {
     /// Ends it. It leaves the engine's list.
     func abort(_ error: EtcdError)
+    /// The request that it waits for, if any member can be asked for that.
+    var read: UnaryCall? { get }
+}
+
+extension LoopActivity {
+    var read: UnaryCall? { nil }
 }
 
 /// A task that waits for the loop. It is resumed exactly once.
@@ -13,6 +21,7 @@ final class LoopRequest<Value: Sendable>: LoopActivity, @unchecked Sendable {
     private var stop: (() -> EtcdError.Outcome)?
     /// The cancellation of a task may overtake its request.
     private var isAborted = false
+    var read: UnaryCall?
 
     var isWaiting: Bool { continuation != nil }
 
@@ -33,6 +42,7 @@ final class LoopRequest<Value: Sendable>: LoopActivity, @unchecked Sendable {
     /// Does nothing the second time.
     func finish(_ result: Result<Value, EtcdError>) {
         stop = nil
+        read = nil
         engine.take()?.remove(self)
         continuation.take()?.resume(returning: result)
     }

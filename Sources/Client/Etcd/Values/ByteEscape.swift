@@ -1,12 +1,12 @@
 /// Carries bytes that are not UTF-8 through a `String`, as Python's `surrogateescape` does (PEP 383).
 ///
 /// Swift makes a `String` of the literal in `put("copies/\(key)", …)`, and no set of overloads can prevent that for every mix of arguments. So each
-/// such byte becomes U+FFFD and one of the variation selectors U+E0100 to U+E017F. The pair is one character, looks like U+FFFD, and has no
-/// meaning in Unicode.
+/// such byte becomes a pair of a mark and one of the variation selectors U+E0100 to U+E017F. The pair is one character and looks like U+FFFD.
+/// The mark has several selectors in a row, which Unicode gives no meaning and text therefore does not have.
 enum ByteEscape {
-    /// U+FFFD, and the first half of a selector. The second half is 0x84 or 0x85, and a continuation byte.
-    private static let mark: [UInt8] = [0xEF, 0xBF, 0xBD, 0xF3, 0xA0]
-    private static let pairBytes: Int = 7
+    /// The mark, and the first half of a selector. The second half is 0x84 or 0x85, and a continuation byte.
+    private static let mark: [UInt8] = Array("\u{FFFD}\u{E01E5}\u{E01C7}\u{E01D9}".utf8) + [0xF3, 0xA0]
+    private static let pairBytes: Int = mark.count + 2
 
     static func text(_ bytes: [UInt8]) -> String {
         if pair(in: bytes[...]) == nil, let text = String(validating: bytes, as: UTF8.self) { return text }
@@ -30,7 +30,7 @@ enum ByteEscape {
         var rest: ArraySlice<UInt8> = utf8[...]
         while let start = pair(in: rest) {
             bytes += rest[..<start]
-            bytes.append(0x80 | (rest[start + 5] & 1) << 6 | rest[start + 6] & 0x3F)
+            bytes.append(0x80 | (rest[start + mark.count] & 1) << 6 | rest[start + mark.count + 1] & 0x3F)
             rest = rest[(start + pairBytes)...]
         }
         return bytes + rest
@@ -39,7 +39,7 @@ enum ByteEscape {
     private static func pair(in bytes: ArraySlice<UInt8>) -> Int? { bytes.indices.first { bytes[$0] == 0xEF && isPair(bytes[$0...]) } }
 
     private static func isPair(_ bytes: ArraySlice<UInt8>) -> Bool {
-        bytes.count >= pairBytes && bytes.starts(with: mark) && bytes[bytes.startIndex + 5] & ~1 == 0x84
+        bytes.count >= pairBytes && bytes.starts(with: mark) && bytes[bytes.startIndex + mark.count] & ~1 == 0x84
     }
 }
 

@@ -24,6 +24,15 @@ public struct KeyValue: Hashable, Sendable {
         (self.createRevision, self.modRevision) = (createRevision, modRevision ?? createRevision)
     }
 
+    /// The same with any collection of bytes as the value.
+    @_disfavoredOverload
+    public init(
+        key: some ByteStringConvertible, value: some Collection<UInt8>, createRevision: Revision = 1, modRevision: Revision? = nil,
+        version: Int64 = 1, lease: LeaseID? = nil
+    ) {
+        self.init(key: key, value: ByteString(value), createRevision: createRevision, modRevision: modRevision, version: version, lease: lease)
+    }
+
     init(_ message: Mvccpb.KeyValue, in namespace: KeyNamespace) {
         key = namespace.visible(message.key)
         value = ByteString(bytes: message.value)

@@ -20,6 +20,9 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     private static let eventBytes = 200
 
     private let engine: ClientEngine
+    private var stream: WatchCall
+    /// Since when its credentials are refused.
+    private var refusedSince: Instant?
     private var message: Etcdserverpb.WatchCreateRequest
     private let reportsProgress: Bool
     private let onEvent: (() -> Void)?
@@ -41,6 +44,7 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     init(_ engine: ClientEngine, _ message: Etcdserverpb.WatchCreateRequest, reportsProgress: Bool, onEvent: (() -> Void)?) {
         self.onEvent = onEvent
         self.engine = engine
+        stream = engine.watches
         self.message = message
         self.reportsProgress = reportsProgress
     }
@@ -69,7 +73,7 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
 
     func requestProgress() {
         isProgressRequested = true
-        if let watcher { engine.watches.requestProgress(of: watcher) }
+        if let watcher { stream.requestProgress(of: watcher) }
     }
 
     func cancel() {
@@ -92,13 +96,13 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
         engine.loop.cancel(timer)
         guard let watcher = watcher.take() else { return }
         message.startRevision = watcher.nextRevision
-        engine.watches.cancel(watcher)
+        stream.cancel(watcher)
     }
 
     private func resume() {
         guard watcher == nil, end == nil else { return }
         engine.loop.cancel(timer)
-        watcher = engine.watches.watch(message, self)
+        watcher = stream.watch(message, self)
     }
 
     private func deliver() {
@@ -120,15 +124,23 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     // MARK: The stream's side
 
     func established() {
+        refusedSince = nil
         guard let watcher, let creation = creation.take() else { return }
         engine.loop.cancel(timer)
         creation.finish(.success((self, watcher.nextRevision)))
+        // A member answers no request for progress on a stream that has such a watch.
+        guard watcher.isOfFuture else { return }
+        suspend()
+        stream = WatchCall(engine.channel)
+        resume()
     }
 
     func received(_ response: Etcdserverpb.WatchResponse) {
         if response.canceled {
             let canceled = WatchCanceled(response)
-            return creation == nil ? finish(.success(.canceled(canceled))) : abort(EtcdError(refusalOfWatch: canceled.reason))
+            let error: EtcdError = EtcdError(refusalOfWatch: canceled.reason)
+            guard creation == nil else { return abort(error) }
+            return waitsForCredentials(after: error) ? () : finish(.success(.canceled(canceled)))
         }
         if let last = response.events.last {
             onEvent?()
@@ -147,10 +159,25 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     /// A server also ends a stream when it stops, or when it is short of memory.
     func failed(_ error: ClientError) {
         let isPassing = [GRPCCode.cancelled, GRPCCode.deadlineExceeded, GRPCCode.resourceExhausted].contains(error.code)
-        guard isPassing, creation == nil else { return abort(EtcdError(error)) }
+        guard creation == nil else { return abort(EtcdError(error)) }
+        guard isPassing else { return waitsForCredentials(after: EtcdError(error)) ? () : abort(EtcdError(error)) }
         engine.log(.warning, "a watch was interrupted and will continue: \(error)")
+        resume(after: .milliseconds(500))
+    }
+
+    /// The application may be about to give a new password or token.
+    private func waitsForCredentials(after error: EtcdError) -> Bool {
+        let since: Instant = refusedSince ?? Clock.now
+        guard error.isOfCredentials, Clock.now < since + EtcdError.credentialsPatience else { return false }
+        if refusedSince == nil { engine.log(.warning, "a watch waits for other credentials: \(error)") }
+        refusedSince = since
+        resume(after: .seconds(1))
+        return true
+    }
+
+    private func resume(after pause: Interval) {
         suspend()
-        timer = engine.loop.schedule(Clock.now + .milliseconds(500), self)
+        timer = engine.loop.schedule(Clock.now + pause, self)
     }
 }
 

@@ -39,6 +39,7 @@ package final class RangeLoad {
                 startAgain()
             }
         }
+        call?.askAnotherMember(after: .seconds(1))
     }
 
     private func startAgain() {

@@ -31,6 +31,12 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private var patience: Interval = .zero
     private var twinTimer: TimerID?
     private var twin: UnaryCall?
+    /// The twin is not sent to a member that has the request already.
+    private var needsAnotherMember: Bool = false
+    /// The answer is on its way, however slowly.
+    private var hasAnswerBegun: Bool = false
+    /// Where the same request is unanswered or was refused.
+    fileprivate var avoided: [GRPCClientConnection] = []
     fileprivate var fields: GRPCMetadata?
     /// When the connection of the last attempt was made.
     private(set) var connectedAt: Instant = .distantFuture
@@ -61,11 +67,22 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         self.call = call
         call.send(request)
         if !method.staysOpen { call.closeSend() }
-        channel.start(call)
+        if avoided.isEmpty { channel.start(call) } else { channel.start(call, avoiding: avoided) }
     }
 
     /// A member has the request, as far as this side knows.
     package var isAtMember: Bool { call?.connection != nil }
+
+    /// To that member.
+    package var connection: GRPCClientConnection? { call?.connection }
+
+    /// For a read that is under way: without an answer after this time, it is also sent to another member. One that is cut off from its peers
+    /// answers probes, but no linearizable read. Only on a channel that leaves silent members.
+    package func askAnotherMember(after patience: Interval) {
+        guard done != nil, isRepeatable, twinTimer == nil, channel.configuration.silence != nil else { return }
+        needsAnotherMember = true
+        sendAgain(after: patience)
+    }
 
     /// Ends it without calling `done`.
     package func cancel() {
@@ -75,6 +92,8 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         if let twinTimer { channel.loop.cancel(twinTimer) }
         twin.take()?.cancel()
     }
+
+    package func began(_ metadata: GRPCMetadata, on call: GRPCClientCall) { hasAnswerBegun = !method.staysOpen }
 
     package func received(_ message: Bytes, on call: GRPCClientCall) {
         response = message
@@ -96,6 +115,10 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
 
     private func failed(_ status: GRPCStatus, on connection: GRPCClientConnection?) {
         response = nil
+        hasAnswerBegun = false
+        if !avoided.isEmpty, status.code == GRPCCode.unavailable, let connection, !avoided.contains(where: { $0 === connection }) {
+            avoided.append(connection)
+        }
         var status = status
         // The official etcd also says this of a promotion that it has forwarded to a leader which was then lost.
         if needsLeader, status.message == GRPCError.noLeader.text, method != .memberPromote { status.mayHaveRun = false }
@@ -142,11 +165,23 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
 
     package func timerFired(_ tag: UInt64, now: Instant) {
         guard tag == 1 else { return start() }
-        guard isAtMember else { return sendAgain(after: patience) }
+        guard let connection, !hasAnswerBegun, !needsAnotherMember || channel.member(besides: avoided + [connection]) != nil else {
+            return sendAgain(after: patience)
+        }
         earlierMayHaveRun = true
-        twin = channel.unary(
-            method, request, deadline: deadline, needsLeader: needsLeader, repeatable: true, patience: patience.scaled(by: 2), fields: fields
-        ) { [weak self] in self?.finish($0) }
+        let twin: UnaryCall = UnaryCall(channel, method, request, deadline: deadline, needsLeader: needsLeader, repeatable: true) { [weak self] in
+            self?.takeFromTwin($0)
+        }
+        (twin.fields, twin.avoided, twin.needsAnotherMember) = (fields, avoided + [connection], needsAnotherMember)
+        self.twin = twin
+        twin.sendAgain(after: patience.scaled(by: 2))
+        twin.start()
+    }
+
+    private func takeFromTwin(_ outcome: Result<Bytes, GRPCStatus>) {
+        connectedAt = twin?.connectedAt ?? .distantFuture
+        if case .success = outcome { channel.passOver(connection) }
+        finish(outcome)
     }
 
     private func finish(_ outcome: Result<Bytes, GRPCStatus>) {
@@ -163,15 +198,17 @@ extension Channel {
     /// before processing it, and the next one is asked. `repeatable`: the method may write, but this request does no harm the second time.
     ///
     /// `patience` is for a repeatable request that a member passes on to its leader, and that is lost if the leader is frozen. A channel that
-    /// leaves silent members also sends it again after this time, which then doubles. `fields` are added to the metadata.
+    /// leaves silent members also sends it again after this time, which then doubles, and to another member if there is one. `fields` are added
+    /// to the metadata. It is sent on one of the connections in `avoiding` only if there is no other.
     @discardableResult
     package func unary(
         _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool = false, repeatable: Bool = false,
-        patience: Interval? = nil, fields: GRPCMetadata? = nil, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
+        patience: Interval? = nil, fields: GRPCMetadata? = nil, avoiding: [GRPCClientConnection] = [],
+        _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
     ) -> UnaryCall {
         let call = UnaryCall(self, method, request, deadline: deadline, needsLeader: needsLeader, repeatable: repeatable, done)
         if let patience, configuration.silence != nil, repeatable || method.isRepeatable { call.sendAgain(after: patience) }
-        call.fields = fields
+        (call.fields, call.avoided) = (fields, avoiding)
         call.start()
         return call
     }

@@ -85,6 +85,17 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         waiting.append(call)
     }
 
+    /// The same, but not on one of these connections if there is another.
+    func start(_ call: GRPCClientCall, avoiding others: [GRPCClientConnection]) {
+        // A member that has not been heard lately is better than one that is known to leave the request unanswered.
+        guard let link = rotate(except: others) ?? member(besides: others), link.start(call) else { return start(call) }
+        silence?.start()
+    }
+
+    func member(besides others: [GRPCClientConnection]) -> EndpointLink? {
+        links.first { $0.usable != nil && !$0.isBarred && !others.contains(where: $0.isOver) }
+    }
+
     /// Starts a call at one member. False when that takes no calls now; the call is unchanged then.
     package func start(_ call: GRPCClientCall, at endpoint: Endpoint) -> Bool {
         connect()
@@ -115,7 +126,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
 
     private func startNow(_ call: GRPCClientCall) -> Bool {
         // A connection that refuses a call is not offered again.
-        while let connection = rotate(except: [])?.usable { if connection.start(call) { return true } }
+        while let link = rotate(except: []) { if link.start(call) { return true } }
         return false
     }
 
@@ -274,11 +285,11 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         links.contains { $0.isLeftOut && $0.isOver(connection) } && links.contains { !$0.isLeftOut && $0.usable != nil }
     }
 
-    /// The next connection in turn that takes calls. One to a learner only when there is no other, and then one to a member that is left
-    /// out.
+    /// The next connection in turn that takes calls. One to a member that is passed over only when there is no other, and then one to a member
+    /// that is left out.
     private func rotate(except others: [GRPCClientConnection]) -> EndpointLink? {
         let now = Clock.now
-        return next(except: others, now) { !$0.isLeftOut && $0.learnerUntil <= now } ?? next(except: others, now) { !$0.isLeftOut }
+        return next(except: others, now) { !$0.isLeftOut && $0.passedOverUntil <= now } ?? next(except: others, now) { !$0.isLeftOut }
             ?? next(except: others, now) { !$0.isBarred }
     }
 
@@ -304,7 +315,12 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     /// learner gets no calls for a while from now on.
     package func isRefusedByLearner(_ status: GRPCStatus, _ connection: GRPCClientConnection?) -> Bool {
         guard status.message == GRPCError.notSupportedForLearner.text, links.count > 1 else { return false }
-        for link in links where link.isOver(connection) { link.learnerUntil = Clock.now + .seconds(5) }
+        passOver(connection)
         return true
+    }
+
+    /// Other members get the calls for a while.
+    func passOver(_ connection: GRPCClientConnection?) {
+        for link in links where link.isOver(connection) { link.passedOverUntil = Clock.now + .seconds(5) }
     }
 }

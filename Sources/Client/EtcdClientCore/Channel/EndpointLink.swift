@@ -11,8 +11,8 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     /// Why the last attempt failed, in Go's words; empty before the first failure.
     private(set) var lastError = ""
 
-    /// Until then this member counts as a learner, which refuses most calls. It may be promoted at any time.
-    var learnerUntil = Instant(nanoseconds: .min)
+    /// Until then this member counts as a learner, which refuses most calls, or as cut off from its peers. Both may end at any time.
+    var passedOverUntil = Instant(nanoseconds: .min)
     /// Other members are better.
     var isLeftOut = false
     var isBarred: Bool = false
@@ -40,6 +40,12 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     private(set) var connectedAt: Instant = Instant(nanoseconds: .min)
     /// The probe that has no answer yet.
     private var openProbe: (call: GRPCClientCall, sentAt: Instant)?
+    /// Calls with a request so long that a probe may have to wait behind it.
+    private var uploads: [GRPCClientCall] = []
+    /// A second connection, on which the member can be heard while a probe waits behind an upload.
+    private var witness: EndpointLink?
+
+    private static let uploadBytesMin: Int = 16 << 10
 
     init(_ endpoint: Endpoint, _ channel: Channel) {
         self.endpoint = endpoint
@@ -56,6 +62,14 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     var isConnecting: Bool { connector != nil || connection?.canOpenCalls == false }
 
     func isOver(_ connection: GRPCClientConnection?) -> Bool { connection != nil && connection === self.connection }
+
+    /// False when the connection takes no calls now; the call is unchanged then.
+    func start(_ call: GRPCClientCall) -> Bool {
+        let isUpload: Bool = call.queuedBytes >= Self.uploadBytesMin && channel.configuration.silence != nil
+        guard connection?.start(call) == true else { return false }
+        if isUpload { uploads.append(call) }
+        return true
+    }
 
     func start() {
         let place: Connector.Destination.Place
@@ -83,6 +97,8 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
         connector?.cancel()
         connector = nil
         resolver = nil
+        uploads = []
+        witness.take()?.close()
         connection?.close(reason)
     }
 
@@ -104,7 +120,20 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     var heardAt: Instant { connection?.lastReadAt ?? Instant(nanoseconds: .min) }
 
     /// Since when nothing has come although a probe is open.
-    var silentSince: Instant? { openProbe.flatMap { isOver($0.call.connection) ? max($0.sentAt, heardAt) : nil } }
+    var silentSince: Instant? {
+        openProbe.flatMap { isOver($0.call.connection) ? max($0.sentAt, heardAt, witness?.usable?.lastReadAt ?? heardAt) : nil }
+    }
+
+    var isUploading: Bool { !uploads.isEmpty }
+
+    /// That the bytes of an upload leave says nothing: a relay or the kernel of a frozen member takes them too. So the member itself is asked.
+    func attendToUploads() {
+        uploads.removeAll { $0.isOver || !isOver($0.connection) }
+        guard isUploading else { return witness.take()?.close() ?? () }
+        guard silentSince != nil else { return }
+        if let witness, witness.usable != nil || witness.isConnecting { return witness.probe() }
+        witness = dialSpare(avoiding: [])
+    }
 
     /// Asks for a sign of life, which any answer is. It is a call, because servers disconnect a client that pings this often.
     func probe() {
@@ -121,14 +150,16 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
 
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         openProbe = nil
-        if !isClosed, usable != nil { channel.linkIsReady() }
+        if !isClosed, !isSpare, usable != nil { channel.linkIsReady() }
     }
 
     /// Another link to this endpoint, which prefers its other addresses.
-    func dialSpare() -> EndpointLink {
+    func dialSpare() -> EndpointLink { dialSpare(avoiding: address.map { [$0] } ?? []) }
+
+    private func dialSpare(avoiding addresses: Set<SocketAddress>) -> EndpointLink {
         let spare: EndpointLink = EndpointLink(endpoint, channel)
         spare.isSpare = true
-        if let address { spare.suspectAddresses = [address] }
+        spare.suspectAddresses = addresses
         spare.start()
         return spare
     }

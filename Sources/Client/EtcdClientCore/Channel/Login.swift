@@ -14,6 +14,9 @@ package final class Login {
     package private(set) var tokenNumber = 0
 
     private var account: (user: String, password: String)?
+    /// The user's earlier passwords, the latest first, until the present one has worked: the cluster may not have that yet.
+    private var formerPasswords: [String] = []
+    package static let formerPasswordsMax: Int = 3
     /// Without a token, servers take the name in the client's certificate for the user.
     private let hasCertificate: Bool
     /// The answer to the last login.
@@ -32,13 +35,15 @@ package final class Login {
 
     /// Signs in as another user from now on.
     func change(user: String, password: String, token: String) {
-        account = (user, password)
+        (account, formerPasswords) = ((user, password), [])
         self.token = token
     }
 
     /// For the next login. The token stays in use if the user is the same. Without a user, `secret` is a token.
     package func use(user: String?, secret: String) {
         if user == nil || user != account?.user { (token, isSwitchedOff) = (user == nil ? secret : nil, false) }
+        let known: [String] = account.map { $0.user == user ? [$0.password] + formerPasswords : [] } ?? []
+        formerPasswords = Array(known.filter { $0 != secret }.prefix(Login.formerPasswordsMax))
         account = user.map { ($0, secret) }
     }
 
@@ -87,21 +92,30 @@ package final class Login {
     }
 
     private func signIn(deadline: Instant) {
+        guard let account else { return resume(nil) }
+        // The cluster may get the new password between two attempts.
+        let fallback: [String] = formerPasswords.isEmpty ? [] : formerPasswords + [account.password]
+        signIn(with: account.password, otherwise: fallback[...], deadline: deadline)
+    }
+
+    private func signIn(with password: String, otherwise others: ArraySlice<String>, deadline: Instant) {
         guard let account, let channel else { return resume(nil) }
         let request = Etcdserverpb.AuthenticateRequest.with {
             $0.name = account.user
-            $0.password = account.password
+            $0.password = password
         }
         // A server that does not answer must not hold up the calls that have no deadline.
         let limit: Instant = min(deadline, Clock.now + .seconds(30))
         channel.preferLastHeard()
-        channel.unary(.authenticate, request.encoded(), deadline: limit, patience: .seconds(2)) { [weak self] outcome in
+        let needsLeader: Bool = channel.configuration.silence != nil
+        channel.unary(.authenticate, request.encoded(), deadline: limit, needsLeader: needsLeader, patience: .seconds(2)) { [weak self] outcome in
             guard let self else { return }
-            if self.account?.user == account.user, self.account?.password == account.password {
-                answered(outcome)
-            } else {
-                signIn(deadline: deadline)
+            guard self.account?.user == account.user, self.account?.password == account.password else { return signIn(deadline: deadline) }
+            if case .failure(let status) = outcome, status.message == GRPCError.authFailed.text, let next = others.first {
+                return signIn(with: next, otherwise: others.dropFirst(), deadline: deadline)
             }
+            if case .success = outcome, password == account.password { formerPasswords = [] }
+            answered(outcome)
         }
     }
 

@@ -64,13 +64,15 @@ final class SilenceCheck: TimerHandler {
         let busy: [EndpointLink] = (channel.links + channel.retired).filter { ($0.usable?.openCalls ?? 0) > 0 }
         guard !channel.isClosed, channel.hasWaitingCalls || !busy.isEmpty else { return stop() }
         if channel.links.contains(where: { works($0, now) }) { endOutage() } else { dialSpares(now) }
-        let due: Instant? = busy.map { link in link.silentSince.map { $0 + limits.doubt } ?? link.heardAt + limits.quiet }.min()
+        let due: Instant? = busy.map { link in link.silentSince.map { link.isUploading ? now : $0 + limits.doubt } ?? link.heardAt + limits.quiet }
+            .min()
         schedule(max(outage == nil ? due ?? now : now, now + Self.troubleTick))
     }
 
     private func works(_ link: EndpointLink, _ now: Instant) -> Bool { link.usable != nil && now < (link.silentSince ?? now) + limits.doubt }
 
     private func examine(_ link: EndpointLink, _ now: Instant) {
+        link.attendToUploads()
         guard let connection = link.usable, connection.openCalls > 0 else { return }
         guard let since = link.silentSince else { return now < link.heardAt + limits.quiet ? () : link.probe() }
         guard now >= since + limits.doubt else { return }

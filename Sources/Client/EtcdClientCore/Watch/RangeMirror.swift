@@ -268,5 +268,6 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
                 report?(.failed(error))
             }
         }
+        call?.askAnotherMember(after: .seconds(1))
     }
 }

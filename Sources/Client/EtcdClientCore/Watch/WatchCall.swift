@@ -48,6 +48,9 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         var pieces: [Mvccpb.Event] = []
         var isOver = false
 
+        /// When it was created, the member had not reached the revision before its first one.
+        package var isOfFuture: Bool { request.startRevision - 1 > creation.revision }
+
         /// Nil while no member has the watch.
         var connection: GRPCClientConnection? { id == nil ? nil : stream?.call.connection }
 

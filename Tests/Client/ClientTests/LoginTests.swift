@@ -12,6 +12,7 @@ import Testing
         /// Nil: authentication is off.
         var valid: String? = "first"
         var logins = 0
+        var password: String = "secret"
         var watches: Int64 = 0
         /// How it refuses other tokens, and calls without one.
         var refusal = (16, "etcdserver: invalid auth token")
@@ -28,7 +29,7 @@ import Testing
             logins += 1
             guard valid != nil else { return .failure(9, "etcdserver: authentication is not enabled") }
             let account = try? Etcdserverpb.AuthenticateRequest(decoding: request)
-            guard account?.name == "alice", account?.password == "secret" else {
+            guard account?.name == "alice", account?.password == password else {
                 return .failure(3, "etcdserver: authentication failed, invalid user ID or password")
             }
             valid = "token \(logins)"
@@ -142,6 +143,40 @@ import Testing
         // Signing in as somebody else helps from then on.
         try fixture.client.authenticate(user: "alice", password: "secret")
         try fixture.client.put([1], [2])
+    }
+
+    @Test func `earlier passwords are tried until the new one has worked`() throws {
+        let fixture = try ClientFixture(user: "alice")
+        let guarded = Guarded(fixture.members[0])
+        for secret in ["second", "third", "third"] { fixture.client.channel.login.use(user: "alice", secret: secret) }
+        for password in ["secret", "secret", "second", "third"] {
+            (guarded.password, guarded.valid) = (password, "of another time")
+            try fixture.client.put([1], [2])
+        }
+        (guarded.password, guarded.valid, guarded.logins) = ("secret", "of another time", 0)
+        #expect(throws: ClientError.self) { try fixture.client.put([1], [2]) }
+        #expect(guarded.logins == 1)
+    }
+
+    @Test func `the password may change in the cluster between two attempts of a login`() throws {
+        let fixture = try ClientFixture(user: "alice")
+        let guarded = Guarded(fixture.members[0])
+        let answer = fixture.members[0].answer
+        fixture.members[0].answer = { path, request in
+            if guarded.logins == 1 { guarded.password = "new" }
+            return answer(path, request)
+        }
+        fixture.client.channel.login.use(user: "alice", secret: "new")
+        try fixture.client.put([1], [2])
+        #expect(guarded.logins == 3)
+    }
+
+    @Test func `the password of one user is not tried for another`() throws {
+        let fixture = try ClientFixture(user: "bob")
+        let guarded = Guarded(fixture.members[0])
+        fixture.client.channel.login.use(user: "alice", secret: "wrong")
+        #expect(throws: ClientError.self) { try fixture.client.put([1], [2]) }
+        #expect(guarded.logins == 1)
     }
 
     @Test func `without a user the server's refusal is the caller's error`() throws {

@@ -10,10 +10,15 @@ import Testing
     private static let put: String = "/etcdserverpb.KV/Put"
     private static let range: String = "/etcdserverpb.KV/Range"
 
+    private func connectedFixture(members: Int, _ limits: SilenceLimits = SilenceLimits()) throws -> ClientFixture {
+        let fixture = try ClientFixture(members: members, silence: limits)
+        #expect(fixture.run { (try? fixture.client.grantLease(seconds: 1)) != nil && fixture.members.allSatisfy { !$0.calls.isEmpty } })
+        return fixture
+    }
+
     /// The member that gets the next call of this path says nothing from then on.
     private func freezingFixture(at path: String) throws -> ClientFixture {
-        let fixture = try ClientFixture(members: 2, silence: SilenceLimits())
-        #expect(fixture.run { (try? fixture.client.grantLease(seconds: 1)) != nil && fixture.members.allSatisfy { !$0.calls.isEmpty } })
+        let fixture = try connectedFixture(members: 2)
         var frozen: Int?
         for (number, member) in fixture.members.enumerated() {
             member.answer = { called, _ in
@@ -62,6 +67,81 @@ import Testing
             outcomes.append((try? $0.get()) != nil)
         }
         #expect(fixture.run { outcomes == [true] })
+    }
+
+    // MARK: Members that are cut off from their peers
+
+    /// The first two members that get a read answer only probes.
+    @Test func `a read that members leave unanswered goes to each member once`() throws {
+        let fixture = try connectedFixture(members: 3)
+        var reads: Int = 0
+        for member in fixture.members {
+            member.answer = { path, _ in
+                reads += path == Self.range ? 1 : 0
+                return path == Self.range && reads < 3 ? .silence : .message([])
+            }
+        }
+        var outcomes: [Bool] = []
+        fixture.client.channel.unary(.range, Bytes(), deadline: .distantFuture) { outcomes.append((try? $0.get()) != nil) }
+            .askAnotherMember(after: .milliseconds(20))
+        #expect(fixture.run { outcomes == [true] })
+        #expect(count(Self.range, fixture) == [1, 1, 1])
+    }
+
+    @Test(arguments: [(1, GRPCMethod.range.path), (2, GRPCMethod.put.path)])
+    func `neither a write nor a read at the only member is sent twice`(members: Int, path: String) throws {
+        let fixture = try connectedFixture(members: members)
+        for member in fixture.members { member.answer = { called, _ in called == path ? .silence : .message([]) } }
+        let call: UnaryCall = fixture.client.channel.unary(path == Self.put ? .put : .range, Bytes(), deadline: .distantFuture) { _ in }
+        call.askAnotherMember(after: .milliseconds(20))
+        let probes: [Int] = count(GRPCMethod.healthCheck.path, fixture)
+        #expect(fixture.run { count(GRPCMethod.healthCheck.path, fixture) != probes && count(path, fixture).last != 0 })
+        #expect(count(path, fixture).reduce(0, +) == 1)
+        call.cancel()
+    }
+
+    /// That member is the only one that has been heard lately, because its open call is the reason for probes.
+    @Test func `a renewal avoids the member that has not answered the last one`() throws {
+        let fixture = try connectedFixture(members: 3)
+        let channel: Channel = fixture.client.channel
+        let first: UnaryCall = channel.unary(.leaseKeepAlive, Bytes(), deadline: .distantFuture) { _ in }
+        #expect(fixture.run { first.isAtMember })
+        let asked: GRPCClientConnection = try #require(first.connection)
+        for _ in 0..<6 {
+            let next: UnaryCall = channel.unary(.leaseKeepAlive, Bytes(), deadline: .distantFuture, avoiding: [asked]) { _ in }
+            #expect(next.isAtMember && next.connection !== asked)
+            next.cancel()
+        }
+        first.cancel()
+    }
+
+    // MARK: Uploads
+
+    /// The first probe after the put stands for the one that waits behind it. The others come over a second connection.
+    @Test func `a member keeps an upload behind which its probe waits`() throws {
+        var limits: SilenceLimits = SilenceLimits()
+        limits.answer = .seconds(3)
+        let fixture = try connectedFixture(members: 2, limits)
+        var probes: Int = 0
+        for member in fixture.members {
+            member.answer = { [unowned member] path, _ in
+                guard member.calls.contains(Self.put) else { return .message([]) }
+                probes += path == Self.put ? 0 : 1
+                return probes > 1 ? .message([]) : .silence
+            }
+        }
+        var isOver: Bool = false
+        let upload: Bytes = Bytes([UInt8](repeating: 0, count: 100_000))
+        let call: UnaryCall = fixture.client.channel.unary(.put, upload, deadline: .distantFuture) { _ in isOver = true }
+        #expect(fixture.run { isOver || probes > 35 })
+        #expect(!isOver)
+        call.cancel()
+    }
+
+    @Test func `a silent member is left also during an upload`() throws {
+        let fixture = try freezingFixture(at: Self.put)
+        let error = try #require(throws: ClientError.self) { try fixture.client.put([1], [UInt8](repeating: 0, count: 100_000)) }
+        #expect(error.mayHaveRun && error.message == "the member does not answer")
     }
 
     @Test func `a silent connection to the only member is replaced by a new one`() throws {

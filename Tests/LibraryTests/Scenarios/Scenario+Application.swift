@@ -2,6 +2,8 @@ import Etcd
 import Foundation
 import Synchronization
 
+private final class Row {}
+
 private actor Ledger {
     private var entries: [Revision] = []
 
@@ -17,6 +19,11 @@ private actor Ledger {
         try await abstract.withLock("ledger") { lock in
             preconditionIsolated()
             entries.append(lock.fencingRevision)
+        }
+        let rows: [Row] = [try await etcd.withLock("ledger") { _ in Row() }, try await abstract.withLease { _ in Row() }]
+        try await abstract.withRegistration(of: "ledger", at: "a:1") {
+            preconditionIsolated()
+            local += rows.count
         }
         return entries.count + local
     }
@@ -38,16 +45,19 @@ private struct StandIn: EtcdClientProtocol {
 extension Scenario {
     func bytes() async throws {
         var dice = Dice()
-        let escape = Array("\u{FFFD}\u{E0100}".utf8)
+        let escape = Array(("\(ByteString([0x80]))" as String).utf8)
         let samples: [[UInt8]] =
             [escape, escape + [0xFF] + escape, Array(0...255), [0xE2, 0x82], Array("é\u{FFFD}😀".utf8)]
             + (0..<2000).map { _ in
                 (0..<6).flatMap { _ in
-                    Bool.random(using: &dice) ? [.random(in: 0...255, using: &dice)] : escape.prefix(.random(in: 0...7, using: &dice))
+                    Bool.random(using: &dice) ? [.random(in: 0...255, using: &dice)] : escape.prefix(.random(in: 0...escape.count, using: &dice))
                 }
             }
         for sample in samples { same(KeyRange.key("<\(ByteString(sample))>").start.bytes, [0x3C] + sample + [0x3E]) }
         same("\(ByteString("é\u{FFFD}😀"))", "é\u{FFFD}😀")
+        let selected: ByteString = ByteString("\u{FFFD}\u{E0100}".utf8)
+        same(ByteString(selected.string!), selected)
+        same(KeyValue(key: "k", value: Data([1])).value, ElectedLeader(value: Data([1]), fencingRevision: 1).value)
 
         let (raw, text): (ByteString, String) = (ByteString([0xFF, 0, 0x80]), "text")
         try await etcd.put("a/\(raw)", text)
@@ -66,9 +76,18 @@ extension Scenario {
     func ordinaryCode() async throws {
         try await EtcdClient(endpoints: endpoints).with(timeout: .seconds(60)).put("k", "0")
         _ = EtcdClient.Configuration(endpoints: "a:1,b:1".split(separator: ","))
-        same(try await Ledger().record(with: etcd), 4)
+        same(try await Ledger().record(with: etcd), 6)
 
         let abstract: any EtcdClientProtocol = etcd
+        let inner: any EtcdClientProtocol = abstract.namespaced("n/").with(timeout: .seconds(60))
+        for key in ["a", "b"] { try await inner.put(key, "0") }
+        try await inner.setValue(of: "b", to: Data([0x31]))
+        var pages: [[ByteString]] = []
+        try await inner.forEachPage(of: .all, size: 1) { pages.append($0.map(\.value)) }
+        same(pages, [["0"], ["1"]])
+        check(try await etcd.transaction(if: [.exists("n/a")]).succeeded)
+        check(try await !abstract.transaction(if: [.exists("a")], else: [.get("a")]).succeeded)
+
         let calls: [@Sendable () async throws -> Void] = [
             { _ = try await abstract.get("k") }, { try await abstract.put("k", "1") }, { try await etcd.withLock("lock") { _ in } },
             { try await etcd.withLease { _ in } }, { try await etcd.forEachPage(of: .all) { _ in } },
@@ -125,20 +144,36 @@ extension Scenario {
         same(await failure { try await etcd.delete("k") }.code, .unimplemented)
     }
 
-    /// The password is replaced while a lock is held, first in the cluster and then in the client.
+    /// The password is replaced while a lock is held, first in the cluster and then in the client. Then it is done in the other order.
     func credentials() async throws {
         try await etcd.auth.addUser("root", password: "old")
         try await etcd.auth.grant(role: "root", to: "root")
         try await etcd.auth.enable()
         try await etcd.setCredentials(.user("root", password: "old"))
+        let (watch, mirror) = (try await etcd.watch("k"), try await etcd.mirror(.key("k")))
+        let changed = Task { try await mirror.updates.first { $0["k"] != nil }?["k"]?.value }
         try await etcd.withLock("lock") { lock in
             try await etcd.auth.changePassword(of: "root", to: "new")
             same(await failure { try await etcd.put("k", "v") }.reason, .authenticationFailed)
+            // The mirror's checks are refused.
+            try await until { mirror.age > .milliseconds(1500) }
             try await etcd.setCredentials(.user("root", password: "new"))
             try await lock.proclaim("still here")
             try await etcd.put("k", "v")
         }
         same(try await etcd.leases(), [])
+        same(try await changed.value, "v")
+        same(try await watch.events.first { _ in true }?.current?.value, "v")
+
+        var early: EtcdClient.Configuration = configuration
+        early.credentials = .user("root", password: "new")
+        try await withEtcdClient(early) { client in
+            try await client.setCredentials(.user("root", password: "newer"))
+            try await client.withLock("lock") { lock in
+                try await client.auth.changePassword(of: "root", to: "newer")
+                try await lock.proclaim("still here")
+            }
+        }
         same(await failure { try await etcd.setCredentials(.token("")) }.code, .invalidArgument)
     }
 

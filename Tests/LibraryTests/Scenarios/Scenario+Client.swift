@@ -127,7 +127,7 @@ extension Scenario {
         for _ in 0..<3 {
             let client = try EtcdClient(configuration)
             let (watch, mirror, holding) = (try await client.watch("w"), try await client.mirror(.all), Handover<Void>())
-            let service = Task { await client.run() }
+            let (service, registered) = (Task { await client.run() }, Handover<Void>())
             let tasks = [
                 Task { for try await _ in watch {} }, Task { _ = try await mirror.snapshot(atLeast: 1_000_000) },
                 Task {
@@ -136,8 +136,15 @@ extension Scenario {
                         try await forever()
                     }
                 },
+                Task {
+                    try await client.withRegistration(of: "service", at: "a:1", timeToLive: .seconds(3600)) {
+                        registered.give(())
+                        try await forever()
+                    }
+                },
             ]
             await holding.take()
+            await registered.take()
             service.cancel()
             await service.value
             same(try await etcd.leases(), [])
@@ -146,6 +153,9 @@ extension Scenario {
             same(await failure { try await watch.first { _ in true } }.reason, .closed)
             await client.close()
         }
+        let closer = try EtcdClient(configuration)
+        same(await failure { try await closer.withLock("lock", timeToLive: .seconds(3600)) { _ in await closer.close() } }.reason, .closed)
+        same(try await etcd.leases(), [])
         for _ in 0..<50 { _ = try await EtcdClient(configuration).watch("w") }
         for _ in 0..<20 {
             // A watch begins with a login, which is under way when the client is closed.

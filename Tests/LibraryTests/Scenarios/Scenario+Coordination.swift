@@ -60,7 +60,11 @@ extension Scenario {
 
         let released = try await etcd.withLock("lock", waitAtMost: .zero) { lock in
             for wait in [Duration.zero, .milliseconds(100)] {
-                let error = await failure { try await etcd.withLock("lock", waitAtMost: wait) { _ in check(false, "twice") } }
+                var error: EtcdError
+                // On a busy machine a request may need more than the second that it gets.
+                repeat {
+                    error = await failure { try await etcd.withLock("lock", waitAtMost: wait) { _ in check(false, "twice") } }
+                } while error.isTransient
                 check(error.reason == .lockHeld && error.outcome == .notDone, "\(error)")
             }
             check(lock.isHeld)

@@ -19,6 +19,7 @@ extension Scenario {
         for key: ByteString in ["w/a", "w/b", "w/a"] { same(try await oneByOne.events.first { _ in true }?.key, key) }
 
         let elsewhere = try await etcd.put("x", "").revision
+        let future = try await etcd.watch("x", from: 1_000_000)
         let asking = Task {
             while true {
                 all.requestProgress()
@@ -27,6 +28,7 @@ extension Scenario {
         }
         same(try await responses.next().map { $0.events.isEmpty && $0.revision == elsewhere }, true)
         asking.cancel()
+        future.cancel()
 
         let reader = Task { try await deletions.first { _ in true } }
         reader.cancel()

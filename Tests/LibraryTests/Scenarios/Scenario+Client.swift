@@ -153,9 +153,10 @@ extension Scenario {
             same(await failure { try await watch.first { _ in true } }.reason, .closed)
             await client.close()
         }
-        let closer = try EtcdClient(configuration)
-        same(await failure { try await closer.withLock("lock", timeToLive: .seconds(3600)) { _ in await closer.close() } }.reason, .closed)
-        same(try await etcd.leases(), [])
+        try await withEtcdClient(configuration) { client in
+            same(await failure { try await client.withLock("lock", timeToLive: .seconds(3600)) { _ in await client.close() } }.reason, .closed)
+            same(try await etcd.leases(), [])
+        }
         for _ in 0..<50 { _ = try await EtcdClient(configuration).watch("w") }
         for _ in 0..<20 {
             // A watch begins with a login, which is under way when the client is closed.

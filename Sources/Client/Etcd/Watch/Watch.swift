@@ -47,7 +47,7 @@ public struct Watch: AsyncSequence, Sendable {
     public var events: some AsyncSequence<WatchEvent, any Error> & Sendable { WatchEvents(watch: self) }
 
     /// Asks for an element without events, whose revision says how far the watch has come. A member does not answer while it is still
-    /// sending earlier changes to the client, or has not reached the first revision of this watch. Before 3.5.13 it may answer too early.
+    /// sending earlier changes to the client, or while this watch waits for a revision in the future. Before 3.5.13 it may answer too early.
     public func requestProgress() { if case .cluster(let feed, _) = source { feed.post { $0.requestProgress() } } }
 
     /// Ends the watch. Iteration ends without an error, also one that is waiting.

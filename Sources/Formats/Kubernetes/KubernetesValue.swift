@@ -86,7 +86,7 @@ package struct KubernetesValue {
         switch value.first {
         case UInt8(ascii: "k"): value.starts(with: KubernetesProtobuf.prefix) ? .protobuf : value.starts(with: encryptedPrefix) ? .encrypted : nil
         case KubernetesCBOR.prefix[0]: value.starts(with: KubernetesCBOR.prefix) ? .cbor : nil
-        case UInt8(ascii: "{"), 0x20, 0x0A, 0x0D, 0x09: mentionsKind || value.has(versionName) ? .json : nil
+        case UInt8(ascii: "{"), 0x20, 0x0A, 0x0D, 0x09: (mentionsKind && !SecretMask.isWide(value)) || value.has(versionName) ? .json : nil
         default: nil
         }
     }
@@ -113,7 +113,8 @@ package struct KubernetesValue {
         case .json: KubernetesJSON.members(of: value, isBrief: isBrief)
         case .cbor: KubernetesCBOR.members(of: value, isBrief: isBrief)
         case .encrypted: isBrief ? [] : [.init("encrypted", encryption)]
-        case .unknown: isBrief ? [] : [KubernetesField.undecoded(value[...])]
+        case .unknown:
+            isBrief ? [] : [SecretMask.isManifest(value) ? .init("manifest", KubernetesField(value[...])) : KubernetesField.undecoded(value[...])]
         }
     }
 

@@ -7,6 +7,8 @@ enum SecretMask {
     private static let copyMarks = ["applied", "original", "token-secret"].map { Array($0.utf8) }
     private static let (kindName, secretKind, dataName) = (Array("kind".utf8), Array("Secret".utf8), Array("ata".utf8))
     private static let protobufType = Array("\n\u{2}v1\u{12}\u{6}Secret".utf8)
+    /// In UTF-16 of either byte order, which PowerShell writes.
+    private static let wideSecretKind: [UInt8] = Array("S\0e\0c\0r\0e\0t".utf8)
     /// Between a name and its value there is room for quotes that are escaped several times.
     private static let gapBytesMax = 24
     /// Annotations are searched for so many values of the data, and for none that is as short as a common word.
@@ -44,8 +46,9 @@ enum SecretMask {
     }
 
     /// Whether `kind: Secret` is in the bytes, in any encoding and with any quotes. It is quick, and true for references too.
-    static func mentionsKind(_ bytes: [UInt8]) -> Bool {
-        bytes.has(secretKind) { start in
+    static func mentionsKind(_ stored: [UInt8]) -> Bool {
+        let bytes: [UInt8] = narrowed(stored)
+        return bytes.has(secretKind) { start in
             let (before, after) = (bytes[..<start].suffix(gapBytesMax + kindName.count), bytes[(start + secretKind.count)...])
             if bytes[..<after.startIndex].suffix(protobufType.count).elementsEqual(protobufType) { return true }
             // CBOR has the length before the text, and that looks like a letter.
@@ -55,7 +58,8 @@ enum SecretMask {
     }
 
     /// Whether the bytes have a Secret with its data. That is exact for JSON. Other text counts if it has the kind and a field of that name.
-    static func hasSecret(_ bytes: [UInt8], parsesText: Bool = true) -> Bool {
+    static func hasSecret(_ stored: [UInt8], parsesText: Bool = true) -> Bool {
+        let bytes: [UInt8] = narrowed(stored)
         guard mentionsKind(bytes) else { return false }
         if parsesText, let document = KubernetesJSON.document(bytes) { return apply(inside: document, parsesText: false) != document }
         return bytes.has(protobufType)
@@ -66,6 +70,17 @@ enum SecretMask {
                 return follows("Dd") || ((follows("stringD") || (follows("d") && !follows("metad"))) && !isLetter(after.first))
             }
     }
+
+    /// Whether the bytes are text with a Secret, and not what is left of a damaged object.
+    static func isManifest(_ bytes: [UInt8]) -> Bool {
+        hasSecret(bytes) && (isWide(bytes) || !bytes.contains { $0 < 0x20 && !(0x09...0x0D).contains($0) })
+    }
+
+    /// Whether the bytes have the kind in UTF-16.
+    static func isWide(_ bytes: [UInt8]) -> Bool { bytes.has(wideSecretKind) }
+
+    /// The names that are looked for are ASCII, so UTF-16 only has to lose its zeros.
+    private static func narrowed(_ bytes: [UInt8]) -> [UInt8] { isWide(bytes) ? bytes.filter { $0 != 0 } : bytes }
 
     /// The bytes of a value of `data`, which JSON has in base64.
     static func content(of field: KubernetesField) -> [UInt8]? {

@@ -138,6 +138,20 @@ import Testing
         #expect(json(value, showsSecrets: true).contains("c3dvcmRmaXNo"))
     }
 
+    @Test(arguments: ["kind: Secret\r\nstringData:\r\n  pin: hunter\r\n", #"{"kind":"Secret","stringData":{"pin":"hunter"}}"#], ["", "\u{FEFF}"])
+    func `a manifest in UTF-16 is masked`(_ text: String, _ mark: String) throws {
+        for shifts in [[0, 8], [8, 0]] {
+            let wide: [UInt8] = (mark + text).utf16.flatMap { unit in shifts.map { UInt8(truncatingIfNeeded: unit >> $0) } }
+            let value = try decoded(wide, key: "/app/anything")
+            #expect(value.isSecret && json(value).contains(#""manifest":"(hidden, "#))
+        }
+    }
+
+    @Test func `only a damaged secret is undecoded`() throws {
+        #expect(json(try decoded(bytes("kind: Secret\ndata:\n  pin: a\n"), key: Self.secretKey)).contains(#""manifest":"(hidden, "#))
+        #expect(json(try decoded(Array(fixture("secret.protobuf").dropFirst()), key: Self.secretKey)).contains(#""undecoded":"(hidden, "#))
+    }
+
     @Test func `a secret in CBOR is masked inside of another object`() throws {
         let parts: [[UInt8]] = [
             [0xD9, 0xD9, 0xF7, 0xA3], bytes("JapiVersionBv1DkindAKDspec"), [0xA2], bytes("DkindFSecretDdata"), [0xA1], bytes("CpinFhunter"),

@@ -253,6 +253,9 @@ static const struct console_file files[] = {
     {"pages/load/refresh.js", (const unsigned char[]){
 #embed "Web/pages/load/refresh.js" suffix(, 0)
     }},
+    {"pages/load/rewrites.js", (const unsigned char[]){
+#embed "Web/pages/load/rewrites.js" suffix(, 0)
+    }},
     {"pages/load/space.js", (const unsigned char[]){
 #embed "Web/pages/load/space.js" suffix(, 0)
     }},

@@ -97,6 +97,15 @@ package struct ClusterTimeline {
         return DoctorReport.printable(named(text))
     }
 
+    /// Also says whose connection it was.
+    package func text(of entry: Entry) -> String {
+        let (text, start): (String, String) = (self.text(entry.event), "the connection ")
+        guard entry.event.kind == .connection, text.hasPrefix(start) else { return text }
+        let names: [String] = entry.seenBy.map(label).sorted()
+        let owners: String = [names.dropLast().joined(separator: ", "), names.last ?? ""].filter { !$0.isEmpty }.joined(separator: " and ")
+        return start + "from \(DoctorReport.printable(owners)) " + String(text.dropFirst(start.count))
+    }
+
     package func detail(_ event: TimelineEvent) -> String { DoctorReport.printable(event.detail) }
 
     package var missingTexts: [String] { missing.map { DoctorReport.printable("\(label($0.member)): \($0.reason)") } }
@@ -125,7 +134,7 @@ package struct ClusterTimeline {
             json.field("until", always: WallTime.shortest(event.until * 1_000_000))
             json.field("kind", always: event.kind.rawValue)
             json.field("severity", always: event.severity.rawValue)
-            json.field("text", always: text(event))
+            json.field("text", always: text(of: entry))
             json.field("detail", always: detail(event))
             json.field("cause", string: event.cause?.rawValue ?? "")
             json.field("count", always: event.count)

@@ -53,12 +53,13 @@ extension ClusterObserver {
 
     func isOwnUser(_ caller: Caller) -> Bool { settings.hasOwnUser && caller.token.isEmpty }
 
-    /// Where to ask what any voter knows: at one that answers, or else at all configured endpoints.
+    /// Where to ask what any voter knows: at one that answers, if possible with a leader, or else at all configured endpoints.
     private var informants: [MemberAddress] {
         let configured = addresses.filter { settings.client.endpoints.contains($0.endpoint) }
         guard settings.member == nil else { return configured }
         let known = listed.members.compactMap { route(to: $0.id) }.filter { settings.objection(to: $0.endpoint) == nil }
-        return (configured + known).first { $0.reading?.isLearner == false }.map { [$0] } ?? configured
+        let voters: [MemberAddress] = (configured + known).filter { $0.reading?.isLearner == false }
+        return (voters.first { $0.reading?.status.leader != 0 } ?? voters.first).map { [$0] } ?? configured
     }
 
     /// Has a member check the caller's login, and renews the member list on the way. Without an answer, the last decision stands.

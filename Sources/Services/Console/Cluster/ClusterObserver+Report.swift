@@ -23,7 +23,8 @@ extension ClusterObserver {
 
     /// Zero if there is none, or if it is not known.
     var leader: UInt64 {
-        if settings.member != nil { return listed.leader }
+        // The serving member knows it before the next poll does, unless it is cut off.
+        if let own = settings.member, listed.leader != 0, route(to: own.id)?.isConfirmed != false { return listed.leader }
         let leading = listed.members.isEmpty ? addresses : listed.members.compactMap { route(to: $0.id) }
         // One that is cut off takes itself for the leader a little longer.
         let claims = leading.filter { $0.reading?.leads == true }
@@ -86,7 +87,9 @@ extension ClusterObserver {
             json.field("needs_login", always: caller.refusal != nil)
             if caller.isAdmitted {
                 json.field("cluster_id", always: clusterID)
-                json.field("term", always: listed.term)
+                // No metric has the term, and that of a member which is cut off may be old.
+                let isCutOff: Bool = settings.member != nil && health.hasQuorum && leader != listed.leader
+                json.field("term", always: isCutOff ? 0 : listed.term)
             }
             json.field("leader", always: health.hasQuorum ? leader : 0)
             json.field("revision", always: readings.values.compactMap(\.status.header?.revision).max() ?? 0)

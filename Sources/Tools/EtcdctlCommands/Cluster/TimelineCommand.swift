@@ -13,7 +13,8 @@ enum TimelineCommand {
             text: """
                 Prints elections and their causes, members that came and went, alarms, compactions, slow or stalled disks and slow requests,
                 the oldest first, in UTC. Each member keeps the last 100 events of each kind in its memory. The command asks all members, also
-                without a quorum, and names those that told nothing. Keys and addresses are shown only to a user with the role root.
+                without a quorum, and names those that told nothing. With authentication, it needs a login to find them, or else all of them
+                in --endpoints. Keys and addresses are shown only to a user with the role root.
                 """,
             examples: """
                 etcdctl timeline
@@ -53,7 +54,7 @@ enum TimelineCommand {
             let (event, detail) = (entry.event, timeline.detail(entry.event))
             let time: String = String(WallTime.format(event.at * 1_000_000).dropLast(7)) + "Z"
             let witnesses: String = DoctorReport.printable(entry.seenBy.map(timeline.label).sorted().joined(separator: ", "))
-            return [time, event.severity.rawValue, event.kind.rawValue, timeline.text(event) + (detail.isEmpty ? "" : ": " + detail), witnesses]
+            return [time, event.severity.rawValue, event.kind.rawValue, timeline.text(of: entry) + (detail.isEmpty ? "" : ": " + detail), witnesses]
         }
     }
 

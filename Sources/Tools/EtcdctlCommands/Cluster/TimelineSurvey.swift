@@ -38,7 +38,17 @@ struct TimelineSurvey {
             let reasons: String = given.map(failure).joined(separator: "; ")
             throw ExitError(ExitError.Status.error, DoctorReport.printable("no member tells its timeline: " + reasons))
         }
-        if case .failure(let error) = list { Terminal.warn("only the given endpoints were asked, because none lists the members: \(error.message)") }
+        if case .failure(let error) = list {
+            let cure: String = token == nil ? "log in with --user, or give all members in --endpoints" : "give all members in --endpoints"
+            Terminal.warn("only the given endpoints were asked, and members have no names, because none lists them (\(error.message)): \(cure)")
+            for endpoint in given {
+                if case .success(let one)? = answers[endpoint] {
+                    Terminal.warn("\(TimelineEvent.member(one.member)) is at \(endpoint)")
+                } else {
+                    Terminal.warn(DoctorReport.printable("no events of " + failure(at: endpoint)))
+                }
+            }
+        }
         var missing: [UInt64: String] = [:]
         for member in members {
             missing[member.id] =

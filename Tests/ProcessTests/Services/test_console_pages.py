@@ -121,7 +121,7 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
     focused.focus()
 
     serving.call("Alarm", action="ACTIVATE", alarm="NOSPACE", memberID=other.id)
-    expect(region(page, "Fault tolerance")).to_contain_text("An alarm stops writes3 of 3 voters are voting")
+    expect(region(page, "Fault tolerance")).to_contain_text("An alarm stops writes3 of 3 voters are up")
     serving.call("Alarm", action="DEACTIVATE", alarm="NOSPACE", memberID=other.id)
 
     leader.kill()
@@ -136,11 +136,12 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
     expect(page.get_by_role("dialog").get_by_role("button", name="Remove")).to_be_disabled()
     page.keyboard.press("Escape")
     page.get_by_role("button", name="Examine again").click()
-    expect(region(page, "Doctor").get_by_role("heading", name=f"The next failure stops all writes {leader.name}")).to_be_visible()
+    expect(region(page, "Doctor").get_by_role("heading", name=f"The next failure stops all writes (member {leader.name})")).to_be_visible()
 
     other.kill()
     page.reload()
     expect(verdict(page)).to_have_text("No quorum")
+    expect(region(page, "What to do")).to_contain_text("the term of the last entry decides")
     expect(region(page, "What to do")).to_contain_text(f"No answer comes from {' and '.join(sorted([leader.name, other.name]))}.")
     expect(page.get_by_role("button", name="Add learner")).to_have_count(0)
 
@@ -306,7 +307,7 @@ def test_a_read_only_console_shows_an_alarm_and_offers_no_changes(stopped, brows
     page = browser.open(stopped.endpoint + "/ui/")
     expect(page.get_by_text("Alarm NOSPACE on default.")).to_be_visible()
     expect(page.get_by_role("link", name="Make room").first).to_be_visible()
-    expect(region(page, "Fault tolerance")).to_contain_text("An alarm stops writes1 of 1 voter is voting, and a quorum needs 1.")
+    expect(region(page, "Fault tolerance")).to_contain_text("An alarm stops writes1 of 1 voter is up, and a quorum needs 1.")
     expect(page.get_by_text("Read-only", exact=True)).to_be_visible()
     for title, sign in [
         ("Cluster", "Examining|Examined"), ("Space and load", "A defragmentation frees"),

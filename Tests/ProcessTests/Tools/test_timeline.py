@@ -47,7 +47,7 @@ def test_elections_members_alarms_and_compactions_are_told_once_also_without_a_q
 
     cluster.move_leader(m2)
     m2.kill()
-    tells(m1, ": the process of m2 ended", "the connection to m2 was lost")
+    tells(m1, ": the process of m2 ended", "the connection from m1 and m3 to m2 was lost")
     m3.kill()
     assert [one["name"] for one in tells(m1, "m1 has no leader")["missing"]] == ["m2", "m3"]
     printed = etcdctl(m1, "timeline", "--kind=quorum", "--since=1h")
@@ -78,6 +78,8 @@ def test_only_root_sees_the_keys_of_slow_requests(clusters):
         return [event["detail"] for event in tells(member, "slow to answer", flags=flags)["events"] if event["detail"]]
 
     assert details("--user=root:root") and details("--user=monitor:monitor") == details() == []
+    stranger = etcdctl(member, "timeline").stderr
+    assert "log in with --user, or give all members in --endpoints" in stranger and f"member {member.id:x} is at " in stranger
     with Proxy("grpc", [member.address], "--namespace=/other/") as proxy:
         headers = {"Authorization": member.call("Authenticate", name="root", password="root").token}
         assert json.loads(http(proxy.start().endpoint + "/debug/timeline", headers=headers)[2])["partial"]

@@ -12,7 +12,7 @@ import { downloadSnapshot } from "./download.js";
 import { showFile } from "./file.js";
 import { addLearner, learnerCards } from "./learner.js";
 import { membersCard } from "./members.js";
-import { interpret } from "./model.js";
+import { interpret, isCutOff, slowLeader } from "./model.js";
 import { Plots } from "./plots.js";
 import { Rights } from "./rights.js";
 import { Timeline } from "./timeline.js";
@@ -65,7 +65,8 @@ class ClusterPage {
 
   /** @returns {boolean} */
   get mayChange() {
-    return canWrite() && this.#rights.isRoot === true && this.cluster.has_quorum && !this.cluster.needs_login && !this.#error;
+    const { cluster } = this;
+    return canWrite() && this.#rights.isRoot === true && cluster.has_quorum && !isCutOff(cluster) && !cluster.needs_login && !this.#error;
   }
 
   /** @returns {Promise<void>} */
@@ -73,7 +74,7 @@ class ClusterPage {
     const signal = AbortSignal.any([this.signal, AbortSignal.timeout(ANSWER_MILLISECONDS_MAX)]);
     const cluster = interpret(await get(`cluster?since=${this.#plots.newestAt}`, { signal, asksForLogin: false }));
     this.#plots.add(cluster.history ?? []);
-    [this.cluster, this.#error] = [cluster, null];
+    [this.cluster, this.#error] = [{ ...cluster, slow_leader: slowLeader(cluster, this.#plots.samples) }, null];
     // A login needs a quorum, so without one the page shows what anyone may see.
     const state = `${session.login?.token} ${cluster.needs_login}`;
     if (cluster.has_quorum && this.#checked !== state) this.#checkRights(state);
@@ -99,7 +100,7 @@ class ClusterPage {
       return patch(this.#root, pageHeader("Cluster"), h("div.card", this.#error ? errorState(this.#error, this.refresh) : loadingState(6)));
     }
     const past = [this.#plots.card(cluster, this.#timeline.events), this.#timeline.card()];
-    const doctor = this.#doctor.card(this.#lacks("monitor"));
+    const doctor = this.#doctor.card(this.#lacks("monitor"), this.#timeline.events);
     this.#root.classList.toggle("stale", Boolean(this.#error));
     patch(this.#root,
       this.#header(),
@@ -117,7 +118,7 @@ class ClusterPage {
   #header() {
     const id = this.cluster.cluster_id;
     return pageHeader("Cluster", id && ["ID ", h("span.mono", hexID(id))],
-      !this.#lacks("snapshot") && h("button", { onclick: () => downloadSnapshot(this) }, icon("download"), "Download snapshot"),
+      !this.#lacks("snapshot") && h("button", { onclick: () => downloadSnapshot(this.signal) }, icon("download"), "Download snapshot"),
       this.mayChange && h("button.primary", { onclick: () => addLearner(this) }, icon("plus"), "Add learner"));
   }
 

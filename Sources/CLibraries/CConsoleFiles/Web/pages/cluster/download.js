@@ -5,38 +5,66 @@ import { fromBase64 } from "../../lib/bytes.js";
 import { dialog, toast } from "../../lib/dialog.js";
 import { h, patch } from "../../lib/dom.js";
 import { size } from "../../lib/format.js";
+import { freshness } from "../../lib/freshness.js";
+import { session } from "../../lib/session.js";
+import { visible } from "../../lib/visible.js";
 import { commands, meter, notice } from "../../lib/widgets.js";
+import { isVoter, nameOf } from "./model.js";
 
 /** The last message is the SHA-256 of the database, which a restore checks. */
 const CHECKSUM_BYTES = 32;
 /** So much is collected before it becomes a blob, which the browser can keep on disk. */
 const PART_BYTES = 8 << 20;
 
-/** @param {import("./cluster.js").Context} context @returns {Promise<void>} */
-export async function downloadSnapshot({ cluster, signal: leaving }) {
+/** @param {AbortSignal} leaving @returns {Promise<void>} */
+export async function downloadSnapshot(leaving) {
   const name = `etcd-${new Date().toISOString().replace(/[-:]|\.\d+/g, "")}.db`;
+  const warning = h("div");
+  let mayBeOld = false;
   const progress = h("div.stack");
   const controller = new AbortController();
   const onProgress = (received, total) => patch(progress, meter(received / total), h("p.muted", `${size(received)} of ${size(total)}`));
+  const warn = () => {
+    patch(warning, freshness.doubt && oldNotice());
+    warning.hidden = !freshness.doubt;
+  };
+  freshness.events.addEventListener("change", warn, { signal: controller.signal });
+  warn();
   const file = await dialog({
     title: "Download a snapshot",
     body: [
-      h("p", "The file has all keys, leases and users, unencrypted. It is saved only when it is complete. To check it:"),
+      warning,
+      h("p", "The file has the keys, leases and users of one member, unencrypted. It is saved only when all of it has arrived. To check it:"),
       commands(`etcdutl snapshot status ${name}`),
-      !cluster.has_quorum && notice("warn", "Without a quorum, the snapshot may lack the latest writes."),
       progress,
     ],
     action: "Download",
     isInterruptible: true,
     signal: leaving,
-    onSubmit: () => receive(controller.signal, onProgress).finally(() => patch(progress)),
+    onSubmit: () => {
+      mayBeOld = Boolean(freshness.doubt);
+      return receive(controller.signal, onProgress).finally(() => patch(progress));
+    },
   });
   controller.abort();
   if (!file) return;
   const url = URL.createObjectURL(file);
   h("a", { href: url, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
-  toast(`The snapshot is complete: ${name}, ${size(file.size)}.`);
+  if (mayBeOld) toast(`The snapshot is saved, but may lack the latest writes: ${name}, ${size(file.size)}.`, "bad");
+  else toast(`The snapshot is complete: ${name}, ${size(file.size)}.`);
+}
+
+/** A member sends a snapshot without asking the others. @returns {HTMLElement} */
+function oldNotice() {
+  const current = (freshness.cluster?.members ?? []).filter((member) => member.is_current && !member.is_self && isVoter(member));
+  const place = (member) => {
+    const url = member.client_urls?.map((text) => URL.parse(text)).find((url) => /^https?:$/.test(url?.protocol));
+    const name = visible(nameOf(member), { bytesMax: 40 });
+    return url && session.about.served_by === "member" ? h("a", { href: `${url.origin}/ui/` }, name) : name;
+  };
+  return notice("warn", h("strong", "No quorum confirms this member's data, so the file may lack the latest writes."),
+    current.length > 0 && [" Download it from ", current.map((member, index) => [index > 0 && " or ", place(member)]), " instead."]);
 }
 
 /** @param {AbortSignal} signal @param {(received: number, total: number) => void} onProgress @returns {Promise<Blob>} */

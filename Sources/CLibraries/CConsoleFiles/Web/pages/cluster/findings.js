@@ -13,7 +13,7 @@ import { names } from "./verdict.js";
 /** @typedef {import("../../lib/dom.js").Child} Child */
 
 const link = (title, page, values) => () => h("a.button.small.primary", { href: href(page, values) }, title);
-const makeRoom = link("Make room", "load");
+const makeRoom = ({ cluster }) => cluster.has_quorum && link("Make room", "load")();
 const seeWatches = link("See who watches", "load", { tab: "watches" });
 
 /**
@@ -59,7 +59,7 @@ export function finding(context, found) {
   return h("article.finding", { "data-key": name },
     severity === "critical" ? badge("bad", "Critical") : badge("warn", "Warning"),
     h("div.grow",
-      h("h3", title, h("span.muted", " ", memberNames(members))),
+      h("h3", title, members.length > 0 && h("span.muted", members.length > 1 ? " (members " : " (member ", memberNames(members), ")")),
       h("p", prose(sentences(evidence))),
       h("p.muted", prose(cure.replace(REFERENCE, ""))),
       button ? script && h("details", h("summary", "From a terminal"), script) : script,
@@ -67,9 +67,9 @@ export function finding(context, found) {
     button);
 }
 
-/** The evidence is a list of clauses. What is quoted, and the names of members, stay as they are. @param {string} evidence @returns {string} */
+/** The evidence is a list of clauses. What is quoted or in brackets, and the names of members, stay as they are. @param {string} evidence @returns {string} */
 function sentences(evidence) {
-  const clauses = evidence.match(/(?:"(?:\\.|[^"\\])*"|(?!; ).)+/gs)?.map((clause) => clause.replace(/^ /, "")) ?? [];
+  const clauses = evidence.match(/(?:"(?:\\.|[^"\\])*"|\([^()"]*\)|(?!; ).)+/gs)?.map((clause) => clause.replace(/^ /, "")) ?? [];
   return clauses.map((clause) => clause.replace(/^(the|its?|a|no|only|at|after|history|live|two) /, (word) => word[0].toUpperCase() + word.slice(1)))
     .join(". ");
 }

@@ -13,6 +13,7 @@ import { hexID } from "../../lib/format.js";
  * @property {boolean} started
  * @property {boolean} is_self whether it serves this page
  * @property {"healthy" | "unhealthy" | "unknown"} health
+ * @property {boolean} is_current whether it has answered a linearizable read
  * @property {boolean} connected whether another member has a connection to it
  * @property {string[]} [problems]
  * @property {string} [version]
@@ -47,6 +48,7 @@ import { hexID } from "../../lib/format.js";
  * @property {{member: string, alarm: string}[]} alarms
  * @property {Member[]} members
  * @property {Sample[]} history
+ * @property {Member} [slow_leader] added by the cluster page
  */
 
 /** @typedef {{voters: number, healthy: number, quorum: number, mayFail: number}} Tolerance `mayFail` is negative without a quorum */
@@ -56,6 +58,10 @@ export const givenNames = new Map();
 
 /** The limit of `etcdctl doctor`. */
 export const SLOW_SYNC_SECONDS = 0.025;
+/** Disks whose syncs differ by less are equally fast. */
+const EQUAL_SYNC_SECONDS = 0.01;
+/** A member's last sync may be long ago. After so long, it no longer shows that anybody waits. */
+const RECENT_MILLISECONDS = 20_000;
 
 /** Sorts the members by name, and counts one as down if neither the server nor its peers reach it. @param {Cluster} cluster @returns {Cluster} */
 export function interpret(cluster) {
@@ -101,16 +107,22 @@ export function isVoter(member) {
   return member.role !== "learner";
 }
 
-/** The healthy follower with the fastest disk, if that is not slow. @param {Cluster} cluster @returns {Member | undefined} */
-export function fastestFollower({ members }) {
-  const fit = members.filter((member) => member.role === "follower" && isHealthy(member) && (member.sync_seconds ?? Infinity) <= SLOW_SYNC_SECONDS);
-  return fit.sort((a, b) => a.sync_seconds - b.sync_seconds)[0];
+/** Whether the member that serves this page lacks the quorum that others have. @param {Cluster} cluster @returns {boolean} */
+export function isCutOff({ members, has_quorum: hasQuorum }) {
+  return hasQuorum && members.some((member) => member.is_self && member.is_current === false);
 }
 
-/** The leader, if its disk is slow, and much slower than a follower's. @param {Cluster} cluster @returns {Member | undefined} */
-export function slowLeader(cluster) {
+/** The first of the healthy followers with the fastest disks, if those are not slow. @param {Cluster} cluster @returns {Member | undefined} */
+export function fastestFollower({ members }) {
+  const fit = members.filter((member) => member.role === "follower" && isHealthy(member) && (member.sync_seconds ?? Infinity) <= SLOW_SYNC_SECONDS);
+  return fit.find((member) => fit.every((other) => member.sync_seconds < other.sync_seconds + EQUAL_SYNC_SECONDS));
+}
+
+/** The leader, if its disk is slow, and much slower than a follower's. @param {Cluster} cluster @param {Sample[]} samples @returns {Member | undefined} */
+export function slowLeader(cluster, samples) {
+  const wasSlow = (id) => samples.some(({ at, members }) => at > cluster.at - RECENT_MILLISECONDS && members[id]?.sync_seconds > SLOW_SYNC_SECONDS);
   const limit = Math.max(SLOW_SYNC_SECONDS, 4 * (fastestFollower(cluster)?.sync_seconds ?? Infinity));
-  return cluster.members.find((member) => member.role === "leader" && member.sync_seconds > limit);
+  return cluster.members.find((member) => member.role === "leader" && member.sync_seconds > limit && wasSlow(member.id));
 }
 
 /** The pages of its file that hold no data. @param {Member} member @returns {number} */

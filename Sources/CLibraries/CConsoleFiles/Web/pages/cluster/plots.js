@@ -1,7 +1,7 @@
-// Plots of the last minutes, with a line for each member, and a mark for each event of the timeline.
+// Plots of the last minutes, with a line for each member, and above them a mark for each event of the timeline.
 
 import { h, svg } from "../../lib/dom.js";
-import { clock, duration, latency, short, size, UNKNOWN } from "../../lib/format.js";
+import { clock, duration, latency, short, size } from "../../lib/format.js";
 import { visible } from "../../lib/visible.js";
 import { card, emptyState } from "../../lib/widgets.js";
 import { nameOf } from "./model.js";
@@ -39,7 +39,7 @@ const MEASURES = [
 
 export class Plots {
   /** @type {Sample[]} */
-  #samples = [];
+  samples = [];
   /** The time that the user points at in all plots. @type {number | null} */
   #pointedAt = null;
   #redraw;
@@ -51,21 +51,21 @@ export class Plots {
 
   /** @returns {number} */
   get newestAt() {
-    return this.#samples.at(-1)?.at ?? 0;
+    return this.samples.at(-1)?.at ?? 0;
   }
 
   /** @param {Sample[]} samples those after `newestAt` */
   add(samples) {
-    const all = [...this.#samples, ...samples];
-    this.#samples = all.filter((sample) => sample.at >= all.at(-1).at - KEPT_MILLISECONDS);
+    const all = [...this.samples, ...samples];
+    this.samples = all.filter((sample) => sample.at >= all.at(-1).at - KEPT_MILLISECONDS);
   }
 
   /** @param {import("./model.js").Cluster} cluster @param {import("./timeline.js").Event[]} events @returns {HTMLElement} */
   card(cluster, events) {
     const members = cluster.members.filter((member) => member.started);
-    if (this.#samples.length < 2) return card({ title: "Activity" }, emptyState("clock", "Collecting samples", "The plots begin in a few seconds."));
-    const span = Math.ceil((this.newestAt - this.#samples[0].at) / MINUTE) * MINUTE;
-    const pointed = this.#samples.find((sample) => sample.at === this.#pointedAt);
+    if (this.samples.length < 2) return card({ title: "Activity" }, emptyState("clock", "Collecting samples", "The plots begin in a few seconds."));
+    const span = Math.ceil((this.newestAt - this.samples[0].at) / MINUTE) * MINUTE;
+    const pointed = this.samples.find((sample) => sample.at === this.#pointedAt);
     const legend = members.map((member, index) => h("span.legend.clip", swatch(index), visible(nameOf(member))));
     const onkeydown = (event) => this.#step(event);
     const onblur = () => this.#point(null);
@@ -88,21 +88,23 @@ export class Plots {
   #plot(measure, members, span, marks, pointed) {
     const valueIn = (sample, member) => sample.members[member.id]?.[measure.field];
     const series = members.map((member) =>
-      this.#samples.map((sample) => [sample.at, valueIn(sample, member)]).filter(([, value]) => value != null));
+      this.samples.map((sample) => [sample.at, valueIn(sample, member)]).filter(([, value]) => value != null));
     const top = roundUp(Math.max(measure.least, ...series.flat().map(([, value]) => value)), measure.base);
     const x = (at) => (100 - ((this.newestAt - at) / span) * 100).toFixed(2);
     const y = (value) => (100 - (value / top) * 100).toFixed(1);
-    // "h0" makes a single sample a dot.
-    const path = (points) => points.map(([at, value], index) =>
-      `${index > 0 && at - points[index - 1][0] <= GAP_MILLISECONDS ? "L" : "M"}${x(at)} ${y(value)}h0`).join("");
+    const isJoined = (points, index) => points[index]?.[0] - points[index - 1]?.[0] <= GAP_MILLISECONDS;
+    const path = (points) => points.map(([at, value], index) => `${isJoined(points, index) ? "L" : "M"}${x(at)} ${y(value)}`).join("");
+    const dots = (points) => points.filter((_, index) => !isJoined(points, index) && !isJoined(points, index + 1))
+      .map(([at, value]) => `M${x(at)} ${y(value)}h0`).join("");
     const reading = (member, index) => {
-      const value = valueIn(pointed ?? this.#samples.at(-1), member);
-      return h("span", swatch(index), h("span.unseen", visible(nameOf(member)), ": "), value == null ? UNKNOWN : measure.format(value));
+      const value = valueIn(pointed ?? this.samples.at(-1), member);
+      return value != null && h("span", swatch(index), h("span.unseen", visible(nameOf(member)), ": "), measure.format(value));
     };
+    const readings = members.map(reading).filter(Boolean);
     const onpointermove = ({ currentTarget, clientX }) => {
       const { right, width } = currentTarget.getBoundingClientRect();
       const at = this.newestAt - ((right - clientX) / width) * span;
-      this.#point(this.#samples.reduce((best, sample) => (Math.abs(sample.at - at) < Math.abs(best.at - at) ? sample : best)).at);
+      this.#point(this.samples.reduce((best, sample) => (Math.abs(sample.at - at) < Math.abs(best.at - at) ? sample : best)).at);
     };
     const ticks = ticksOf(this.newestAt, span);
     const onpointerleave = () => this.#point(null);
@@ -112,11 +114,12 @@ export class Plots {
         h("div.scale", { "aria-hidden": "true" }, h("span", measure.format(top)), h("span", "0")),
         svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", "aria-hidden": "true", onpointermove, onpointerleave },
           svg("path.grid", { d: `M0 0H100M0 50H100M0 100H100${ticks.map(({ at }) => `M${x(at)} 100v5`).join("")}` }),
-          marks.map(({ at, severity }) => svg("path.mark", { class: TONES[severity], d: `M${x(at)} -5V100` })),
+          marks.map(({ at, severity }) => svg("path.mark", { class: TONES[severity], d: `M${x(at)} -11v6` })),
           series.map((points, index) => svg("path.line", { d: path(points), style: colour(index) })),
-          pointed && svg("path.cursor", { d: `M${x(pointed.at)} 0V100` }))),
+          series.map((points, index) => svg("path.lone", { d: dots(points), style: colour(index) })),
+          pointed && svg("path.cursor", { d: `M${x(pointed.at)} -11V100` }))),
       h("div.axis", { "aria-hidden": "true" }, ticks.map(({ at, label }) => h("span", { style: { left: `${x(at)}%` } }, label))),
-      h("div.readings", members.map(reading)));
+      h("div.readings", readings.length > 0 ? readings : pointed ? "Nothing measured then" : "Nothing measured now"));
   }
 
   /** @param {KeyboardEvent} event */
@@ -124,8 +127,8 @@ export class Plots {
     const direction = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     if (!direction) return;
     event.preventDefault();
-    const index = this.#samples.findIndex((sample) => sample.at === (this.#pointedAt ?? this.newestAt));
-    this.#point(this.#samples[Math.max(0, index + direction)]?.at ?? null);
+    const index = this.samples.findIndex((sample) => sample.at === (this.#pointedAt ?? this.newestAt));
+    this.#point(this.samples[Math.max(0, index + direction)]?.at ?? null);
   }
 
   /** @param {number | null} at */

@@ -22,6 +22,9 @@ import { names } from "./verdict.js";
 
 const REFRESH_MILLISECONDS = 4000;
 const ROWS_AT_FIRST = 6;
+/** Among all kinds, those that come in bursts share a row if they are neighbours, or at most so far apart. */
+const BURST_MILLISECONDS = 60_000;
+const BURSTS = ["connection", "compaction", "defragmentation", "slow-request"];
 export const TONES = { info: "neutral", warning: "warn", critical: "bad" };
 
 const GROUPS = {
@@ -60,7 +63,9 @@ export class Timeline {
       h("button", { "aria-pressed": String(group === this.#group), onclick: () => this.#change(() => (this.#group = group)) }, title);
     const actions = h("div.segments", { role: "group", "aria-label": "Kinds of event" },
       choice("All", null), Object.keys(GROUPS).map((group) => choice(group, group)));
-    const chosen = this.events.filter((event) => !this.#group || GROUPS[this.#group].includes(event.kind)).reverse();
+    const newest = this.events.toReversed();
+    const chosen = this.#group ? newest.filter((event) => GROUPS[this.#group].includes(event.kind)) : folded(newest);
+    const open = (kind) => this.#change(() => (this.#group = Object.keys(GROUPS).find((group) => GROUPS[group].includes(kind))));
     const rest = this.#showsAll ? 0 : chosen.length - ROWS_AT_FIRST;
     const remarks = [
       this.#error && h("p.toned.warn", "This is out of date. ", explain(this.#error)),
@@ -70,7 +75,7 @@ export class Timeline {
     return card({ title: "Timeline", actions },
       !this.#answer && !this.#error && loadingState(2),
       this.#answer && chosen.length === 0 && h("p.card-body.muted", "No events. A member remembers them until it restarts."),
-      chosen.length > 0 && h("ol.events", (rest > 0 ? chosen.slice(0, ROWS_AT_FIRST) : chosen).map(row)),
+      chosen.length > 0 && h("ol.events", (rest > 0 ? chosen.slice(0, ROWS_AT_FIRST) : chosen).map((event) => row(event, open))),
       (rest > 0 || remarks.length > 0) && h("footer", h("div.grow", remarks),
         rest > 0 && h("button.small", { onclick: () => this.#change(() => (this.#showsAll = true)) }, `Show ${count(rest)} earlier`)));
   }
@@ -82,8 +87,19 @@ export class Timeline {
   }
 }
 
-/** @param {Event} event @returns {HTMLElement} */
-function row({ at, kind, severity, text, detail, seen_by: witnesses }) {
+/** Only the last event of a burst, so that elections and alarms stay in sight. @param {Event[]} newest first @returns {(Event & {more: number})[]} */
+function folded(newest) {
+  const rows = [];
+  for (const event of newest) {
+    const burst = BURSTS.includes(event.kind) && rows.findLast(({ kind }) => kind === event.kind);
+    if (burst && (burst === rows.at(-1) || burst.at - event.at <= BURST_MILLISECONDS)) burst.more++;
+    else rows.push({ ...event, more: 0 });
+  }
+  return rows;
+}
+
+/** @param {Event & {more?: number}} event @param {(kind: string) => void} open shows all events of a kind @returns {HTMLElement} */
+function row({ at, kind, severity, text, detail, seen_by: witnesses, more }, open) {
   const date = new Date(at);
   const day = date.toDateString() !== new Date().toDateString() && `${date.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} `;
   const place = kind === "slow-request" ? ["Traffic", { tab: "traffic" }] : text.startsWith("the alarm NOSPACE") && ["Space", {}];
@@ -91,6 +107,7 @@ function row({ at, kind, severity, text, detail, seen_by: witnesses }) {
     h("time.muted", { datetime: date.toISOString() }, day, clock(at)),
     h("span.kind", h("span.dot", { role: "img", "aria-label": severity }), KINDS[kind] ?? kind),
     h("div.grow", h("span.bytes", text.replace(/^(the|member) /, (word) => word[0].toUpperCase() + word.slice(1))),
+      more > 0 && h("button.link", { onclick: () => open(kind) }, `and ${count(more)} more`),
       place && h("a", { href: href("load", place[1]) }, place[0]), detail && h("div.mono.muted.bytes", detail)),
     h("span.muted.witnesses.clip.wide-only", "Seen by ", names(witnesses.map(nameOf).sort())));
 }

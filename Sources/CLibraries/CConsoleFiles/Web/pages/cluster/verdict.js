@@ -7,12 +7,12 @@ import { href } from "../../lib/router.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { card, commands, facts, notice } from "../../lib/widgets.js";
 import { handOverButton } from "./changes.js";
-import { answers, isVoter, nameByID, nameOf, processManager, slowLeader, toneOf } from "./model.js";
+import { answers, isVoter, nameByID, nameOf, processManager, toneOf } from "./model.js";
 
 /** @typedef {import("./model.js").Cluster} Cluster */
 
 const ALARMS = {
-  NOSPACE: "The database has reached its quota, or a disk is nearly full. Only reads and deletions are served.",
+  NOSPACE: "The database has reached its quota, or a disk is nearly full.",
   CORRUPT: "The members hold different data. The doctor says whose hash differs from the majority's: replace that member.",
 };
 
@@ -42,7 +42,7 @@ export function verdict(cluster, isStale) {
   const pip = (member) => h("span", { class: toneOf(member), title: `${escapeBytes(nameOf(member))}: ${member.health}` });
   // Without a quorum no member is healthy, so it says more how many are left.
   const working = cluster.has_quorum ? cluster.healthy_voters : cluster.members.filter(isVoter).filter(answers).length;
-  const state = isAlarmed ? "voting" : cluster.has_quorum ? "healthy" : "reachable";
+  const state = isAlarmed ? "up" : cluster.has_quorum ? "healthy" : "reachable";
   const healthy = `${working} of ${plural(cluster.voters, "voter")} ${working === 1 ? "is" : "are"} ${state}`;
   const heading = isStale ? `Last seen at ${clock(cluster.at)}: ${title}` : title;
   return h("section.verdict.card", { class: tone, "aria-label": "Fault tolerance" },
@@ -50,7 +50,7 @@ export function verdict(cluster, isStale) {
     h("div.grow", { role: "status" }, h("h2", heading), h("p.muted", `${healthy}, and a quorum needs ${cluster.quorum}. ${consequence}`)),
     facts([
       ["Voters", h("span.pips", { role: "img", "aria-label": healthy }, cluster.members.filter(isVoter).map(pip))],
-      ["Leader", leader ? h("div.clip", visible(nameOf(leader))) : "None"],
+      ["Leader", leader ? h("div.clip", visible(nameOf(leader))) : cluster.has_quorum ? UNKNOWN : "None"],
       ["Term", known(cluster.term)],
       ["Revision", known(cluster.revision)],
     ]));
@@ -58,15 +58,17 @@ export function verdict(cluster, isStale) {
 
 /** @param {Cluster} cluster @returns {HTMLElement[]} */
 export function alarmNotices(cluster) {
+  const next = cluster.has_quorum ? " Only reads and deletions are served." : " Bring the quorum back first: making room needs it.";
   return [...Map.groupBy(cluster.alarms ?? [], (alarm) => alarm.alarm)].map(([alarm, raised]) =>
     notice("bad", h("div.row",
-      h("span.grow", h("strong", `Alarm ${alarm} on `, names(raised.map(({ member }) => nameByID(cluster, member))), ". "), ALARMS[alarm]),
-      alarm === "NOSPACE" && h("a.button.small.primary", { href: href("load") }, "Make room"))));
+      h("span.grow", h("strong", `Alarm ${alarm} on `, names(raised.map(({ member }) => nameByID(cluster, member))), ". "), ALARMS[alarm],
+        alarm === "NOSPACE" && next),
+      alarm === "NOSPACE" && cluster.has_quorum && h("a.button.small.primary", { href: href("load") }, "Make room"))));
 }
 
 /** @param {import("./cluster.js").Context} context @returns {HTMLElement | undefined} */
 export function slowLeaderNotice(context) {
-  const leader = slowLeader(context.cluster);
+  const leader = context.cluster.slow_leader;
   return leader && notice("warn", h("div.row",
     h("span.grow", h("strong", "The disk of the leader ", visible(nameOf(leader)), " is slow. "),
       `A sync takes ${latency(leader.sync_seconds)}, and its clients wait for that.`),
@@ -76,7 +78,6 @@ export function slowLeaderNotice(context) {
 /** The steps of docs/recovery.md, "No leader" and "Force a new cluster". @param {Cluster} cluster @returns {HTMLElement} */
 export function recoveryCard(cluster) {
   const missing = cluster.members.filter((member) => isVoter(member) && !answers(member));
-  const raftIndex = (member, index) => [index > 0 && ", ", `${count(member.raft_index)} on `, visible(nameOf(member))];
   const { start, force } = RECOVERY[processManager(cluster)] ?? {};
   const step = (title, ...content) => h("li", h("div.stack", h("p", h("strong", title), " ", content[0]), content.slice(1)));
   return card({ title: "What to do", note: "An election takes a few seconds. If this stays:" }, h("ol.recovery.card-body",
@@ -86,8 +87,9 @@ export function recoveryCard(cluster) {
     step("If they run, check the network between them:",
       "the peer port, their certificates, and NO_PROXY. The members that you see here may be the ones that are cut off."),
     step("Only if a majority can never come back, force a new cluster.",
-      "Writes that had not reached the survivor are lost, so take the one with the highest Raft index. Keep all other members stopped.",
-      h("p.muted", "Raft index: ", cluster.members.filter(answers).map(raftIndex)),
+      "Writes that had not reached the survivor are lost, so take the one with the newest log. Keep all other members stopped.",
+      h("p", "If several survive, ", h("code", "etcdutl inspect newest DIRECTORY..."),
+        " names it from their data directories: the term of the last entry decides, and then its index."),
       force
         ? h("details", h("summary", "Commands for the survivor"), commands(force))
         : h("p", "Stop it and copy its data directory. Start it once with ", h("code", "ETCD_FORCE_NEW_CLUSTER=true"), ", then remove that setting."),
@@ -115,5 +117,6 @@ function judge(cluster) {
     if (spare < 1) return { tone: "warn", title: "The next failure stops all writes", consequence: "" };
     return { tone: "warn", title: `The cluster works without ${plural(voters - healthy, "voter")}`, consequence: survives };
   }
+  if (cluster.slow_leader) return { tone: "warn", title: "The cluster works, but its leader is slow", consequence: spare > 0 ? survives : "" };
   return { tone: "good", title: "The cluster is healthy", consequence: spare > 0 ? survives : "To survive a failure, it needs three voters." };
 }

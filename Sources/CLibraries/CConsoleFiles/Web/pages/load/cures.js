@@ -5,13 +5,21 @@ import { dialog, toast } from "../../lib/dialog.js";
 import { fill, h } from "../../lib/dom.js";
 import { count, size } from "../../lib/format.js";
 import { checkFreshness } from "../../lib/freshness.js";
+import { icon } from "../../lib/icons.js";
 import { visible } from "../../lib/visible.js";
 import { notice, table } from "../../lib/widgets.js";
+import { downloadSnapshot } from "../cluster/download.js";
 import { nameOf, unusedBytes } from "../cluster/model.js";
 import { isCompacted } from "../keys/store-v3.js";
 
-/** @param {string} revision that of the figures shown @param {number | null} bytes @param {AbortSignal} signal @returns {Promise<boolean>} */
-export async function compact(revision, bytes, signal) {
+/**
+ * @param {string} revision that of the figures shown
+ * @param {number | null} bytes
+ * @param {boolean} maySave whether the user may download a snapshot
+ * @param {AbortSignal} signal
+ * @returns {Promise<boolean>}
+ */
+export async function compact(revision, bytes, maySave, signal) {
   const isDone = await dialog({
     title: `Compact the history before revision ${count(revision)}?`,
     body: [
@@ -21,6 +29,8 @@ export async function compact(revision, bytes, signal) {
         h("li", "the old versions of all keys, also outside the prefix that is shown"),
         h("li", "the undo of earlier changes and deletions"),
         h("li", "watches that are behind: their clients have to read their keys again"))),
+      maySave && h("div.row", h("span.grow", "A snapshot keeps the old versions, and ", h("code", "etcdctl undo"), " can read them from it."),
+        h("button", { type: "button", onclick: () => downloadSnapshot(signal) }, icon("download"), "Download snapshot")),
       h("p.muted", "To keep the history, raise --quota-backend-bytes. To compact regularly, set --auto-compaction-retention on all members."),
     ],
     action: "Compact",

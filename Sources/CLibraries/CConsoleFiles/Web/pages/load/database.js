@@ -6,9 +6,10 @@ import { checkFreshness, freshness } from "../../lib/freshness.js";
 import { canWrite, session } from "../../lib/session.js";
 import { visible } from "../../lib/visible.js";
 import { badge, card, loadingState } from "../../lib/widgets.js";
-import { answers, fullness, nameOf, unusedBytes, usedBytes } from "../cluster/model.js";
+import { answers, fullness, isCutOff, nameOf, unusedBytes, usedBytes } from "../cluster/model.js";
 import { Rights } from "../cluster/rights.js";
 import { compact, defragment, disarm } from "./cures.js";
+import { unattributed } from "./usage.js";
 
 /** @typedef {import("../cluster/model.js").Member} Member */
 
@@ -66,10 +67,12 @@ export class Database {
     const usage = this.#usage?.isPartial === false ? this.#usage : null;
     const { live = 0, history = 0 } = usage ?? {};
     const rest = Math.max(0, Number(member.db_size) - unusedBytes(member) - live - history);
-    const restTitle = !usage ? "In use" : usage.hasHistory ? "Overhead" : "History and overhead";
+    const restTitle = !usage ? "In use" : usage.isEstimate ? "Other history and overhead" : usage.hasHistory ? "Overhead" : "History and overhead";
     return [
       usage && { name: "live", title: "Live data", bytes: live, hint: "The present keys and values" },
-      usage?.hasHistory && { name: "history", title: "History", bytes: history, hint: "Old versions and deleted keys" },
+      usage?.hasHistory && (usage.isEstimate
+        ? { name: "history", title: "History, estimated", bytes: history, hint: "Old versions of the keys that were written most often" }
+        : { name: "history", title: "History", bytes: history, hint: "Old versions and deleted keys" }),
       { name: "rest", title: restTitle, bytes: rest, hint: "Includes indexes, leases, users and partly filled pages" },
       member.is_official && { name: "unused", title: "Unused pages", bytes: unusedBytes(member), hint: "A Go member counts them towards its quota" },
       Number(member.quota) > 0 &&
@@ -79,9 +82,11 @@ export class Database {
 
   /** @param {Member[]} members @param {number} share @returns {import("../../lib/dom.js").Child} */
   #cures(members, share) {
-    const { alarms = [], has_quorum: hasQuorum } = freshness.cluster;
+    const { alarms = [] } = freshness.cluster;
+    const hasQuorum = freshness.cluster.has_quorum && !isCutOff(freshness.cluster);
     const usage = this.#usage;
-    const history = usage?.hasHistory && !usage.isPartial ? usage.history : null;
+    // An estimate of 0 does not prove that there is none.
+    const history = usage?.hasHistory && !usage.isPartial && !(usage.isEstimate && usage.history === 0) ? usage.history : null;
     const unused = Math.max(...members.map(unusedBytes));
     const full = alarms.filter(({ alarm }) => alarm === "NOSPACE");
     const mayMaintain = canWrite() && this.#rights.has("maintain");
@@ -89,13 +94,13 @@ export class Database {
       h("p.grow", h("strong", title), " ", h("span.muted", text)),
       isOffered && h("button.small", { class: isAdvised && "primary", onclick: () => run().then((isDone) => isDone && this.#reload()) }, action));
     const isShort = full.length > 0 || share > 0.8;
-    const isMostlyHistory = history > usage?.live;
+    const isMostlyHistory = usage?.isPartial === false && usage.history + unattributed(usage) > usage.live;
     const countsUnused = members.some((member) => member.is_official);
     return [
       cure(history == null ? "A compaction frees the history." : history > 0 ? `A compaction frees about ${size(history)}.` : "There is no history.",
-        history !== 0 && "It gives up all old versions, and with them the undo of earlier changes.",
+        history !== 0 && (hasQuorum ? "It gives up all old versions, and with them the undo of earlier changes." : "It needs a quorum."),
         "Compact", mayMaintain && hasQuorum && history !== 0, isShort && isMostlyHistory,
-        () => compact(usage?.revision ?? freshness.cluster.revision, history, this.#signal)),
+        () => compact(usage?.revision ?? freshness.cluster.revision, history, this.#rights.has("snapshot"), this.#signal)),
       cure(`A defragmentation frees ${members.length > 1 ? "up to" : "about"} ${size(unused)} of ${members.length > 1 ? "each" : "the"} disk.`,
         countsUnused ? "A Go member needs it after a compaction, and serves nothing meanwhile."
           : "It gives up no data, and makes no room under the quota.",

@@ -10,8 +10,9 @@ import { escapeBytes, visible } from "../../lib/visible.js";
 import { asOf, badge, card, emptyState, errorState, loadingState, table } from "../../lib/widgets.js";
 import { NO_BYTES, pathLinks, shortName } from "../keys/prefix.js";
 import { Database } from "./database.js";
+import { estimateHistory } from "./rewrites.js";
 import { Treemap } from "./treemap.js";
-import { loadUsage, others } from "./usage.js";
+import { loadUsage, others, unattributed } from "./usage.js";
 
 /** @typedef {import("./load.js").View} View */
 /** @typedef {import("./usage.js").Usage} Usage */
@@ -20,8 +21,7 @@ const CHILDREN_MAX = 50;
 const GRANDCHILDREN_MAX = 300;
 /** The most that a member takes. No key has so many levels, so each is a child of its own. */
 const DEPTH_OF_KEYS = 1000;
-/** The largest children have colours of their own. All further ones share the last. */
-const LAST_COLOUR = 6;
+const REST = "Other history and overhead";
 const MEASURES = { total: "All", live: "Live data", history: "History", keys: "Number of keys" };
 
 /** @param {View} view */
@@ -44,18 +44,22 @@ export function showSpace(view) {
   load();
 
   async function load() {
-    const list = (changes) => loadUsage({ prefix, separator, measure, ...changes }, signal);
+    let rewritten;
+    // It fails for a user who may not read all keys, and if a compaction comes between. The history is then unknown.
+    const estimate = () => (rewritten ??= isSnapshot() ? null : estimateHistory(NO_BYTES, signal).catch(() => signal.throwIfAborted()));
+    const list = (changes) => loadUsage({ prefix, separator, measure, ...changes }, estimate, signal);
     try {
       const usage = await list({ limit: CHILDREN_MAX, depth: isByKey ? DEPTH_OF_KEYS : 1 });
+      const rest = prefix.length === 0 && ["total", "history"].includes(measure) ? unattributed(usage) : 0;
+      const hasFolders = usage.children.some((child) => child.isFolder);
       const treemap = new Treemap(signal);
-      treemap.setTiles(tiles(view, usage, [], measure));
+      treemap.setTiles(tiles(view, usage, [], measure, rest), !hasFolders);
       const actions = [usage.isPartial && badge("warn", "Only what you may read"), !isSnapshot() && asOf(usage, load)];
       const head = { title: isByKey ? "Space by key" : "Space by prefix", note: summary(usage), actions };
       if (usage.children.length === 0) fill(body, card(head, nothing(usage, measure)));
-      else fill(body, card(head, treemap.element), h("div.card", shares(view, usage, measure)));
+      else fill(body, card(head, treemap.element, shares(view, usage, measure, rest), usage.isEstimate && estimateNote()));
       database?.setUsage(prefix.length === 0 ? usage : await list({ prefix: NO_BYTES, limit: 0 }));
-      if (!usage.children.some((child) => child.isFolder)) return;
-      treemap.setTiles(tiles(view, usage, (await list({ limit: GRANDCHILDREN_MAX, depth: 2 })).children, measure));
+      if (hasFolders) treemap.setTiles(tiles(view, usage, (await list({ limit: GRANDCHILDREN_MAX, depth: 2 })).children, measure, rest), true);
     } catch (error) {
       if (isAbort(error)) return;
       fill(body, h("div.card", errorState(error, load)));
@@ -65,15 +69,21 @@ export function showSpace(view) {
   }
 }
 
-/** @param {import("./usage.js").Amounts & {hasHistory?: boolean}} usage @returns {string} */
-function summary({ keys, live, history, hasHistory = true }) {
-  return `${size(live)} in ${plural(keys, "key")}, ${hasHistory ? `and ${size(history)} of history` : "without their history"}`;
+/** @param {import("./usage.js").Amounts & {hasHistory: boolean, isEstimate: boolean}} usage @returns {string} */
+function summary({ keys, live, history, hasHistory, isEstimate }) {
+  const past = hasHistory ? `and ${isEstimate ? "an estimated " : ""}${size(history)} of history` : "without their history";
+  return `${size(live)} in ${plural(keys, "key")}, ${past}`;
+}
+
+/** @returns {HTMLElement} */
+function estimateNote() {
+  return h("footer.muted", "These members do not sum their history. It is estimated for the keys that were written most often, and not for deleted keys.");
 }
 
 /** @param {Usage} usage @param {string} measure @returns {HTMLElement} */
-function nothing({ hasHistory }, measure) {
+function nothing({ hasHistory, isEstimate }, measure) {
   if (measure !== "history") return emptyState("load", "No keys here", "Keys appear here by their size.");
-  if (hasHistory) return emptyState("clock", "No history here", "These keys have no old versions.");
+  if (hasHistory && !isEstimate) return emptyState("clock", "No history here", "These keys have no old versions.");
   return emptyState("clock", "The history is not known", "Go members, earlier releases and snapshot files do not sum it.");
 }
 
@@ -83,38 +93,43 @@ function target({ address, keysAddress }, { name, isFolder }) {
 }
 
 /** @param {View} view @param {Usage} usage @returns {import("./treemap.js").Tile[]} */
-function tiles(view, usage, grandchildren, measure) {
+function tiles(view, usage, grandchildren, measure, rest) {
   const amount = (child) => (measure === "keys" ? plural(child.keys, "key") : size(child[measure]));
+  const historyShare = (child) => ({ total: child.history / child.total, history: 1 })[measure] ?? 0;
   const tile = (child, parent) => ({
     weight: child[measure], label: shortName(child.name, parent, view.separator), amount: amount(child), href: target(view, child),
-    title: `${escapeBytes(child.name.subarray(0, 300))}\n${summary({ ...child, hasHistory: usage.hasHistory })}`,
+    title: `${escapeBytes(child.name.subarray(0, 300))}\n${summary({ ...usage, ...child })}`, historyShare: historyShare(child),
   });
-  const listed = usage.children.map((child, index) => ({
-    ...tile(child, view.prefix), colour: Math.min(index, LAST_COLOUR),
+  const listed = usage.children.map((child) => ({
+    ...tile(child, view.prefix),
     parts: grandchildren.filter(({ name }) => child.isFolder && startsWith(name, child.name)).map((part) => tile(part, child.name)),
   }));
-  const rest = others(usage);
-  return usage.hasMore && rest[measure] > 0 ? [...listed, { weight: rest[measure], label: "Others", amount: amount(rest) }] : listed;
+  const more = others(usage);
+  return [
+    ...[...listed, { weight: rest, label: REST, amount: size(rest) }].sort((a, b) => b.weight - a.weight),
+    { weight: usage.hasMore ? more[measure] : 0, label: "Others", amount: amount(more), historyShare: historyShare(more) },
+  ].filter(({ weight }) => weight > 0);
 }
 
 /** @param {View} view @param {Usage} usage @returns {HTMLElement} */
-function shares(view, usage, measure) {
-  const rows = usage.children.map((child, index) => ({ ...child, colour: Math.min(index, LAST_COLOUR) }));
+function shares(view, usage, measure, rest) {
+  const restRow = rest > 0 ? [{ label: REST, live: 0, keys: 0, history: rest, total: rest, isRough: true }] : [];
+  const rows = [...usage.children, ...restRow].sort((a, b) => b[measure] - a[measure]);
+  const whole = usage[measure] + rest;
   const name = (row) => h("div.row",
-    h("span.swatch", { "data-colour": row.colour }),
-    row.name ? h("a.mono.clip", { href: target(view, row) }, visible(row.name, { bytesMax: 200 })) : h("span.muted", "Others"),
+    row.name ? h("a.mono.clip", { href: target(view, row) }, visible(row.name, { bytesMax: 200 })) : h("span.muted", row.label ?? "Others"),
     row.name && row.keys === 0 && !row.isRough && badge("neutral", "Deleted"));
-  const part = (row, name) => h("span", { "data-part": name, style: { width: `${(row[name] / usage[measure]) * 100}%` } });
+  const part = (row, name) => h("span", { "data-part": row.label ? "rest" : name, style: { width: `${(row[name] / whole) * 100}%` } });
   const share = (row) => h("div.row",
     h("span.parts", { "aria-hidden": "true" }, (measure === "total" ? ["live", "history"] : [measure]).map((name) => part(row, name))),
-    h("span.number", percent(row[measure] / usage[measure])));
+    h("span.number", percent(row[measure] / whole)));
   const number = (title, field, format) => ({ title, class: "number", cell: (row) => (row.isRough && !row[field] ? UNKNOWN : format(row[field])) });
   const browse = (row) => row.isFolder && row.keys > 0 && h("a.button.quiet.small", { href: view.keysAddress(row.name, true) }, "Browse");
   return table([
     { title: "Prefix or key", class: "name", cell: name },
     { title: "Share", class: "share", cell: share },
     number("Live data", "live", size),
-    usage.hasHistory && number("History", "history", size),
+    (usage.hasHistory || rest > 0) && number("History", "history", size),
     number("Keys", "keys", count),
     { title: "Browse", class: "actions", cell: browse },
   ].filter(Boolean), usage.hasMore && others(usage)[measure] > 0 ? [...rows, others(usage)] : rows, () => "");

@@ -13,7 +13,7 @@ import { squarify } from "./squarify.js";
  * @property {string} amount
  * @property {string} [title]
  * @property {string} [href]
- * @property {number} [colour]
+ * @property {number} [historyShare] of its area; without it, the tile is neither live data nor history
  * @property {Tile[]} [parts] the largest first; they may weigh less than the tile
  */
 
@@ -22,6 +22,8 @@ const GAP = 3;
 const HEAD_HEIGHT = 24;
 const LABEL_WIDTH_MIN = 44;
 const PART_AREA_MIN = 200;
+/** A map with no more rectangles above this share is drawn flat, and leaves its room to the table. */
+const FEW = { count: 4, share: 0.02 };
 
 export class Treemap {
   #tiles = [];
@@ -34,9 +36,13 @@ export class Treemap {
     signal.addEventListener("abort", () => observer.disconnect());
   }
 
-  /** @param {Tile[]} tiles */
-  setTiles(tiles) {
+  /** @param {Tile[]} tiles @param {boolean} isComplete whether they have their parts */
+  setTiles(tiles, isComplete) {
     this.#tiles = tiles;
+    const whole = tiles.reduce((sum, tile) => sum + tile.weight, 0);
+    const large = tiles.flatMap((tile) => (tile.parts?.length > 0 ? tile.parts : [tile])).filter(({ weight }) => weight > whole * FEW.share);
+    const isMostOfIt = large.reduce((sum, tile) => sum + tile.weight, 0) > whole / 2;
+    this.element.classList.toggle("flat", isComplete && isMostOfIt && large.length <= FEW.count);
     this.#draw();
   }
 
@@ -46,7 +52,7 @@ export class Treemap {
     const boxes = squarify(this.#tiles.map((tile) => tile.weight), { x: 0, y: 0, width: width + GAP, height: height + GAP });
     fill(this.element, this.#tiles.map((tile, index) => {
       const box = shrink(boxes[index], GAP);
-      return h("div.tile", { "data-colour": tile.colour, style: position(box) }, face("tile-face", tile, box), parts(tile, box));
+      return h("div.tile", { style: position(box) }, face("tile-face", tile, box), parts(tile, box));
     }));
   }
 }
@@ -63,9 +69,10 @@ function parts(tile, { width, height }) {
 }
 
 /** @param {string} className @param {Tile} tile @param {Box} box @param {object} [style] */
-function face(className, { label, amount, title, href }, { width, height }, style) {
+function face(className, { label, amount, title, href, historyShare }, { width, height }, style) {
   const hasLabel = width >= LABEL_WIDTH_MIN && height >= HEAD_HEIGHT;
-  return h("a", { class: className, href, title, style, tabindex: -1 },
+  const colours = historyShare == null ? { "--live": "var(--line-input)" } : { "--live-share": `${(1 - historyShare) * 100}%` };
+  return h("a", { class: className, href, title, style: { ...style, ...colours }, tabindex: -1 },
     hasLabel && h("span.tile-label", { class: height < 2 * HEAD_HEIGHT && "one-line" },
       h("span.clip.mono", visible(label, { bytesMax: 100 })), h("span.tile-amount", amount)));
 }

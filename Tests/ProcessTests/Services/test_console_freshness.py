@@ -77,7 +77,7 @@ def test_a_member_that_is_cut_off_says_so_and_is_removed_from_another_by_clickin
         link(remote, "Keys").click()
         expect(live(remote)).to_have_text("Live")
         for other in others:
-            network.part(lonely, other)
+            network.part_peers(lonely, other)
         until(lambda: others[0].put(b"/db/leader", b"second"), "the majority writes")
         expect(banner(remote)).to_contain_text("possibly old")
         expect(live(remote)).to_have_text("Possibly old")

@@ -123,7 +123,7 @@ def test_a_member_that_is_cut_off_shows_the_real_leader_and_warns_of_its_snapsho
     page = browser.open(lonely.endpoint + "/ui/")
     expect(page.get_by_role("button", name="Add learner")).to_be_visible()
     for other in others:
-        network.part(lonely, other)
+        network.part_peers(lonely, other)
     until(lambda: others[0].put(b"/later"), "the majority writes")
 
     def shows_the_leader() -> bool:
@@ -133,12 +133,12 @@ def test_a_member_that_is_cut_off_shows_the_real_leader_and_warns_of_its_snapsho
     expect(region(page, "Fault tolerance")).to_contain_text("Term–")
     expect(page.get_by_role("button", name=re.compile("Make leader|Add learner|Remove"))).to_have_count(0)
     connections = region(page, "Timeline").get_by_role("listitem").filter(has_text="The connection from")
-    expect(connections).to_have_text([re.compile(r"to m\d was lostand \d more")])
-    connections.get_by_role("button").click()
+    connections.first.get_by_role("button", name=re.compile(r"and \d+ more")).click()
     expect(connections.filter(has_text=f"from {lonely.name} to {others[0].name} was lost")).not_to_have_count(0)
 
     page.get_by_role("button", name="Download snapshot").click()
-    expect(page.get_by_role("dialog")).to_contain_text(f"may lack the latest writes. Download it from {others[0].name} or {others[1].name} instead.")
+    expect(page.get_by_role("dialog")).to_contain_text("may lack the latest writes")
+    expect(page.get_by_role("dialog").get_by_role("link")).to_have_text([f"Open on {one.name}" for one in others])
     with page.expect_download():
         page.get_by_role("button", name="Download", exact=True).click()
     expect(page.locator(".toast")).to_contain_text("may lack the latest writes")

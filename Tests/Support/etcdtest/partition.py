@@ -99,15 +99,22 @@ class Network:
             server.host = server.peer_host = address
             server.prefix = ["ip", "netns", "exec", namespace]
 
-    def cut(self, sender, receiver) -> None:
-        """Drops everything that `sender` sends to `receiver`."""
-        rule = ["from", sender.host, "to", receiver.host, "blackhole"]
+    def cut(self, sender, receiver, *only: str) -> None:
+        """Drops everything that `sender` sends to `receiver`, or `only` what these words of `ip rule` select."""
+        rule = ["from", sender.host, "to", receiver.host, *only, "blackhole"]
         _ip("rule", "add", *rule, "pref", "100", namespace=self.router)
         self.rules.append(rule)
 
     def part(self, one, other) -> None:
         self.cut(one, other)
         self.cut(other, one)
+
+    def part_peers(self, one, other) -> None:
+        """They still reach each other's client ports."""
+        for sender, receiver in ((one, other), (other, one)):
+            port = receiver.peer_url.rpartition(":")[2]
+            self.cut(sender, receiver, "ipproto", "tcp", "dport", port)
+            self.cut(receiver, sender, "ipproto", "tcp", "sport", port)
 
     def heal(self) -> None:
         for rule in self.rules:

@@ -6,10 +6,8 @@ import { dialog, toast } from "../../lib/dialog.js";
 import { h, patch } from "../../lib/dom.js";
 import { size } from "../../lib/format.js";
 import { freshness } from "../../lib/freshness.js";
-import { session } from "../../lib/session.js";
-import { visible } from "../../lib/visible.js";
 import { commands, meter, notice } from "../../lib/widgets.js";
-import { isVoter, nameOf } from "./model.js";
+import { placeNotice } from "../../shell/banner.js";
 
 /** The last message is the SHA-256 of the database, which a restore checks. */
 const CHECKSUM_BYTES = 32;
@@ -19,13 +17,15 @@ const PART_BYTES = 8 << 20;
 /** @param {AbortSignal} leaving @returns {Promise<void>} */
 export async function downloadSnapshot(leaving) {
   const name = `etcd-${new Date().toISOString().replace(/[-:]|\.\d+/g, "")}.db`;
-  const warning = h("div");
+  const warning = h("div.stack");
   let mayBeOld = false;
   const progress = h("div.stack");
   const controller = new AbortController();
   const onProgress = (received, total) => patch(progress, meter(received / total), h("p.muted", `${size(received)} of ${size(total)}`));
+  // A member sends a snapshot without asking the others. The dialog covers the banner and its links to them.
   const warn = () => {
-    patch(warning, freshness.doubt && oldNotice());
+    const advice = "No quorum confirms this data, so the file may lack the latest writes. If another member is healthy, download it there.";
+    patch(warning, freshness.doubt && [placeNotice(), notice("warn", advice)]);
     warning.hidden = !freshness.doubt;
   };
   freshness.events.addEventListener("change", warn, { signal: controller.signal });
@@ -53,18 +53,6 @@ export async function downloadSnapshot(leaving) {
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
   if (mayBeOld) toast(`The snapshot is saved, but may lack the latest writes: ${name}, ${size(file.size)}.`, "bad");
   else toast(`The snapshot is complete: ${name}, ${size(file.size)}.`);
-}
-
-/** A member sends a snapshot without asking the others. @returns {HTMLElement} */
-function oldNotice() {
-  const current = (freshness.cluster?.members ?? []).filter((member) => member.is_current && !member.is_self && isVoter(member));
-  const place = (member) => {
-    const url = member.client_urls?.map((text) => URL.parse(text)).find((url) => /^https?:$/.test(url?.protocol));
-    const name = visible(nameOf(member), { bytesMax: 40 });
-    return url && session.about.served_by === "member" ? h("a", { href: `${url.origin}/ui/` }, name) : name;
-  };
-  return notice("warn", h("strong", "No quorum confirms this member's data, so the file may lack the latest writes."),
-    current.length > 0 && [" Download it from ", current.map((member, index) => [index > 0 && " or ", place(member)]), " instead."]);
 }
 
 /** @param {AbortSignal} signal @param {(received: number, total: number) => void} onProgress @returns {Promise<Blob>} */

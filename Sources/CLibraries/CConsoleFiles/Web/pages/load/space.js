@@ -106,7 +106,7 @@ function tiles(view, usage, grandchildren, measure, rest) {
   }));
   const more = others(usage);
   return [
-    ...[...listed, { weight: rest, label: REST, amount: size(rest) }].sort((a, b) => b.weight - a.weight),
+    ...[...listed, { weight: rest, label: REST, amount: size(rest), title: REST }].sort((a, b) => b.weight - a.weight),
     { weight: usage.hasMore ? more[measure] : 0, label: "Others", amount: amount(more), historyShare: historyShare(more) },
   ].filter(({ weight }) => weight > 0);
 }

@@ -139,8 +139,8 @@ def test_an_alarm_and_what_has_changed_since_a_result_are_told(member, client, b
     client.call("UserAdd", name="alice", options={"no_password": True})
     expect(page.get_by_role("cell", name="alice", exact=True)).to_be_visible()
     client.call("Alarm", action="ACTIVATE", alarm="NOSPACE", memberID=client.call("Status").header.member_id)
-    expect(banner(page)).to_contain_text("The database is full (alarm NOSPACE).")
-    link(page, "Make room").click()
+    expect(banner(page)).to_contain_text("The alarm NOSPACE is raised, although there is room under the quota.")
+    link(page, "What to do").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Space and load")
 
     page.route("**/api/cluster?*", lambda route: route.fulfill(json=route.fetch().json() | {"cluster_id": "7"}))

@@ -65,3 +65,10 @@ def test_a_secret_is_masked_in_a_conflict_and_in_the_queue_of_a_lock(member, cli
     page = browser.open(address(member, page="leases", view="locks"))
     expect(page.locator(".lock")).to_contain_text("(hidden)")
     assert PIN not in page.content()
+
+
+def test_a_manifest_in_utf_16_is_masked(member, client, browser):
+    put(client, b"/copy", MANIFEST.encode("utf-16"))
+    page = browser.open(address(member, key="/copy", view="hex", q=PIN[:4].encode("utf-16-le")))
+    expect(page.get_by_role("option")).to_contain_text(["In the value of a secret"])
+    expect(panel(page)).to_contain_text("manifest: (hidden, ")

@@ -1,7 +1,8 @@
 // Calls under /ui/api. A call that needs a login waits for one and is then repeated, so its caller loses nothing.
 // A read of keys that no quorum confirms is repeated as a serializable one, and the page is marked as possibly old.
+// Right before each change, a read checks that the cluster is still the one that the page has shown.
 
-import { checkFreshness, freshness, setDoubt } from "./freshness.js";
+import { checkFreshness, expectSameCluster, freshness, isReplaced, setDoubt } from "./freshness.js";
 import { changeSession, session } from "./session.js";
 
 /**
@@ -21,6 +22,8 @@ export const Code = {
 const READS_OF_KEYS = /^v3\/(kv\/range|usage\/(children|search))$/;
 /** A member without a leader is told to refuse these at once, and to end a watch. */
 const NEEDS_LEADER = /^v3\/(kv|usage\/(children|search)|watch|lease|auth)\b/;
+/** What goes through the cluster's log, except for alarms: no read may be possible while one is raised. */
+const CHANGES = /^v3\/(kv\/(txn|compaction)|lease\/revoke|cluster\/member\/(?!list)|auth\/(user|role)\/(?!get|list))/;
 /** What a reverse proxy answers when its server is gone. */
 const GATEWAY_STATUSES = [502, 503, 504];
 
@@ -34,6 +37,11 @@ export class ApiError extends Error {
   /** @returns {boolean} */
   get needsLogin() {
     return /^(auth: )?(user name is empty|invalid auth token|revision (of auth store|in header) is old)$/.test(this.message);
+  }
+
+  /** @returns {boolean} */
+  get isOfLearner() {
+    return this.message === "rpc not supported for learner";
   }
 
   /** The server has answered that it could not get a quorum's word in time. @returns {boolean} */
@@ -62,8 +70,42 @@ export function get(path, options = {}) {
 
 /** @param {string} path such as "v3/kv/range" @param {object} [body] @param {Options} [options] @returns {Promise<any>} */
 export function post(path, body = {}, options = {}) {
-  const call = (body, signal) => withLogin(options, async () => readJSON(await sendJSON(path, body, { signal })));
-  return READS_OF_KEYS.test(path) && !options.mustBeCurrent ? readKeys(call, body, options.signal) : call(body, options.signal);
+  const call = (body, signal) => withLogin(options, async () => {
+    if (CHANGES.test(path)) await confirmCluster(body.compare?.[0]?.key, signal);
+    if (READS_OF_KEYS.test(path) && !body.serializable) return readCurrent(path, body, signal);
+    return readJSON(await sendJSON(path, body, { signal }));
+  });
+  if (!READS_OF_KEYS.test(path)) return call(body, options.signal);
+  return options.mustBeCurrent ? call(body, options.signal).finally(refuseIfReplaced) : readKeys(call, body, options.signal);
+}
+
+/**
+ * Fails if another cluster answers than the one that the page has shown, or if the revision has gone back.
+ * @param {string} [key] one that the user may read, in base64
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<void>}
+ */
+export async function confirmCluster(key = "AA==", signal) {
+  refuseIfReplaced();
+  await readCurrent("v3/kv/range", { key, count_only: true }, signal)
+    // An empty transaction needs no permission.
+    .catch((error) => (error.code === Code.permissionDenied ? readCurrent("v3/kv/txn", {}, signal) : Promise.reject(error)))
+    // A member that holds different data refuses reads, and has to be removed.
+    .catch((error) => error.message === "corrupt cluster" || Promise.reject(error));
+  refuseIfReplaced();
+}
+
+function refuseIfReplaced() {
+  if (!isReplaced()) return;
+  throw new ApiError(Code.failedPrecondition, "the cluster is no longer the one that this page has shown. Reload the page, and begin again");
+}
+
+/** A linearizable read. @param {string} path @param {object} body @param {AbortSignal} [signal] @returns {Promise<any>} */
+async function readCurrent(path, body, signal) {
+  const check = expectSameCluster();
+  const answer = await readJSON(await sendJSON(path, body, { signal }));
+  check(answer.header);
+  return answer;
 }
 
 /** @param {(body: object, signal?: AbortSignal) => Promise<any>} call @param {object} body @param {AbortSignal} [signal] @returns {Promise<any>} */

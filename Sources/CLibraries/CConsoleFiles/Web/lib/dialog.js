@@ -2,7 +2,7 @@
 
 import { isAbort } from "./api.js";
 import { fill, h, ignoreRepeat, patch } from "./dom.js";
-import { clusterName, freshness } from "./freshness.js";
+import { clusterName, freshness, isReplaced } from "./freshness.js";
 import { icon } from "./icons.js";
 import { explain, notice } from "./widgets.js";
 
@@ -19,7 +19,7 @@ let dialogCount = 0;
  * @param {string} [options.action] the main button's label; without it, the dialog can only be closed
  * @param {(values: Record<string, string>) => Promise<T>} [options.onSubmit] gets the values of the named inputs
  * @param {boolean} [options.isDangerous] the main button is red, and does not have the focus at first
- * @param {boolean} [options.namesCluster] it says which cluster is meant; a dangerous one does by default
+ * @param {boolean} [options.namesCluster] it says which cluster is meant, and is void once another answers; a dangerous one does by default
  * @param {string} [options.mustType] a word that the user has to type first
  * @param {boolean} [options.isInterruptible] it can be closed while `onSubmit` runs
  * @param {boolean} [options.isWide]
@@ -32,12 +32,13 @@ export function dialog({
 }) {
   if (signal?.aborted) return Promise.resolve(null);
   let [result, isBusy] = [null, false];
+  const isVoid = () => Boolean(namesCluster && submit) && isReplaced();
   const failure = h("div", { role: "alert" });
   const close = h("button", { type: "button", onclick: () => element.close() }, closeLabel ?? (action ? "Cancel" : "Close"));
   const submit = action && h("button",
     { class: isDangerous ? "danger solid" : "primary", disabled: Boolean(mustType), onclick: ignoreRepeat }, action);
   const typed = mustType && h("label.field", h("span", "Type ", h("code", mustType), " to confirm"),
-    h("input", { autocomplete: "off", oninput: (event) => (submit.disabled = event.target.value !== mustType) }));
+    h("input", { autocomplete: "off", oninput: (event) => (submit.disabled = isVoid() || event.target.value !== mustType) }));
   const heading = h("h2", { id: `dialog-${++dialogCount}` }, title);
   const cluster = namesCluster && h("p.dialog-cluster");
   const nameCluster = () => cluster && patch(cluster, icon("cluster"), h("span", `On ${clusterName()}`));
@@ -48,15 +49,15 @@ export function dialog({
   /** @param {SubmitEvent} event */
   async function onsubmit(event) {
     event.preventDefault();
-    if (isBusy || !submit) return;
+    if (isBusy || !submit || isVoid()) return;
     setBusy(true);
     fill(failure);
     try {
       result = (await onSubmit?.(Object.fromEntries(new FormData(form)))) ?? true;
       element.close();
     } catch (error) {
-      if (element.open) fill(failure, notice("bad", explain(error)));
-      else toastError(error);
+      if (!element.open) toastError(error);
+      else if (!isVoid()) fill(failure, notice("bad", explain(error)));
     }
     setBusy(false);
   }
@@ -68,8 +69,16 @@ export function dialog({
     submit.setAttribute("aria-busy", String(busy));
   }
 
+  function followCluster() {
+    if (!isVoid()) return nameCluster();
+    submit.disabled = true;
+    patch(failure, notice("bad", h("strong", "This question is void. "),
+      "The cluster was restored or replaced since the page was loaded. Reload the page, and begin again."));
+  }
+
   nameCluster();
-  freshness.events.addEventListener("change", nameCluster);
+  followCluster();
+  freshness.events.addEventListener("change", followCluster);
   document.body.append(element);
   element.showModal();
   const firstButton = isDangerous || !submit || closeLabel === "Close" ? close : submit;
@@ -77,7 +86,7 @@ export function dialog({
   signal?.addEventListener("abort", () => element.close());
   return new Promise((resolve) => {
     element.onclose = () => {
-      freshness.events.removeEventListener("change", nameCluster);
+      freshness.events.removeEventListener("change", followCluster);
       element.remove();
       resolve(result);
     };

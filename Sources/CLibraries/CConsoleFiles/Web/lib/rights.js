@@ -2,7 +2,7 @@
 
 import { Code, post } from "./api.js";
 import { compare, concat, equal, fromBase64, prefixRange } from "./bytes.js";
-import { freshness } from "./freshness.js";
+import { freshness, isOnLearner } from "./freshness.js";
 import { mapConcurrently, sleep } from "./poll.js";
 import { canWrite, changeSession, session, userName } from "./session.js";
 
@@ -32,7 +32,7 @@ function learnRights() {
   };
   // Where no member tells, as without a quorum, a user who has logged in is offered no changes.
   const onError = (error) => {
-    if (known?.user !== user) learn({ isAdmin: false, writable: user || error.needsLogin ? [] : EVERYTHING });
+    if (known?.user !== user) learn({ isAdmin: false, writable: user || error.needsLogin || error.isOfLearner ? [] : EVERYTHING });
     if (error.lacksQuorum) setTimeout(() => freshness.doubt || learnRights(), RETRY_MILLISECONDS);
   };
   const attempt = { user, done: askForRights().then(learn, onError).finally(() => learning === attempt && (learning = null)) };
@@ -61,7 +61,7 @@ async function askForRights() {
 
 /** @returns {KeyRange[]} */
 function writable() {
-  return canWrite() && known?.user === userName() ? known.writable : [];
+  return canWrite() && !isOnLearner() && known?.user === userName() ? known.writable : [];
 }
 
 /** Whether to offer changes of the cluster itself. @returns {boolean} */

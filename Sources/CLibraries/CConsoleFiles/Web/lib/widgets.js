@@ -121,19 +121,20 @@ export function errorState(error, retry) {
   const button = (label) => retry && h("button", { onclick: () => retry() }, label);
   if (error.needsLogin) return emptyState("lock", "Log in to see this", "This cluster has authentication enabled.", button("Log in"));
   if (error.code === Code.permissionDenied) return emptyState("lock", "Not permitted", explain(error));
+  if (error.isOfLearner) return emptyState("cluster", "Not on a learner", explain(error), button("Try again"));
   return h("div.failure", { role: "alert" }, emptyState("alert", "This could not be loaded", explain(error), button("Try again")));
 }
 
 /** An error as sentences for the user. @param {Error} error @returns {Child} */
 export function explain(error) {
   if (error.needsLogin) return "This needs a login.";
-  if (error.message === "rpc not supported for learner") return "A learner does not serve this. Open the console of a voting member.";
+  if (error.isOfLearner) return "A learner does not serve this. Open the console of a voting member.";
   const user = userName() ? `The user ${escapeBytes(userName())}` : "This user";
   const advice = {
     "permission denied": `${user} has no role that allows this.`,
-    "no leader": "The cluster page says what to do.",
+    "no leader": freshness.doubt === "cutOff" ? "This member is cut off: use another one's console." : "The cluster page says what to do.",
     "request timed out": "A change may still take effect: check before you repeat it.",
-    "mvcc: database space exceeded": "Delete keys and compact, or raise the quota.",
+    "mvcc: database space exceeded": "Make room on the page Space and load. A compaction gives up the history, so save a snapshot first.",
   }[error.message];
   const sentence = error.message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase()).replace(/[^.?]$/, "$&.");
   return visible(advice ? `${sentence} ${advice}` : sentence, { multiline: true, bytesMax: 2000 });

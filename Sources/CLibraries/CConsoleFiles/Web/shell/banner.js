@@ -2,13 +2,19 @@
 
 import { h } from "../lib/dom.js";
 import { clock } from "../lib/format.js";
-import { freshness } from "../lib/freshness.js";
+import { freshness, isOnLearner } from "../lib/freshness.js";
 import { currentRoute, href } from "../lib/router.js";
 import { session } from "../lib/session.js";
+import { store, stored } from "../lib/storage.js";
 import { visible } from "../lib/visible.js";
 import { notice } from "../lib/widgets.js";
+import { fullness } from "../pages/cluster/model.js";
 
 const OTHER_MEMBERS_MAX = 3;
+/** A reverse proxy may serve several clusters under one origin. */
+const CONSOLES = `members-${location.pathname}`;
+/** Below this share of the quota, the page Space and load offers to disarm the alarm. */
+const ROOMY = 0.9;
 const ALARMS = {
   NOSPACE: ["The database is full (alarm NOSPACE).", "The cluster rejects all writes but deletions.", "load", "Make room"],
   CORRUPT: ["The members hold different data (alarm CORRUPT).", "What you see may be wrong.", "cluster", "What to do"],
@@ -19,12 +25,28 @@ export function bannerNotices() {
   // The cluster page has its own, with more to say.
   const isClusterPage = (currentRoute().name || "cluster") === "cluster";
   const alarms = isClusterPage || freshness.doubt === "offline" ? [] : (freshness.cluster?.alarms ?? []).map(({ alarm }) => alarm);
-  return [freshness.doubt && doubtNotice(), [...new Set(alarms)].map(alarmNotice)];
+  return [placeNotice(), [...new Set(alarms)].map(alarmNotice)];
+}
+
+/** Why this address is not the one to work at, with links to others. @returns {HTMLElement | false} */
+export function placeNotice() {
+  if (freshness.doubt) return doubtNotice();
+  return isOnLearner() && line("warn", "This member is a learner.", "Keys, leases and users are served by the voting members.",
+    otherMembers(() => true));
+}
+
+/** A login needs a quorum, and without one the server names no members. So their addresses outlive a reload. @param {object} cluster */
+export function rememberConsoles({ members }) {
+  const named = members.filter(({ name }) => name).map(({ id, name, client_urls }) => [id, { name, client_urls }]);
+  const text = JSON.stringify(Object.fromEntries(named));
+  if (named.length > 0 && session.about.served_by === "member" && text !== stored(CONSOLES)) store(CONSOLES, text);
 }
 
 /** A few words for the tab's title; empty if all is well. @returns {string} */
 export function trouble() {
-  const doubt = { offline: "No connection", noQuorum: "No quorum", cutOff: "Cut off", otherCluster: "Another cluster" }[freshness.doubt];
+  const doubt = {
+    offline: "No connection", noQuorum: "No quorum", cutOff: "Cut off", otherCluster: "Another cluster", restored: "Restored",
+  }[freshness.doubt];
   return doubt ?? (freshness.doubt ? "Possibly old" : freshness.cluster?.alarms?.length > 0 ? "Alarm" : "");
 }
 
@@ -32,6 +54,7 @@ export function trouble() {
 function doubtNotice() {
   const old = `What you see is possibly old${freshness.provenAt ? `: it was last confirmed at ${clock(freshness.provenAt)}` : ""}.`;
   const whatToDo = pageLink("cluster", "What to do");
+  const reload = h("button.small", { type: "button", onclick: () => location.reload() }, "Reload");
   switch (freshness.doubt) {
     case "offline":
       return line("warn", `No connection to ${location.host}.`, `${old} Trying again. ${offlineAdvice()}`, otherMembers(() => true));
@@ -46,15 +69,21 @@ function doubtNotice() {
     case "unconfirmed":
       return line("warn", "The member that answers cannot confirm its data.", old, whatToDo);
     case "otherCluster":
-      return line("bad", "Another cluster answers at this address now.", "What you see may be of the earlier one.",
-        h("button.small", { onclick: () => location.reload() }, "Reload"));
+      return line("bad", "Another cluster answers at this address now.", "What you see may be of the earlier one.", reload);
+    case "restored":
+      return line("bad", "The cluster's revision has gone back, as after a restore.", "What you see may be of the time before.", reload);
   }
 }
 
 /** @param {string} alarm @returns {HTMLElement} */
 function alarmNotice(alarm) {
   const [title, text, page, label] = ALARMS[alarm] ?? [`The cluster has the alarm ${alarm}.`, "", "cluster", "What to do"];
-  return line("bad", title, text, pageLink(page, label));
+  if (alarm !== "NOSPACE") return line("bad", title, text, pageLink(page, label));
+  const shares = freshness.cluster.members.map(fullness).filter((share) => share > 0);
+  const hasRoom = shares.length > 0 && Math.max(...shares) < ROOMY;
+  const heading = hasRoom ? "The alarm NOSPACE is raised, although there is room under the quota." : title;
+  if (freshness.doubt) return line("bad", heading, "Mend the above first: nothing can be done about the alarm from here.");
+  return line("bad", heading, text, pageLink(page, hasRoom ? "What to do" : label));
 }
 
 /** @param {"warn" | "bad"} tone @param {import("../lib/dom.js").Child} title @param {string} text @param {...any} actions @returns {HTMLElement} */
@@ -67,16 +96,26 @@ function pageLink(name, label) {
   return (currentRoute().name || "cluster") !== name && h("a.button.small", { href: href(name) }, label);
 }
 
-/** Links to the present page in the consoles of other members. @param {(member: object) => boolean} isWorthTrying @returns {HTMLElement[]} */
+/**
+ * Links to the present page in the consoles of other members.
+ * @param {(member: object) => boolean} isWorthTrying
+ * @returns {import("../lib/dom.js").Child}
+ */
 function otherMembers(isWorthTrying) {
   if (session.about.served_by !== "member") return [];
-  const others = (freshness.cluster?.members ?? []).filter((member) => !member.is_self && member.role !== "learner");
-  const links = others.filter(isWorthTrying).map((member) => {
-    const url = member.client_urls?.map((text) => URL.parse(text)).find((url) => /^https?:$/.test(url?.protocol));
-    const label = h("span", freshness.doubt === "cutOff" ? "Open on " : "Try ", visible(member.name, { bytesMax: 40 }));
-    return url && h("a.button.small", { href: `${url.origin}/ui/${location.hash}` }, label);
+  const remembered = JSON.parse(stored(CONSOLES) ?? "{}");
+  const members = (freshness.cluster?.members ?? []).map((member) => (member.name ? member : { ...member, ...remembered[member.id] }));
+  const urlsOf = (member) => (member?.client_urls ?? []).map((text) => URL.parse(text)).filter((url) => /^https?:$/.test(url?.protocol));
+  const others = members.filter((member) => !member.is_self && member.role !== "learner" && isWorthTrying(member));
+  const areWell = !freshness.doubt || freshness.doubt === "cutOff";
+  const links = others.filter((member) => urlsOf(member).length > 0).slice(0, OTHER_MEMBERS_MAX).map((member) => {
+    const [{ origin }] = urlsOf(member);
+    const label = h("span", areWell ? "Open on " : "Try ", visible(member.name, { bytesMax: 40 }));
+    return h("a.button.small", { href: `${origin}/ui/${location.hash}`, title: origin }, label);
   });
-  return links.filter(Boolean).slice(0, OTHER_MEMBERS_MAX);
+  if (links.length === 0) return areWell && h("span", "Open /ui at the address of a voting member that is well.");
+  const isDirect = urlsOf(members.find((member) => member.is_self)).some(({ origin }) => origin === location.origin);
+  return [links, !isDirect && h("small.muted", "These are the members' own addresses, which your browser may not reach.")];
 }
 
 /** @returns {string} */

@@ -2,11 +2,12 @@
 
 import { logIn } from "../lib/api.js";
 import { dialog } from "../lib/dialog.js";
-import { h } from "../lib/dom.js";
+import { h, patch } from "../lib/dom.js";
 import { freshness } from "../lib/freshness.js";
 import { awaitRights } from "../lib/rights.js";
 import { changeSession, session } from "../lib/session.js";
-import { field, notice } from "../lib/widgets.js";
+import { field } from "../lib/widgets.js";
+import { placeNotice } from "./banner.js";
 import { mayLeave, showPage } from "./pages.js";
 
 /** The open dialog, which all waiting calls share. @type {Promise<boolean> | null} */
@@ -32,10 +33,18 @@ async function showLogin() {
   const user = h("input", { name: "user", required: true, autocomplete: "username", autocapitalize: "off", spellcheck: "false", value: earlier });
   const password = h("input", { name: "password", type: "password", required: true, autocomplete: "current-password", autofocus: Boolean(earlier) });
   const reason = earlier ? "Your login has expired. Log in to go on where you were." : "This cluster has authentication enabled.";
+  // The dialog covers the banner and its links.
+  const trouble = h("div.stack");
+  const drawTrouble = () => {
+    patch(trouble, placeNotice(), freshness.doubt && h("p.muted", "A login needs a member that reaches a quorum."));
+    trouble.hidden = trouble.children.length === 0;
+  };
+  drawTrouble();
+  freshness.events.addEventListener("change", drawTrouble);
   const isDone = await dialog({
     title: earlier ? "Log in again" : "Log in",
     body: [
-      h("p.muted", reason), freshness.doubt && notice("warn", "A login needs a member that reaches a quorum."),
+      h("p.muted", reason), trouble,
       field("User", user), field("Password", password, "The login lasts until you close or reload this tab."),
     ],
     action: "Log in",
@@ -44,6 +53,7 @@ async function showLogin() {
       throw error.message.startsWith("authentication failed") ? new Error("The user or the password is wrong.") : error;
     }),
   });
+  freshness.events.removeEventListener("change", drawTrouble);
   if (isDone && earlier && earlier !== session.login.user) showPage();
   return Boolean(isDone);
 }

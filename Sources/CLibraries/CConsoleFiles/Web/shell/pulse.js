@@ -4,6 +4,7 @@ import { Code, get, isAbort, post } from "../lib/api.js";
 import { freshness, setDoubt } from "../lib/freshness.js";
 import { poll } from "../lib/poll.js";
 import { changeSession, isSnapshot, session } from "../lib/session.js";
+import { rememberConsoles } from "./banner.js";
 
 const PAUSE_MILLISECONDS = 2000;
 const ANSWER_MILLISECONDS_MAX = 10_000;
@@ -28,7 +29,10 @@ async function findDoubt() {
   if (isSnapshot()) return null;
   const cluster = await get(`cluster?since=${Number.MAX_SAFE_INTEGER}`, options);
   const knownID = freshness.cluster?.cluster_id;
+  // A member that lags can also make the report's revision go back, so a read decides.
+  if (BigInt(cluster.revision ?? 0) < BigInt(freshness.cluster?.revision ?? 0) && cluster.has_quorum) await canRead();
   freshness.cluster = { ...cluster, cluster_id: cluster.cluster_id ?? knownID };
+  rememberConsoles(cluster);
   if (Number(knownID) && Number(cluster.cluster_id) && knownID !== cluster.cluster_id) return "otherCluster";
   const answering = cluster.members.filter((member) => member.raft_index != null);
   // Some members tell a stranger nothing.

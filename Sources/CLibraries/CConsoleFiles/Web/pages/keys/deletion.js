@@ -3,10 +3,10 @@
 import { dialog, toast } from "../../lib/dialog.js";
 import { fill, h } from "../../lib/dom.js";
 import { count, plural, size } from "../../lib/format.js";
-import { shellWord, visible } from "../../lib/visible.js";
-import { commands, notice, table } from "../../lib/widgets.js";
+import { visible } from "../../lib/visible.js";
+import { notice, table } from "../../lib/widgets.js";
 import { compareAndSwap, isUncertain } from "./store.js";
-import { undoTo } from "./undo.js";
+import { undoCommands, undoTo } from "./undo.js";
 
 /** @typedef {import("./store.js").Store} Store */
 
@@ -96,14 +96,9 @@ function describe(store, prefix, { children, count: total, keys, size: bytes }) 
 
 /** @param {Uint8Array} prefix @param {bigint} revision the last that has the keys */
 function undoAdvice(prefix, revision) {
-  // No argument of a program can have a zero byte. The command then names what is before it, and has to be checked first.
-  const usable = prefix.includes(0) ? prefix.subarray(0, prefix.indexOf(0)) : prefix;
-  const isWider = usable.length < prefix.length;
-  const selection = usable.length === 0 ? "--all-keys" : `${usable[0] === 0x2d ? "-- " : ""}${shellWord(usable)}`;
   return [
     h("p", "To bring them back later, run this against the same member or proxy before the next compaction. It shows what it would write, and asks."),
-    commands(`etcdctl undo --to ${revision} --keep-new ${selection}`),
-    isWider && notice("warn", "The prefix has a zero byte, which a shell cannot pass. The command covers more keys: read its preview with care."),
+    undoCommands(`etcdctl undo --to ${revision} --keep-new`, prefix),
     h("p.muted", "Keys whose lease has ended by then stay deleted. After a compaction, add ", h("code", "--from BACKUP"), " in place of ",
       h("code", "--to"), "."),
   ];

@@ -43,10 +43,11 @@ export class Editor {
    * @param {Entry | null} options.entry null: a new key, whose name is asked for
    * @param {Uint8Array} options.key
    * @param {(saved: Uint8Array | null) => void} options.onClose gets the key if it was saved
+   * @param {() => void} [options.onConflict] somebody else's change is shown
    * @param {AbortSignal} options.signal
    */
-  constructor({ place, entry, key, onClose, signal }) {
-    Object.assign(this, { place, store: place.store, entry, key, onClose, signal, base: entry, original: entry?.value ?? NO_BYTES });
+  constructor({ place, entry, key, onClose, onConflict, signal }) {
+    Object.assign(this, { place, store: place.store, entry, key, onClose, onConflict, signal, base: entry, original: entry?.value ?? NO_BYTES });
     this.wasJSON = /^\s*[[{]/.test(asText(this.original)) && !jsonError(asText(this.original));
     this.name = entry ? null : h("input.mono", { required: true, spellcheck: "false", value: escapeBytes(key), oninput: () => this.#drawBars() });
     const onsubmit = (event) => {
@@ -200,6 +201,7 @@ export class Editor {
       fill(this.#problem, await this.#conflict(key, base, outcome.current, value));
       // Only now that the user can see their change may the next attempt replace it.
       [this.base, this.#contested] = [outcome.current, key];
+      this.onConflict?.();
     } catch (error) {
       fill(this.#problem, notice("bad", explain(error)));
     }

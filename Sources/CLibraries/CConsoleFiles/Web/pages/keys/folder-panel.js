@@ -37,7 +37,7 @@ export function drawFolderPanel(element, { place, tree, live, onWrite }) {
         !isV2 && h("a.button", { href: href("load", { prefix, separator: place.page.params.bytes("separator") }) }, icon("load"), "Space"),
         !isV2 && [
           isWhole && listing.children.length > 0 && button("button", "download", "Export…", () => exportPrefix(prefix, tree.signal)),
-          place.mayCreate && button("button", "file", "Import…", () => importFile(context)),
+          place.mayCreate && button("button", "file", "Import…", () => importFile(prefix, context)),
           mayChangeAll && button("button", "clock", "Undo…", () => undoPrefix(prefix, live, context)),
         ],
         mayDelete &&
@@ -55,6 +55,7 @@ export function drawFolderPanel(element, { place, tree, live, onWrite }) {
 function changes(place, live) {
   if (live.mode === "off" || place.store.isV2) return emptyState("key", "Choose a key", "Its value appears here.");
   if (freshness.doubt) return emptyState("alert", "Changes cannot be followed", "These keys are possibly old.");
+  if (live.tree.root.error) return null;
   if (live.mode === "polling") return emptyState("refresh", "Refreshed from time to time", `${live.reason} A larger folder is read less often.`);
   if (live.changes.length === 0) return emptyState("clock", "No changes yet", "Changes to these keys appear here as they happen.");
   const columns = [

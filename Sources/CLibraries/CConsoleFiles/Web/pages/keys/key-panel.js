@@ -222,7 +222,8 @@ export class KeyPanel {
       // The form stays until the new value is there, so that the old one is never shown or edited again.
       this.#load().then(this.onWrite);
     };
-    const editor = (this.editor = new Editor({ place: this.place, entry: this.entry, key: this.key, onClose, signal: this.signal }));
+    const onConflict = () => this.#load();
+    const editor = (this.editor = new Editor({ place: this.place, entry: this.entry, key: this.key, onClose, onConflict, signal: this.signal }));
     this.#draw();
     editor.focus();
   }

@@ -26,7 +26,7 @@ const REASONS = {
   refused: "You may not watch all keys with this prefix.",
   broken: "The watch has ended, and is tried again.",
   held: "Changes do not arrive: a proxy may buffer them.",
-  lent: "The history is using the watch.",
+  lent: "Changes are not followed one by one while earlier ones are listed.",
   v2: "The v2 keys are not watched.",
 };
 

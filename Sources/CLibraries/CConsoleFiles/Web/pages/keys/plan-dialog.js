@@ -4,6 +4,7 @@ import { fromBase64, startsWith, toText } from "../../lib/bytes.js";
 import { dialog } from "../../lib/dialog.js";
 import { fill, h } from "../../lib/dom.js";
 import { count, plural } from "../../lib/format.js";
+import { hasAlarm, isReplaced } from "../../lib/freshness.js";
 import { mayWrite } from "../../lib/rights.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { badge, meter, notice, table } from "../../lib/widgets.js";
@@ -19,25 +20,28 @@ const SHOWN_KEYS = 20;
 /** To overwrite or delete more keys than this, the user has to type a word. */
 const KEYS_WITHOUT_TYPING = 100;
 const SLASH = 0x2f;
+const LACKS_ROOM = /space exceeded|quota/;
 
 /**
  * @param {Plan} plan compared already
  * @param {object} texts
  * @param {string} texts.title
  * @param {import("../../lib/dom.js").Child} texts.source where the wanted keys come from
- * @param {string} texts.deletionNote why a key is deleted
+ * @param {import("../../lib/dom.js").Child} texts.deletionNote why a key is deleted
  * @param {string[]} [texts.warnings]
  * @param {string | false} [texts.doubt] why the plan may not be what the user means
+ * @param {import("../../lib/dom.js").Child} [texts.roomAdvice] what to do if the database is full, in place of the usual advice
  * @param {boolean} texts.mayUndo
  * @param {{onWrite: () => void, signal: AbortSignal}} context
  * @returns {Promise<boolean>} whether the user wants to undo what was written
  */
-export async function carryOut(plan, { title, source, deletionNote, warnings = [], doubt, mayUndo }, { onWrite, signal }) {
+export async function carryOut(plan, { title, source, deletionNote, warnings = [], doubt, roomAdvice, mayUndo }, { onWrite, signal }) {
   const { create, change, delete: deletions, leaseGone } = plan.lists;
   const lost = change.length + deletions.length;
   const doubts = [doubt, neighbourDoubt(plan)].filter(Boolean);
   const denied = [create, change, deletions].flat().find(({ key }) => !mayWrite(fromBase64(key)));
-  const progress = h("div.stack");
+  const isFull = hasAlarm("NOSPACE") && create.length + change.length > 0;
+  const progress = h("div.stack", isFull && [notice("bad", "The write will fail: the database is full (alarm NOSPACE)."), roomAdvice]);
   const wrote = () => `Wrote ${count(plan.written)} of ${plural(plan.count, "change")}.`;
   const before = () => plan.revisionBefore && ` The revision before this was ${plan.revisionBefore}.`;
   const body = [
@@ -54,8 +58,9 @@ export async function carryOut(plan, { title, source, deletionNote, warnings = [
     progress,
   ];
   const onSubmit = () => plan.write(() => fill(progress, meter(plan.written / plan.count))).catch((error) => {
-    fill(progress, notice("warn", wrote(), before(), " Write again to go on with the rest."));
-    throw error;
+    const advice = LACKS_ROOM.test(error.message) && roomAdvice;
+    fill(progress, notice("warn", wrote(), before(), !advice && !isReplaced() && " Write again to go on with the rest."), advice);
+    throw advice ? new Error(`There is no room: ${error.message}`) : error;
   }).finally(onWrite);
   const action = plan.count > 0 && !denied ? `Write ${plural(plan.count, "change")}` : undefined;
   const mustType = action && (doubts.length > 0 || lost > KEYS_WITHOUT_TYPING) ? "write" : undefined;

@@ -1,6 +1,6 @@
 // The keys of the v2 API. The methods are described in store.js. A directory's name ends in a slash here, like a prefix.
 
-import { ApiError, Code, send } from "../../lib/api.js";
+import { ApiError, Code, confirmCluster, send } from "../../lib/api.js";
 import { compare, toBase64, toBytes, toText } from "../../lib/bytes.js";
 import { dialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
@@ -60,14 +60,14 @@ export const storeV2 = {
     return {
       children: children.slice(0, PREVIEW_KEYS), count: children.length, keys: children.length,
       size: children.reduce((sum, child) => sum + child.size, 0),
-      revision: nodes.reduce((latest, node) => (BigInt(node.modifiedIndex ?? 0) > latest ? BigInt(node.modifiedIndex) : latest), 0n),
+      versions: new Set(nodes.map((node) => `${node.key} ${node.modifiedIndex}`)),
     };
   },
 
   // The API cannot guard the deletion of a directory, so it is compared just before.
   async deletePrefix(prefix, preview) {
     const now = await this.preview(prefix);
-    if (preview && now.revision > preview.revision) return null;
+    if (preview && !now.versions.isSubsetOf(preview.versions)) return null;
     await call("DELETE", prefix, { recursive: true });
     return { deleted: now.keys };
   },
@@ -96,6 +96,8 @@ async function readNode(key, query, signal) {
  * @throws {ApiError} whose `refusal` is the v2 API's own code
  */
 async function call(method, key, query, { form, signal } = {}) {
+  // A user of the v2 API may have no login for v3.
+  if (method !== "GET") await confirmCluster(undefined, signal).catch((error) => error.needsLogin || Promise.reject(error));
   const login = ownLogin?.beside === session.login ? ownLogin : session.login;
   const headers = { "X-Etcd-Login": login ? `Basic ${toBase64(`${login.user}:${login.password}`)}` : "none" };
   const body = form && new URLSearchParams(form);

@@ -6,6 +6,8 @@ import { session } from "../../lib/session.js";
 
 const ORDERS = { name: "NAME", size: "BYTES", keys: "KEYS" };
 const PREVIEW_CHILDREN = 8;
+/** Of a larger prefix, the rest is known by its totals. */
+const PREVIEW_VERSIONS = 5000;
 /** A member's work for a listing, in milliseconds. The time on the clock would also count the network. */
 const COST = { call: 1, key: 75e-6, child: 0.002 };
 
@@ -44,11 +46,14 @@ export const storeV3 = {
     return answer.succeeded ? { isDone: true } : { isDone: false, current: firstEntry(answer.responses[0].response_range) };
   },
 
-  preview(prefix, separator, signal) {
-    return this.list(prefix, { separator, order: "keys", limit: PREVIEW_CHILDREN, mustBeCurrent: true }, signal);
+  async preview(prefix, separator, signal) {
+    const listing = await this.list(prefix, { separator, order: "keys", limit: PREVIEW_CHILDREN, mustBeCurrent: true }, signal);
+    return listing.isPartial ? listing : { ...listing, separator, versions: new Set(await firstVersions(prefix, listing.revision, signal)) };
   },
 
   async deletePrefix(prefix, preview) {
+    // The guard relies on revisions, and a restored cluster may have given the same ones to other keys.
+    if (preview && !(await isCoveredBy(preview, prefix))) return null;
     const range = prefixRange(prefix);
     const answer = await post("v3/kv/txn", {
       compare: preview ? [{ ...range, target: "MOD", result: "LESS", mod_revision: String(preview.revision + 1n) }] : [],
@@ -58,6 +63,24 @@ export const storeV3 = {
     return { deleted: answer.responses[0].response_delete_range.deleted ?? "0", undoRevision: BigInt(answer.header.revision) - 1n };
   },
 };
+
+/** @param {Uint8Array} prefix @param {bigint} [revision] @param {AbortSignal} [signal] @returns {Promise<string[]>} */
+async function firstVersions(prefix, revision, signal) {
+  // One more than is kept of a prefix that is known in full.
+  const request = { ...prefixRange(prefix), keys_only: true, limit: PREVIEW_VERSIONS + 1, revision: revision?.toString() };
+  const { kvs = [] } = await post("v3/kv/range", request, { mustBeCurrent: true, signal });
+  return kvs.map((pair) => `${pair.key} ${pair.mod_revision}`);
+}
+
+/** Whether all that is under the prefix was in the preview. @param {import("./store.js").Listing} preview @param {Uint8Array} prefix */
+async function isCoveredBy(preview, prefix) {
+  const versions = await firstVersions(prefix);
+  if (!versions.every((version) => preview.versions.has(version))) return false;
+  if (versions.length <= PREVIEW_VERSIONS) return true;
+  const now = await storeV3.list(prefix, { separator: preview.separator, order: "keys", limit: PREVIEW_CHILDREN, mustBeCurrent: true });
+  const totals = ({ keys, size, count, children }) => JSON.stringify([keys, size, count, children]);
+  return totals(now) === totals(preview);
+}
 
 /** @param {Error} error @returns {boolean} */
 export function isCompacted(error) {

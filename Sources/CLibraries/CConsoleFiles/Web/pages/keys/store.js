@@ -26,6 +26,8 @@ import { equal } from "../../lib/bytes.js";
  * @property {string | number} [size]
  * @property {bigint} revision
  * @property {boolean} [isPartial] the user may read only some of the keys
+ * @property {Uint8Array} [separator] of a preview in v3
+ * @property {Set<string>} [versions] of a preview: its keys, in v3 the first ones, each with the revision of its last change
  * @property {number} cost about how many milliseconds the server has worked for it
  */
 
@@ -41,7 +43,7 @@ import { equal } from "../../lib/bytes.js";
  * @property {(key: Uint8Array, value: Uint8Array | null, base: Entry | null, lease?: bigint) => Promise<Outcome>} swap
  * @property {(prefix: Uint8Array, separator: Uint8Array, signal?: AbortSignal) => Promise<Listing>} preview what a deletion would take
  * @property {(prefix: Uint8Array, preview: Listing | null) => Promise<{deleted: string | number, undoRevision?: bigint} | null>} deletePrefix
- *   null if a key was written after the preview; without a preview it deletes whatever there is
+ *   null if there is a key that the preview did not have so; without a preview it deletes whatever there is
  */
 
 /** Whether a write that failed so may have taken effect. @param {Error} error @returns {boolean} */

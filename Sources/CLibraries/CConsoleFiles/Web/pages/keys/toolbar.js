@@ -33,11 +33,12 @@ export class Toolbar {
     patch(this.#head,
       h("h1", "Keys"), session.about.has_v2 && h("nav.segments", { "aria-label": "API" }, api("v3", null), api("v2", "v2")), h("span.grow"),
       place.mayCreate && h("a.button.primary", { href: place.keyHref(null, { new: 1 }) }, icon("plus"), "New key"));
-    const [tone, label, reason] = live.mode === "off" ? [] : freshness.doubt ? ["bad", "Possibly old"] : {
-      starting: ["neutral", "Connecting"],
-      watching: live.isBehind ? ["warn", "List delayed", "A large folder is counted less often. Values are up to date."] : ["good", "Live"],
-      polling: ["neutral", "Polling", live.reason],
-    }[live.mode];
+    const [tone, label, reason] = live.mode === "off" ? [] : freshness.doubt ? ["bad", "Possibly old"] : live.tree.root.error ? []
+      : freshness.isLate ? ["warn", "Not confirmed", "The server's last proof is more than four seconds old."] : {
+        starting: ["neutral", "Connecting"],
+        watching: live.isBehind ? ["warn", "List delayed", "A large folder is counted less often. Values are up to date."] : ["good", "Live"],
+        polling: ["neutral", "Polling", live.reason],
+      }[live.mode];
     patch(this.#path,
       pathLinks(place.prefix, place.separator, (prefix) => place.folderHref(prefix)),
       h("button.quiet.small", { "data-key": "go", onclick: () => this.askForPrefix() }, "Go to…"), h("span.grow"),

@@ -5,8 +5,8 @@ import { fromBase64, prefixRange } from "../../lib/bytes.js";
 import { dialog } from "../../lib/dialog.js";
 import { h, patch } from "../../lib/dom.js";
 import { count } from "../../lib/format.js";
-import { visible } from "../../lib/visible.js";
-import { explain, field, table } from "../../lib/widgets.js";
+import { shellWord, visible } from "../../lib/visible.js";
+import { commands, explain, field, notice, table } from "../../lib/widgets.js";
 import { carryOut, leaseOption, option } from "./plan-dialog.js";
 import { Plan, readAll } from "./plan.js";
 import { isCompacted } from "./store-v3.js";
@@ -45,10 +45,31 @@ export async function undoTo(prefix, revision, mode, context) {
   await confirm(await planUndo(prefix, String(revision), mode, false, context.signal), context);
 }
 
+/** @param {string} start the commands up to the prefix @param {Uint8Array} prefix @returns {import("../../lib/dom.js").Child} */
+export function undoCommands(start, prefix) {
+  // No argument of a program can have a zero byte. The command then names what is before it, and has to be checked first.
+  const usable = prefix.includes(0) ? prefix.subarray(0, prefix.indexOf(0)) : prefix;
+  const isWider = usable.length < prefix.length;
+  const selection = usable.length === 0 ? "--all-keys" : `${usable[0] === 0x2d ? "-- " : ""}${shellWord(usable)}`;
+  return [
+    commands(`${start} ${selection}`),
+    isWider && notice("warn", "The prefix has a zero byte, which a shell cannot pass. The command covers more keys: read its preview with care."),
+  ];
+}
+
+/** @param {Plan} plan @returns {import("../../lib/dom.js").Child} */
+function roomAdvice({ prefix, since, mode, dropsLostLeases }) {
+  const flags = [`--from before-undo.db --to ${since}`, mode !== "exact" && `--${mode}`, dropsLostLeases && "--without-lease"].filter(Boolean);
+  return [
+    h("p", h("strong", `Do not compact yet: that would give up revision ${since}. `), "Save a snapshot, then make room, and go on from the file:"),
+    undoCommands(`etcdctl snapshot save before-undo.db\n# Now make room.\netcdctl undo ${flags.join(" ")}`, prefix),
+  ];
+}
+
 /** @param {Plan} plan @param {Context} context @returns {Promise<void>} */
 async function confirm(plan, context) {
   const texts = {
-    title: `Go back to revision ${plan.since}?`, mayUndo: true,
+    title: `Go back to revision ${plan.since}?`, mayUndo: true, roomAdvice: roomAdvice(plan),
     source: [plan.prefix.length > 0 && [h("code", visible(plan.prefix)), " at "], `revision ${plan.since}`],
     deletionNote: "The keys to delete did not exist then.", doubt: plan.prefix.length === 0 && "This concerns every key of the cluster.",
   };

@@ -78,7 +78,7 @@ export async function isSecret(key, value, signal) {
  */
 async function decode(key, value, showsSecrets, signal) {
   const text = anyText.decode(value);
-  const mayBeSecret = anyText.decode(key).includes("/secrets/") || /kind[^]{0,24}Secret|v1\x12\x06Secret/.test(text);
+  const mayBeSecret = anyText.decode(key).includes("/secrets/") || /kind[^]{0,24}Secret|v1\x12\x06Secret|S\0e\0c\0r\0e\0t/.test(text);
   if (value.length > DECODED_BYTES_MAX) return mayBeSecret ? TOO_LONG : null;
   const mayBeObject = KUBERNETES_STARTS.some((start) => startsWith(value, start)) || (/^\s*\{/.test(text) && text.includes("apiVersion"));
   if (!mayBeObject && !mayBeSecret) return null;

@@ -72,7 +72,8 @@ export function get(path, options = {}) {
 export function post(path, body = {}, options = {}) {
   const call = (body, signal) => withLogin(options, async () => {
     if (CHANGES.test(path)) await confirmCluster(body.compare?.[0]?.key, signal);
-    if (READS_OF_KEYS.test(path) && !body.serializable) return readCurrent(path, body, signal);
+    // A search goes on at the revision at which it began.
+    if (READS_OF_KEYS.test(path) && !body.serializable && !path.endsWith("search")) return readCurrent(path, body, signal);
     return readJSON(await sendJSON(path, body, { signal }));
   });
   if (!READS_OF_KEYS.test(path)) return call(body, options.signal);

@@ -96,7 +96,7 @@ def test_a_double_click_or_a_repeated_key_does_not_agree_to_a_conflict(member, c
     page.keyboard.up("Enter")
     second_click(page, delete)
     button(page, "Cancel").click()
-    assert (len(writes), all_pairs(client)) == (2, {b"/dir/key": b"theirs", b"/dir/late": b""})
+    assert (len(writes), all_pairs(client)) == (1, {b"/dir/key": b"theirs", b"/dir/late": b""})
 
 
 def test_a_change_is_shown_although_its_first_reading_fails(member, client, browser):

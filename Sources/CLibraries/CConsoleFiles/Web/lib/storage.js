@@ -1,4 +1,4 @@
-// The little that outlives a reload: the theme, the members' addresses, and what was typed for a learner. Never a login, a key or a value.
+// The little that outlives a reload: the theme, and what was typed for a learner. Never a login, a key or a value.
 
 /** @param {string} name @returns {string | null} null also if the browser forbids storage */
 export function stored(name) {

@@ -5,20 +5,21 @@ import { clock } from "../lib/format.js";
 import { freshness, isOnLearner } from "../lib/freshness.js";
 import { currentRoute, href } from "../lib/router.js";
 import { session } from "../lib/session.js";
-import { store, stored } from "../lib/storage.js";
 import { visible } from "../lib/visible.js";
 import { notice } from "../lib/widgets.js";
 import { fullness } from "../pages/cluster/model.js";
 
 const OTHER_MEMBERS_MAX = 3;
-/** A reverse proxy may serve several clusters under one origin. */
-const CONSOLES = `members-${location.pathname}`;
 /** Below this share of the quota, the page Space and load offers to disarm the alarm. */
 const ROOMY = 0.9;
 const ALARMS = {
   NOSPACE: ["The database is full (alarm NOSPACE).", "The cluster rejects all writes but deletions.", "load", "Make room"],
   CORRUPT: ["The members hold different data (alarm CORRUPT).", "What you see may be wrong.", "cluster", "What to do"],
 };
+
+/** The members' names and client URLs, by id. The tab's history keeps them over a reload. @type {Record<string, object>} */
+let remembered = history.state?.members ?? {};
+addEventListener("hashchange", keepRemembered);
 
 /** @returns {import("../lib/dom.js").Child} */
 export function bannerNotices() {
@@ -38,8 +39,12 @@ export function placeNotice() {
 /** A login needs a quorum, and without one the server names no members. So their addresses outlive a reload. @param {object} cluster */
 export function rememberConsoles({ members }) {
   const named = members.filter(({ name }) => name).map(({ id, name, client_urls }) => [id, { name, client_urls }]);
-  const text = JSON.stringify(Object.fromEntries(named));
-  if (named.length > 0 && session.about.served_by === "member" && text !== stored(CONSOLES)) store(CONSOLES, text);
+  if (named.length > 0 && session.about.served_by === "member") remembered = Object.fromEntries(named);
+  keepRemembered();
+}
+
+function keepRemembered() {
+  if (JSON.stringify(remembered) !== JSON.stringify(history.state?.members ?? {})) history.replaceState({ members: remembered }, "");
 }
 
 /** A few words for the tab's title; empty if all is well. @returns {string} */
@@ -103,7 +108,6 @@ function pageLink(name, label) {
  */
 function otherMembers(isWorthTrying) {
   if (session.about.served_by !== "member") return [];
-  const remembered = JSON.parse(stored(CONSOLES) ?? "{}");
   const members = (freshness.cluster?.members ?? []).map((member) => (member.name ? member : { ...member, ...remembered[member.id] }));
   const urlsOf = (member) => (member?.client_urls ?? []).map((text) => URL.parse(text)).filter((url) => /^https?:$/.test(url?.protocol));
   const others = members.filter((member) => !member.is_self && member.role !== "learner" && isWorthTrying(member));

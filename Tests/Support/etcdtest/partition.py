@@ -54,12 +54,14 @@ class Network:
     def _make(self) -> None:
         _ip("netns", "add", self.router)
         _ip("link", "add", self.wire, "type", "veth", "peer", "name", "w", "netns", self.router)
-        _ip("address", "add", f"{self.subnet}.254/32", "dev", self.wire)
+        # When the machine gains or loses an address, Chromium aborts the requests of other tests. It does not notice a local route.
+        _ip("link", "set", self.wire, "addrgenmode", "none")
         _ip("link", "set", self.wire, "up")
+        _ip("route", "add", "local", self.machine.host, "dev", self.wire)
         _ip("link", "set", "w", "up", namespace=self.router)
         _ip("address", "add", f"{self.subnet}.253/32", "dev", "w", namespace=self.router)
         _ip("route", "add", f"{self.subnet}.253/32", "dev", self.wire)
-        _ip("route", "add", f"{self.subnet}.0/24", "via", f"{self.subnet}.253", "dev", self.wire)
+        _ip("route", "add", f"{self.subnet}.0/24", "via", f"{self.subnet}.253", "dev", self.wire, "src", self.machine.host)
         _ip("route", "add", f"{self.subnet}.254/32", "dev", "w", namespace=self.router)
         forward = subprocess.run(
             ["ip", "netns", "exec", self.router, "sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward"], capture_output=True, text=True)

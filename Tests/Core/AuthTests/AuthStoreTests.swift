@@ -5,13 +5,13 @@ import Storage
 import Testing
 
 /// An `AuthStore` and its rows.
-struct TestStore: ~Copyable {
+final class TestStore {
     var auth = AuthStore()
     var backend = Backend.inMemory()
 
     /// Users `root` and `alice`; alice has the role `reader`.
     static func withUsers() throws -> TestStore {
-        var store = TestStore()
+        let store = TestStore()
         try store.auth.addUser(Array("root".utf8), password: [1], options: nil, in: &store.backend)
         try store.auth.grantRole("root", toUser: Array("root".utf8), in: &store.backend)
         try store.auth.addUser(Array("alice".utf8), password: [2], options: nil, in: &store.backend)
@@ -20,7 +20,7 @@ struct TestStore: ~Copyable {
         return store
     }
 
-    mutating func grant(_ permission: Authpb.Permission, _ role: String = "reader") throws {
+    func grant(_ permission: Authpb.Permission, _ role: String = "reader") throws {
         try auth.grantPermission(permission, toRole: Array(role.utf8), in: &backend)
     }
 
@@ -53,7 +53,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `each change raises the revision by one, except enabling and repeated grants`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         #expect(store.auth.revision == 6)
         try store.auth.grantRole("reader", toUser: alice, in: &store.backend)
         #expect(store.auth.revision == 6)
@@ -66,7 +66,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `authentication needs a user root with the role root`() throws {
-        var store = TestStore()
+        let store = TestStore()
         #expect(refusal { () throws(AuthError) in try store.auth.enable(in: &store.backend) } == .rootUserNotExist)
         try store.auth.addUser(root, password: [1], options: nil, in: &store.backend)
         #expect(refusal { () throws(AuthError) in try store.auth.enable(in: &store.backend) } == .rootRoleNotExist)
@@ -74,7 +74,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `while authentication is enabled, user root stays and keeps its role`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         try store.auth.addRole(root, in: &store.backend)
         try store.auth.enable(in: &store.backend)
         #expect(refusal { () throws(AuthError) in try store.auth.deleteUser(root, in: &store.backend) } == .invalidAuthMgmt)
@@ -85,7 +85,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `changes of what does not exist are refused`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         let bob = Array("bob".utf8)
         #expect(
             refusal { () throws(AuthError) in try store.auth.addUser(alice, password: [], options: nil, in: &store.backend) } == .userAlreadyExist)
@@ -109,7 +109,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `a grant for the same keys replaces the kind of the permission`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         try store.grant(permission(.read, "a", "c"))
         try store.grant(permission(.write, "a", "c"))
         let permissions = try store.auth.permissions(ofRole: reader)
@@ -118,7 +118,7 @@ struct TestStore: ~Copyable {
 
     /// Members of both implementations must do the same: the second grant is found, the first one is not.
     @Test func `of several permissions that begin with the same key, a grant replaces only the first`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         for end in ["c", "d"] { try store.grant(permission(.read, "a", end)) }
         try store.grant(permission(.write, "a", "d"))
         try store.grant(permission(.write, "a", "c"))
@@ -128,7 +128,7 @@ struct TestStore: ~Copyable {
 
     /// The expected list is that of the official 3.5.16: first key, range end, kind.
     @Test func `more than twelve permissions have the same order as at the official etcd`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         let (keys, kinds) = (["a", "b", "c"], [Authpb.Permission.Kind.read, .write, .readwrite])
         for number in 0..<60 {
             try store.grant(permission(kinds[number % 3], keys[number * number * 5 % 7 % 3], "z\(number * 3 % 11)"))
@@ -145,7 +145,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `a deleted role is taken from its users`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         try store.grant(permission("a"))
         try store.auth.enable(in: &store.backend)
         #expect(store.may("alice", read: "a") == nil)
@@ -159,7 +159,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `role root permits everything and shows a permission for all keys`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         try store.auth.addRole(root, in: &store.backend)
         try store.auth.enable(in: &store.backend)
         #expect(store.may("root", write: "\0", "\0") == nil)
@@ -168,7 +168,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `reading and writing are separate permissions`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         try store.grant(permission(.read, "r"))
         try store.grant(permission(.write, "w"))
         try store.auth.enable(in: &store.backend)
@@ -178,7 +178,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `a request without a user, with an older revision or of an unknown user is refused`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         try store.grant(permission("a"))
         try store.auth.enable(in: &store.backend)
         let (auth, revision) = (store.auth, store.auth.revision)
@@ -194,7 +194,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `only administrators may change users, and users may see themselves`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         try store.auth.enable(in: &store.backend)
         #expect(refusal { () throws(AuthError) in try store.auth.checkAdmin(Bytes().span) } == .userEmpty)
         #expect(refusal { () throws(AuthError) in try store.auth.checkAdmin(Bytes("bob").span) } == .userNotFound)
@@ -208,7 +208,7 @@ struct TestStore: ~Copyable {
 
     /// One character may be written as one code point or as two. Swift compares the text, other members compare the bytes.
     @Test func `names are compared byte by byte`() throws {
-        var store = TestStore()
+        let store = TestStore()
         let names = ["\u{E9}", "e\u{301}"]
         for name in names {
             try store.auth.addUser(Array(name.utf8), password: [], options: nil, in: &store.backend)
@@ -223,7 +223,7 @@ struct TestStore: ~Copyable {
 
     /// The revision was not stored, so that a restarted member refused valid requests.
     @Test func `etcd 11652: a restarted member has the same users, roles and revision`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         try store.grant(permission("a", "c"))
         try store.auth.enable(in: &store.backend)
         let again = try AuthStore(from: store.backend)
@@ -246,7 +246,7 @@ struct TestStore: ~Copyable {
     }
 
     @Test func `a damaged row is reported with its bucket and key`() throws {
-        var store = try TestStore.withUsers()
+        let store = try TestStore.withUsers()
         store.backend.put(.authUsers, key: alice, value: [0x0A, 200])
         let error = try #require(throws: DamagedRow.self) { try AuthStore(from: store.backend) }
         #expect(error.bucket == "authUsers" && error.key == "alice")

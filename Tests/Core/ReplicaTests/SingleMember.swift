@@ -38,14 +38,13 @@ struct SingleMember: ~Copyable {
         var text: String { String(decoding: bytes, as: UTF8.self) }
     }
 
-    private init(_ replica: consuming Replica, _ writer: BackendWriter, log: [Entry], state: HardState, disk: MemoryDisk, turns: Int) {
+    private init(_ replica: consuming Replica, _ writer: BackendWriter, log: [Entry], state: HardState, disk: MemoryDisk) {
         self.replica = replica
         self.writer = writer
         self.log = log
         self.state = state
         self.disk = disk
         durable = log.count
-        settle(turns: turns)
     }
 
     /// Starts a new member, or restarts one that has `log` and `disk`. With `turns` it has only so many before the first request.
@@ -66,7 +65,9 @@ struct SingleMember: ~Copyable {
             configuration, from: found, engine: engine ?? .memory(disk), places: .init(database: "database", log: "log"), wallMilliseconds: 0,
             random: RandomSource(seed: 1), now: now)
         let writer = recovered.writer
-        return SingleMember(recovered.takeReplica(), writer, log: log, state: state, disk: disk, turns: turns)
+        var member = SingleMember(recovered.takeReplica(), writer, log: log, state: state, disk: disk)
+        member.settle(turns: turns)
+        return member
     }
 
     /// The process ends here, and the member restarts with what was synced.

@@ -35,7 +35,7 @@ process() {
 unit() {
     libraries=$root/.build/trixie/arm64/usr/lib
     # shellcheck disable=SC2086
-    Sources/Scripts/build.sh tests-arm64 --scratch-path .build/tests-arm64 --build-tests -debug-info-format none ${BUILD_FLAGS:-} \
+    Sources/Scripts/build.sh tests-arm64 --scratch-path .build/tests-arm64 --build-tests --disable-xctest -debug-info-format none ${BUILD_FLAGS:-} \
         -Xlinker "--dynamic-linker=$libraries/ld-linux-aarch64.so.1"
     emulated env LD_LIBRARY_PATH="$libraries/aarch64-linux-gnu" \
         "$root/.build/tests-arm64/debug/etcdPackageTests.xctest" --testing-library swift-testing "$@"

@@ -34,8 +34,10 @@ process() {
 
 unit() {
     libraries=$root/.build/trixie/arm64/usr/lib
+    # Debian has the module _Testing_Foundation without its library. The tests use nothing of it, so an empty one does.
+    printf '!<arch>\n' >"$libraries/aarch64-linux-gnu/lib_Testing_Foundation.a"
     # shellcheck disable=SC2086
-    Sources/Scripts/build.sh tests-arm64 --scratch-path .build/tests-arm64 --build-tests --disable-xctest -debug-info-format none ${BUILD_FLAGS:-} \
+    Sources/Scripts/build.sh tests-arm64 --scratch-path .build/tests-arm64 --build-tests -debug-info-format none ${BUILD_FLAGS:-} \
         -Xlinker "--dynamic-linker=$libraries/ld-linux-aarch64.so.1"
     emulated env LD_LIBRARY_PATH="$libraries/aarch64-linux-gnu" \
         "$root/.build/tests-arm64/debug/etcdPackageTests.xctest" --testing-library swift-testing "$@"

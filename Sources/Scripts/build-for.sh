@@ -18,7 +18,7 @@ runtime=$root/.build/cross/runtime-$architecture/usr/libexec/swift/lib/swift
 for kind in "" _static; do ln -sfn "$runtime$kind" "$libraries/usr/lib/swift$kind"; done
 case " $* " in *" --static-swift-stdlib "*) runtime=${runtime}_static ;; esac
 set -- --triple "$processor-unknown-linux-gnu" --sdk "$libraries" -Xswiftc -sdk -Xswiftc "$libraries" -Xswiftc -resource-dir -Xswiftc "$runtime" \
-    -Xswiftc -use-ld=lld --disable-index-store "$@"
+    -Xswiftc -use-ld=lld "$@"
 
 # The mounts end with the namespace, also after an interruption.
 namespace=--mount

@@ -3,6 +3,7 @@
 import contextlib
 import random
 import shlex
+import shutil
 import subprocess
 
 import grpc
@@ -48,6 +49,19 @@ def test_a_prefix_goes_back_once_and_the_printed_command_undoes_that(store):
     assert "Nothing to change" in store.run("undo", "/app/", "--to", revision) and store.revision == after
     store.run(*shlex.split(printed.split("To undo this: etcdctl")[1]), "--yes")
     assert store.pairs == damaged
+
+
+@pytest.mark.parametrize(("flags", "said"), [([], "revision has gone back"), (["--initial-cluster-token=other"], "its ID was")])
+def test_a_preview_is_not_written_to_the_cluster_that_has_taken_its_place(flags, said):
+    with Store() as store:
+        revision, _ = damage(store)
+        with store.asked("undo", "/app/", "--to", revision, status=1) as printed:
+            store.kill()
+            shutil.rmtree(store.data)
+            store.flags += flags
+            store.start()
+        assert said in printed[-1] and "Stopped after 0 of 3" in printed[-1]
+        assert store.run("get", "", "--prefix") == ""
 
 
 def test_watchers_get_ordinary_events_of_one_transaction(store):

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
+import EtcdHTTP
 import EtcdWire
 
 /// The difference between the keys that are wanted and those that a cluster has at one revision.
@@ -57,15 +58,17 @@ final class KeyPlan {
     /// The number of wanted keys, for the progress bar; 0: unknown.
     var expected = 0
 
+    private let clusterID: UInt64
+    private let readableKey: [UInt8]
     private var leaseExists: [Int64: Bool] = [:]
     private var compared = 0
     private var bar = ProgressBar("Comparing")
 
     var count: Int { deletions.count + changes.count + creations.count }
 
-    private init(_ cluster: PatientClient, revision: Int64, dropsLostLeases: Bool) {
+    private init(_ cluster: PatientClient, reading key: [UInt8], _ header: ResponseHeader, dropsLostLeases: Bool) {
         self.cluster = cluster
-        self.revision = revision
+        (revision, clusterID, readableKey) = (header.revision, header.clusterID, key)
         self.dropsLostLeases = dropsLostLeases
     }
 
@@ -75,7 +78,7 @@ final class KeyPlan {
     ) throws(ClientError) -> KeyPlan {
         var attempts = 0
         while true {
-            let plan = KeyPlan(cluster, revision: try cluster.revision(reading: key), dropsLostLeases: dropsLostLeases)
+            let plan = KeyPlan(cluster, reading: key, try cluster.header(reading: key), dropsLostLeases: dropsLostLeases)
             do throws(ClientError) {
                 try fill(plan)
                 plan.bar.finish(plan.compared, of: plan.expected)
@@ -86,6 +89,17 @@ final class KeyPlan {
                 guard error.isCompacted, attempts < 5 else { throw error }
             }
         }
+    }
+
+    /// The keys' guards cannot notice a restore: a mod revision may be equal by chance, and that of a missing key is always 0.
+    func checkSameCluster() throws(ClientError) {
+        let now: ResponseHeader = try cluster.header(reading: readableKey)
+        guard now.clusterID != clusterID || now.revision < revision else { return }
+        let change: String =
+            now.clusterID == clusterID
+            ? "its revision has gone back from \(revision) to \(now.revision)"
+            : "its ID was \(String(clusterID, radix: 16)), and is \(String(now.clusterID, radix: 16))"
+        throw ClientError(code: GRPCCode.aborted, message: "the cluster has been restored or replaced since the preview: \(change)")
     }
 
     typealias Visit = (Mvccpb.KeyValue) throws(ClientError) -> Void

@@ -44,10 +44,13 @@ final class PatientClient {
     }
 
     /// The store's revision. The user must be allowed to read `key`.
-    func revision(reading key: [UInt8]) throws(ClientError) -> Int64 {
+    func revision(reading key: [UInt8]) throws(ClientError) -> Int64 { try header(reading: key).revision }
+
+    /// Of a linearizable read.
+    func header(reading key: [UInt8]) throws(ClientError) -> ResponseHeader {
         var options = GetOptions()
         options.countOnly = true
-        return try ask { client throws(ClientError) in try client.get(.key(key), options) }.header.revision
+        return try ask { client throws(ClientError) in try client.get(.key(key), options) }.header
     }
 
     static func mayPass(_ error: ClientError) -> Bool {

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
+import EtcdHTTP
 import EtcdWire
 import Exports
 
@@ -102,6 +103,9 @@ struct PlanReport {
     /// `error` is nil after a signal.
     private func explain(_ error: ClientError?, _ writer: PlanWriter) -> ExitError {
         var advice = "Stopped after \(writer.written) of \(plan.count) changes. "
+        if let error, error.code == GRPCCode.aborted, error.known == nil {
+            return ExitError(ExitError.Status.error, "\(error.message). \(advice)Run the command again for a new preview.")
+        }
         if error?.known == .noSpace {
             advice += "The database is full: raise --quota-backend-bytes, or compact and defragment; then run `etcdctl alarm disarm`. "
         } else if error?.message.contains("quota exceeded") == true {

@@ -47,6 +47,7 @@ final class PlanWriter {
         defer { signals.end() }
         var bar = ProgressBar("Writing")
         defer { bar.finish(plan.count - rest.count, of: plan.count) }
+        try plan.checkSameCluster()
         while !rest.isEmpty, cluster.signal == nil {
             let count = fittingCount(rest)
             try write(Array(rest.prefix(count)))
@@ -108,6 +109,7 @@ final class PlanWriter {
             guard PatientClient.mayPass(error) else { throw error }
             if error.mayHaveRun { revisionBefore = revisionBefore ?? plan.revision }
             try cluster.pause(after: error, since: began)
+            try plan.checkSameCluster()
             return try stillOpen(batch)
         }
         return batch

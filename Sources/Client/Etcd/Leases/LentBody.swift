@@ -32,13 +32,16 @@ final class LentBody<Input: Sendable, Value: Sendable>: @unchecked Sendable {
     private static func lend(
         to use: @Sendable (@escaping @Sendable (Input) async throws -> Value) async throws -> Value, isolation: isolated (any Actor)?, body: Body
     ) async throws -> Value {
-        try await withoutActuallyEscaping(body) { body in
+        // The compiler would store the length of this file's path, and builds in two places would differ.
+        #sourceLocation(file:"LentBody",line:1)
+        return try await withoutActuallyEscaping(body) { body in
             _ = isolation
             let lent: LentBody = LentBody(body)
             // The task may be released after this has returned.
             defer { lent.body = nil }
             do { return try await use { try await lent.run($0) } } catch { throw untyped(error) }
         }
+        #sourceLocation()
     }
 
     private func run(_ input: Input) async throws -> Value {

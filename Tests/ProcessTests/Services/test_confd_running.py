@@ -398,7 +398,8 @@ def test_a_host_that_metad_has_forgotten_keeps_its_file(confd, name):
 
 
 @ours_only
-def test_a_metad_that_hangs_is_left_with_a_warning(confd, keys):
+@pytest.mark.parametrize("is_reading", [False, True])
+def test_a_metad_that_hangs_is_left_with_a_warning(confd, keys, is_reading):
     keys.put("/a", "old")
     file, flags = confd.resource("a", VALUE, keys=["/a"]), ["--prefix", keys.root, "--group", "hanging"]
     with Metad(keys.server.endpoint, flags=flags) as first, Metad(keys.server.endpoint, flags=flags) as second:
@@ -408,6 +409,8 @@ def test_a_metad_that_hangs_is_left_with_a_warning(confd, keys):
         confd.start("-watch")
         confd.wait_text(file, "old")
         first.freeze()
+        if is_reading:
+            confd.process.send_signal(signal.SIGHUP)
         keys.put("/a", "new")
         confd.wait_text(file, "new")
         first.resume()

@@ -22,6 +22,9 @@ final class HTTPKeySource: KeySource {
     private lazy var client = makeClient()
     private var polls: [KeysPath: TreePoll] = [:]
     private var probe: NodeProbe?
+    /// The reads that are under way, by their numbers.
+    private var reads: [Int: (paths: [KeysPath], done: Done)] = [:]
+    private var readCount: Int = 0
 
     private static let attemptsMax = 4
 
@@ -44,7 +47,10 @@ final class HTTPKeySource: KeySource {
         return PooledHTTPClient(loop, limits: limits, dialer: dialer)
     }
 
-    func close() { client.close() }
+    func close() {
+        client.close()
+        reads = [:]
+    }
 
     func use(_ paths: Set<KeysPath>, listener: KeysListener?) {
         for path in polls.keys where listener == nil || !paths.contains(path) { polls.removeValue(forKey: path)?.cancel() }
@@ -55,12 +61,24 @@ final class HTTPKeySource: KeySource {
         probe = NodeProbe(self, limit: settings.dialTimeout) { [unowned self] other in
             listener.health(ConfdError("\(dialect.name) at \(nodes[preferred]) does not answer; going on with \(nodes[other])"))
             preferred = other
+            restartReads()
         }
     }
 
     // MARK: Reading
 
-    func read(_ paths: [KeysPath], _ done: @escaping Done) { read(paths, attempt: 1, previous: nil, done) }
+    func read(_ paths: [KeysPath], _ done: @escaping Done) {
+        readCount += 1
+        reads[readCount] = (paths, done)
+        read(paths, attempt: 1, previous: nil) { [self, number = readCount] outcome in reads.removeValue(forKey: number)?.done(outcome) }
+    }
+
+    /// They may be waiting for a node that hangs.
+    private func restartReads() {
+        let open: [(paths: [KeysPath], done: Done)] = reads.sorted { $0.key < $1.key }.map(\.value)
+        close()
+        for (paths, done) in open { read(paths, done) }
+    }
 
     /// The answers are of one moment if they all have the same version, or if nothing in them has changed since they were last read.
     private func read(_ paths: [KeysPath], attempt: Int, previous: KeysReading?, _ done: @escaping Done) {

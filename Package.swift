@@ -249,6 +249,10 @@ let excluded = [
 // `.ci/fuzz.sh` makes a program of FuzzTests, for which libFuzzer has the `main`.
 let isFuzzing = Context.environment["LIBFUZZER"] != nil
 
+// These modules spend their time waiting for a server or a file, so the size of their code matters more than its speed.
+let mostlyWaiting: Set<String> = ["EtcdctlCommands", "EtcdutlCommands", "Confd", "BackupService"]
+let small: SwiftSetting = .unsafeFlags(["-Osize"], .when(configuration: .release))
+
 // The console's web files, which a C file embeds. SwiftPM's resources would need Foundation, and files beside the program.
 let consoleFiles = Target.target(name: "CConsoleFiles", path: "Sources/CLibraries/CConsoleFiles", exclude: ["Web"])
 
@@ -266,7 +270,7 @@ let package = Package(
             .target(
                 name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },
                 path: path(of: module.name, in: "Sources", sourceFolders),
-                exclude: module.name == "EtcdWire" ? ["Protos"] : [], swiftSettings: settings)
+                exclude: module.name == "EtcdWire" ? ["Protos"] : [], swiftSettings: settings + (mostlyWaiting.contains(module.name) ? [small] : []))
         }
         + executables.map { executable in
             .executableTarget(

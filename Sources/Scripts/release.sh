@@ -20,6 +20,8 @@ hot=Sources/Scripts/hot-functions.txt
 order="-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -use-ld=lld -Xlinker --symbol-ordering-file=$hot -Xlinker --no-warn-symbol-ordering"
 # The compiler makes many identical functions, of which the linker keeps one. That saves a twentieth of the size.
 fold="-Xlinker --icf=all"
+# It also shares the ends of strings, and writes no index of the unwind tables: a static executable registers these at its start.
+fold="$fold -Xlinker -O2 -Xlinker --no-eh-frame-hdr"
 shipped=$(sed -n '/^let executables/,/^]/s/^ *(\{0,1\}"\([a-z-]*\)",.*/\1/p' Package.swift | grep -v '^wire-generator$')
 if [ $# -gt 0 ]; then shipped=$*; fi
 

@@ -39,8 +39,13 @@ unit() {
     # shellcheck disable=SC2086
     Sources/Scripts/build.sh tests-arm64 --scratch-path .build/tests-arm64 --build-tests -debug-info-format none ${BUILD_FLAGS:-} \
         -Xlinker "--dynamic-linker=$libraries/ld-linux-aarch64.so.1"
-    emulated env LD_LIBRARY_PATH="$libraries/aarch64-linux-gnu" \
-        "$root/.build/tests-arm64/debug/etcdPackageTests.xctest" --testing-library swift-testing "$@"
+    selection=$#
+    set -- env LD_LIBRARY_PATH="$libraries/aarch64-linux-gnu" \
+        "$root/.build/tests-arm64/debug/etcdPackageTests.xctest" --testing-library swift-testing --no-parallel "$@"
+    if [ "$selection" -gt 0 ]; then emulated "$@"; return; fi
+    # A process for each module: Debian's Foundation aborts on a descriptor above 1023, which the tests of all modules together reach.
+    modules=$(emulated "$@" --list-tests)
+    echo "$modules" | cut -d. -f1 | sort -u | emulated xargs -P "$(nproc)" -I @MODULE@ "$@" --filter '^@MODULE@\.'
 }
 
 case ${1:-} in

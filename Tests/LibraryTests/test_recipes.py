@@ -13,7 +13,7 @@ from etcdtest.waiting import PATIENCE, until
 
 def test_an_application_links_no_library_of_the_servers(programs):
     linked = subprocess.run(["ldd", str(programs / "Lock")], check=True, capture_output=True, text=True).stdout
-    assert "libnghttp2" in linked and not re.search(r"lmdb|yaml|pcre|libcrypt\.|Foundation", linked), linked
+    assert "libnghttp2" in linked and not re.search(r"lmdb|yaml|libre2|pcre|libcrypt\.|Foundation", linked), linked
 
 
 def test_the_documentation_builds_without_a_warning(programs, tmp_path):

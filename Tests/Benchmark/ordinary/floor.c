@@ -5,6 +5,7 @@
 // Member 0 leads, and connects to both peer ports. Members 1 and 2 listen on the first or the second, and must be started before it.
 // A write goes to the leader, which sends it to both followers while it syncs its own log. Once two have synced, every member answers its
 // client and tells its watchers. A read is confirmed by one other member, with which it forms a majority.
+// With peer ports of 0, member 0 is the only one.
 // A sync `inline` costs the least processor time. On a `thread` it gives the least latency with a slow disk.
 
 #include "floor.h"
@@ -15,14 +16,17 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { LEADER = 0, MEMBERS = 3, CLIENTS_MAX = 64, WATCHES_MAX = 1024, BLOCK_BYTES = 4096, LOG_BYTES = 8 << 20 };
+enum { LEADER = 0, MEMBERS = 3, CLIENTS_MAX = 64, WATCHES_MAX = 1024, BLOCK_BYTES = 4096, LOG_BYTES = 8 << 20, PART_BYTES = 256 << 10 };
 static const int64_t heartbeat_interval = SECOND / 10;
 
 static int self, client_listener, peer_listener;
+static bool is_alone;
 static SSL_CTX *tls;
 static Connection peers[MEMBERS], clients[CLIENTS_MAX];
 static struct { int client, group, values; } watches[WATCHES_MAX];
 static int watch_count;
+// For each client, the reads with long answers. Their `number` is what is left to send.
+static Buffer long_reads[CLIENTS_MAX];
 
 // Entries that are not yet written, and those that are not yet committed.
 static Buffer unwritten, uncommitted;
@@ -45,12 +49,29 @@ static void tell(int member, Type type, Message message, const void *bytes) {
     heartbeat_due[member] = now() + heartbeat_interval;
 }
 
+static void post_zeros(Message request, Type type, size_t count) {
+    Buffer *output = &clients[request.client].output;
+    append(output, &(Message){.length = count, .type = type, .request = request.request}, sizeof(Message));
+    memset(reserve(output, count), 0, count);
+    output->count += count;
+}
+
 static void answer(Message request, size_t count) {
-    Connection *client = &clients[request.client];
-    if (client->socket < 0) return;
-    append(&client->output, &(Message){.length = count, .type = ANSWER, .request = request.request}, sizeof(Message));
-    memset(reserve(&client->output, count), 0, count);
-    client->output.count += count;
+    if (clients[request.client].socket < 0) return;
+    request.number = count;
+    if (count > PART_BYTES) append(&long_reads[request.client], &request, sizeof request);
+    else post_zeros(request, ANSWER, count);
+}
+
+// A part is made only when the last one has left, so that a long answer needs no memory of its size.
+static bool is_part_due(int client) { return long_reads[client].count && !clients[client].output.count && !clients[client].encrypted.count; }
+
+static void post_part(int client) {
+    Message *request = (Message *)long_reads[client].bytes;
+    bool is_last = request->number <= PART_BYTES;
+    post_zeros(*request, is_last ? ANSWER : PART, is_last ? request->number : PART_BYTES);
+    if (is_last) consume(&long_reads[client], sizeof *request);
+    else request->number -= PART_BYTES;
 }
 
 static void notify(const Message *entry) {
@@ -72,6 +93,10 @@ static void commit(uint64_t index) {
 
 static void note_synced(int member, uint64_t index) {
     synced[member] = index;
+    if (is_alone) {
+        commit(index);
+        return;
+    }
     if (self != LEADER) {
         tell(LEADER, ACKNOWLEDGE, (Message){.number = index}, NULL);
         return;
@@ -86,7 +111,7 @@ static void note_synced(int member, uint64_t index) {
 static void add_entry(Message entry, const void *value) {
     post(&unwritten, entry, value);
     post(&uncommitted, entry, value);
-    for (int follower = 1; self == LEADER && follower < MEMBERS; follower++) tell(follower, APPEND, entry, value);
+    for (int follower = 1; self == LEADER && !is_alone && follower < MEMBERS; follower++) tell(follower, APPEND, entry, value);
 }
 
 // `sender` is the member from which it came, if it is not from a client.
@@ -96,7 +121,10 @@ static void handle(Message message, const void *bytes, int sender) {
         if (self == LEADER) add_entry(message, bytes);
         else tell(LEADER, WRITE, message, bytes);
         break;
-    case READ: tell(self == LEADER ? 1 : LEADER, CONFIRM, message, NULL); break;
+    case READ:
+        if (is_alone) answer(message, message.number);
+        else tell(self == LEADER ? 1 : LEADER, CONFIRM, message, NULL);
+        break;
     case RENEWAL:
         if (self == LEADER) answer(message, 0);
         else tell(LEADER, CONFIRM, message, NULL);
@@ -114,6 +142,7 @@ static void handle(Message message, const void *bytes, int sender) {
     case CONFIRMED: answer(message, message.number); break;
     case HEARTBEAT: tell(LEADER, ALIVE, message, NULL); break;
     case ALIVE: break;
+    case PART:
     case ANSWER:
     case EVENT: fail("a message for a client has come to a member");
     }
@@ -173,6 +202,7 @@ static void accept_client(void) {
 
 static void close_client(int client) {
     disconnect(&clients[client]);
+    consume(&long_reads[client], long_reads[client].count);
     for (int index = watch_count - 1; index >= 0; index--)
         if (watches[index].client == client) watches[index] = watches[--watch_count];
 }
@@ -227,23 +257,28 @@ int main(int count, char **words) {
     if (count != 7 && count != 10) fail("arguments: MEMBER LOG inline|thread CLIENT_PORT PEER_PORT PEER_PORT [AUTHORITY CERTIFICATE KEY]");
     self = atoi(words[1]);
     if (self < 0 || self >= MEMBERS) fail("member %d: give 0, 1 or 2", self);
+    is_alone = self == LEADER && !atoi(words[5]);
     if (count == 10) tls = tls_context(words[7], words[8], words[9]);
     for (int member = 0; member < MEMBERS; member++) peers[member].socket = -1;
     for (int client = 0; client < CLIENTS_MAX; client++) clients[client].socket = -1;
     open_log(words[2], !strcmp(words[3], "thread"));
     observe(client_listener = listen_on(atoi(words[4])), &client_listener);
     if (self != LEADER) observe(peer_listener = listen_on(atoi(words[4 + self])), &peer_listener);
-    for (int follower = 1; self == LEADER && follower < MEMBERS; follower++)
+    for (int follower = 1; self == LEADER && !is_alone && follower < MEMBERS; follower++)
         establish(&peers[follower], connect_to(atoi(words[4 + follower])), tls, false);
     puts("ready");
     fflush(stdout);
     for (;;) {
-        int64_t deadline = self == LEADER ? send_heartbeats() : NEVER;
+        int64_t deadline = self == LEADER && !is_alone ? send_heartbeats() : NEVER;
+        for (int client = 0; client < CLIENTS_MAX; client++)
+            if (is_part_due(client)) post_part(client);
         transmit_all();
         while (unwritten.count && !wal.is_syncing) {
             start_sync();
             transmit_all();
         }
+        for (int client = 0; client < CLIENTS_MAX; client++)
+            if (is_part_due(client)) deadline = 0;
         struct epoll_event ready[16];
         for (int index = 0, ready_count = wait_until(deadline, ready, 16); index < ready_count; index++) dispatch(ready[index].data.ptr);
     }

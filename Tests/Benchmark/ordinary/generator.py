@@ -3,10 +3,12 @@
 import collections
 import contextlib
 import json
+import os
 import pathlib
 import re
 import subprocess
 import time
+from collections.abc import Callable
 
 import system_calls
 import tools
@@ -53,10 +55,14 @@ def growth(before: dict, after: dict, divisor: float) -> dict[str, float]:
     return sums
 
 
-def measure(running: Running, words: str, seconds: float, by_thread: bool = False, metric: str = "") -> dict:
-    """`words` are arguments of load.c. Its figures are returned as "put p99_ms" and the like, beside those of the members."""
+def measure(running: Running, words: str, seconds: float, by_thread: bool = False, metric: str = "",
+            meanwhile: Callable[[], dict] | None = None, probe: Callable[[], dict] = dict) -> dict:
+    """`words` are arguments of load.c. Its figures are returned as "put p99_ms" and the like, beside those of the members.
+
+    The load lasts at least until `meanwhile` has returned its own figures. `probe` reads counters, whose growth is returned."""
     tls = ["tls", *running.tls_files] if running.tls_files else []
     command = [tools.program("load"), running.protocol, *tls, *(f"port={port}" for port in running.ports), f"seconds={seconds}", *words.split()]
+    command += ["hold=1"] if meanwhile else []
     with (system_calls.counter(running.pids) if by_thread else contextlib.nullcontext() as calls,
           tools.started(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process):
         line = process.stdout.readline()
@@ -66,18 +72,25 @@ def measure(running: Running, words: str, seconds: float, by_thread: bool = Fals
                 calls.begin()
             before = counters(running) if calls else {}
             cpu, own_cpu, began = sum(map(cpu_ns, running.pids)), cpu_ns(process.pid), time.monotonic()
+            probed, more = probe(), {}
+            if meanwhile:
+                more = meanwhile()
+                with contextlib.suppress(BrokenPipeError):
+                    os.write(process.stdin.fileno(), b"\n")
             line = process.stdout.readline()
         if not line.startswith("{"):
             raise tools.Failed((line + process.communicate()[0]).strip())
         cpu, own_cpu, elapsed = sum(map(cpu_ns, running.pids)) - cpu, cpu_ns(process.pid) - own_cpu, time.monotonic() - began
+        more |= {name: value - probed[name] for name, value in probe().items()}
         after = counters(running) | calls.end() if calls else {}
         rate = {} if counted is None else {"metric_per_s": (running.leader.metric(metric) - counted) / elapsed}
         memory = max(map(anonymous_mib, running.pids))
     tallies = json.loads(line)
-    error = tallies.pop("error")
+    error, totals = tallies.pop("error"), tallies.pop("totals")
     requests = sum(tally["count"] for name, tally in tallies.items() if name not in ("event", "put and get"))
     return {f"{name} {figure}": value for name, tally in tallies.items() for figure, value in tally.items()} | {
         "requests": requests, "failed": sum(tally["failed"] for tally in tallies.values()),
         "lost": sum(tally["lost"] for tally in tallies.values()), "error": error, "memory_mib": memory,
         "cpu_us": cpu / 1e3 / max(requests, 1), "cpu_ms_per_s": cpu / 1e6 / elapsed, "generator_cpu_percent": own_cpu / 1e7 / elapsed,
-    } | rate | growth(before, after, requests or elapsed)
+        "seconds": elapsed,
+    } | totals | more | rate | growth(before, after, requests or elapsed)

@@ -5,26 +5,32 @@
 
 #include "load.h"
 
-// The window is the largest to which Go's gRPC grows. Of a unary answer only the first bytes are kept, which have the header.
-enum { WINDOW_BYTES = 16 << 20, KEPT_BYTES = 128, PREFIX_BYTES = 5 };
+// The window is the largest to which Go's gRPC grows. Of a unary answer and of an event only the first bytes are kept.
+enum { WINDOW_BYTES = 16 << 20, KEPT_BYTES = 256, PREFIX_BYTES = 5 };
 
 typedef struct {
     Kind kind;
     int32_t id;
-    // NULL for the stream of renewals, and for a watch once it is created.
+    // NULL for the stream of renewals, for a watch once it is created, and for a replay once it has all events.
     Request *request;
     Buffer output, input;
     size_t received;
+    // Of a watch: the bytes of the present message that are not yet parsed, those that are to be passed over, and the events so far.
+    size_t unparsed, unwanted;
+    int events;
     bool is_ok;
     char error[120];
 } Stream;
 
 typedef struct {
     nghttp2_session *http;
-    Stream *renewals;
+    Stream *renewals, *watch;
 } Session;
 
-static bool is_unary(Kind kind) { return kind != WATCH && kind != RENEW; }
+static bool is_watch(Kind kind) { return kind == WATCH || kind == REPLAY; }
+// A streamed list counts as unary: it has one request, and ends by itself.
+static bool is_unary(Kind kind) { return !is_watch(kind) && kind != RENEW; }
+static size_t least(size_t first, size_t second) { return first < second ? first : second; }
 
 // Encoding
 
@@ -82,26 +88,33 @@ static void put_update(Buffer *body, const Request *request) {
 static const char *encode(Buffer *body, const Request *request) {
     static Buffer inner;
     switch (request->kind) {
+    case OTHER:
     case PUT: put_pair(body, request); return "/etcdserverpb.KV/Put";
+    case POD:
+    case HEARTBEAT_TXN:
     case TXN: put_update(body, request); return "/etcdserverpb.KV/Txn";
     case GET: put_key(body, 1, request->key); return "/etcdserverpb.KV/Range";
     case LIST:
+    case STREAM:
     case RANGE:
         // A page asks for all the rest with a limit, at the revision of the first page.
         put_key(body, 1, request->key);
         put_key(body, 2, request->kind == LIST ? request->key + LIST_KEYS - PAGE_KEYS * request->step : request->key_end);
         if (request->kind == LIST) put_number(body, 3, request->key_end - request->key);
         if (request->step) put_number(body, 4, request->revision);
-        return "/etcdserverpb.KV/Range";
+        return request->kind == STREAM ? "/etcdserverpb.KV/RangeStream" : "/etcdserverpb.KV/Range";
     case COMPACT: put_number(body, 1, request->revision); return "/etcdserverpb.KV/Compact";
     case RENEW: put_number(body, 1, request->lease); return "/etcdserverpb.Lease/LeaseKeepAlive";
     case GRANT:
         put_number(body, 1, request->lease_seconds);
         put_number(body, 2, request->lease);
         return "/etcdserverpb.Lease/LeaseGrant";
+    case PROGRESS: put_length(body, 3, 0); return "/etcdserverpb.Watch/Watch";
+    case REPLAY:
     case WATCH:
         put_key(&inner, 1, request->key);
         put_key(&inner, 2, request->key_end);
+        if (request->kind == REPLAY) put_number(&inner, 3, request->revision);
         if (wants_previous()) put_number(&inner, 6, 1);
         put_message(body, 1, &inner);
         return "/etcdserverpb.Watch/Watch";
@@ -144,39 +157,89 @@ static Field take(Field *message, unsigned wanted) {
 
 static Field find(Field message, unsigned wanted) { return take(&message, wanted); }
 
-static void handle_watch(Stream *stream, Field message) {
-    if (find(message, 4).number) fail("the server has cancelled a watch");
-    if (stream->request) answered(stream->request, find(message, 3).number ? NULL : "the watch was not created");
-    stream->request = NULL;
-    for (Field event; (event = take(&message, 11)).bytes;) {
+static void handle_event(Client *client, Stream *stream, Field event) {
+    Request *request = stream->request;
+    if (stream->kind == WATCH) {
         Field value = find(find(event, 2), 5);
         if (value.end - value.bytes >= 8) event_arrived(value.bytes);
+    } else if (request && ++stream->events == request->key_end - request->key) {
+        nghttp2_submit_rst_stream(((Session *)client->session)->http, 0, stream->id, NGHTTP2_CANCEL);
+        stream->request = NULL;
+        answered(request, NULL);
     }
 }
 
-static void handle_messages(Client *client, Stream *stream) {
+// Handles a message's prefix or one field by its first bytes. Returns its whole size, or 0 if more must arrive.
+static size_t handle_watch_field(Client *client, Stream *stream) {
+    Buffer *input = &stream->input;
+    if (!stream->unparsed) {
+        if (input->count < PREFIX_BYTES) return 0;
+        uint32_t length;
+        memcpy(&length, input->bytes + 1, sizeof length);
+        stream->unparsed = ntohl(length);
+        return PREFIX_BYTES;
+    }
+    if (input->count < least(stream->unparsed, KEPT_BYTES)) return 0;
+    Field rest = {input->bytes, input->bytes + least(stream->unparsed, input->count), 0};
+    uint64_t tag = take_varint(&rest), number = take_varint(&rest), field = tag >> 3;
+    size_t count = rest.bytes - input->bytes + ((tag & 7) == 2 ? number : 0);
+    if (count > stream->unparsed) fail("a field of a watch response is longer than its message");
+    stream->unparsed -= count;
+    if (field == 2 && (int64_t)number == -1) progress_arrived();
+    if (field == 3 && number && stream->kind == WATCH && stream->request) {
+        answered(stream->request, NULL);
+        stream->request = NULL;
+    }
+    if (field == 4 && number) fail("the server has cancelled a watch");
+    if (field == 11) handle_event(client, stream, (Field){rest.bytes, input->bytes + least(count, input->count), 0});
+    return count;
+}
+
+// Values are passed over without being copied.
+static void scan_watch(Client *client, Stream *stream, const uint8_t *bytes, size_t count) {
+    for (;;) {
+        size_t passed = least(stream->unwanted, count), kept = least(KEPT_BYTES - stream->input.count, count - passed);
+        append(&stream->input, bytes + passed, kept);
+        bytes += passed + kept;
+        count -= passed + kept;
+        if (stream->unwanted -= passed) return;
+        size_t size = handle_watch_field(client, stream), held = least(size, stream->input.count);
+        if (!size) return;
+        consume(&stream->input, held);
+        stream->unwanted = size - held;
+    }
+}
+
+static void handle_renewals(Client *client, Stream *stream) {
     for (Buffer *input = &stream->input; input->count >= PREFIX_BYTES;) {
         uint32_t length;
         memcpy(&length, input->bytes + 1, sizeof length);
         size_t count = PREFIX_BYTES + (size_t)ntohl(length);
         if (input->count < count) return;
         Field message = {input->bytes + PREFIX_BYTES, input->bytes + count, 0};
-        if (stream->kind == WATCH) handle_watch(stream, message);
-        else answered(dequeue(client), (int64_t)find(message, 3).number > 0 ? NULL : "the lease has ended");
+        answered(dequeue(client), (int64_t)find(message, 3).number > 0 ? NULL : "the lease has ended");
         consume(input, count);
     }
 }
 
+static const char conflict[] = "the comparison failed";
+
 static const char *check_answer(Stream *stream) {
     Request *request = stream->request;
+    if (request->kind == REPLAY) return *stream->error ? stream->error : "the watch ended before its last event";
     if (!stream->is_ok || stream->received < PREFIX_BYTES) return *stream->error ? stream->error : "the stream ended without an answer";
     Field message = {stream->input.bytes + PREFIX_BYTES, stream->input.bytes + stream->input.count, 0};
     if (!request->step) request->revision = find(find(message, 1), 3).number;
-    if (request->kind == TXN && !find(message, 2).number) return "the comparison failed";
+    if (is_guarded(request->kind) && !find(message, 2).number) {
+        request->revision = find(find(find(find(message, 3), 1), 2), 3).number;
+        return conflict;
+    }
     return stream->received < answer_bytes(request) ? "the answer lacks values" : NULL;
 }
 
 // Callbacks of nghttp2
+
+static void send_request(Request *);
 
 static ssize_t on_body(nghttp2_session *http, int32_t id, uint8_t *room, size_t count, uint32_t *flags, nghttp2_data_source *source, void *client) {
     Stream *stream = source->ptr;
@@ -193,7 +256,8 @@ static int on_header(nghttp2_session *http, const nghttp2_frame *frame, const ui
     Stream *stream = nghttp2_session_get_stream_user_data(http, frame->hd.stream_id);
     if (!strcmp((const char *)name, "grpc-status")) stream->is_ok = !strcmp((const char *)value, "0");
     if (!strcmp((const char *)name, "grpc-message")) snprintf(stream->error, sizeof stream->error, "%s", value);
-    if (!strcmp((const char *)name, "grpc-message") && !is_unary(stream->kind)) fail("a stream of events or renewals has ended: %s", value);
+    if (!strcmp((const char *)name, "grpc-message") && !is_unary(stream->kind) && stream->kind != REPLAY)
+        fail("a stream of events or renewals has ended: %s", value);
     return 0;
 }
 
@@ -203,17 +267,21 @@ static int on_data(nghttp2_session *http, uint8_t flags, int32_t id, const uint8
     if (is_unary(stream->kind)) {
         size_t room = KEPT_BYTES - stream->input.count;
         append(&stream->input, bytes, count < room ? count : room);
+    } else if (is_watch(stream->kind)) {
+        scan_watch(client, stream, bytes, count);
     } else {
         append(&stream->input, bytes, count);
-        handle_messages(client, stream);
+        handle_renewals(client, stream);
     }
     return 0;
 }
 
 static int on_close(nghttp2_session *http, int32_t id, uint32_t code, void *client) {
     Stream *stream = nghttp2_session_get_stream_user_data(http, id);
-    if (!is_unary(stream->kind)) fail("a stream of events or renewals has ended: %s", nghttp2_http2_strerror(code));
-    answered(stream->request, check_answer(stream));
+    if (!is_unary(stream->kind) && stream->kind != REPLAY) fail("a stream of events or renewals has ended: %s", nghttp2_http2_strerror(code));
+    const char *error = stream->request ? check_answer(stream) : NULL;
+    if (error == conflict && stream->kind != TXN) send_request(stream->request);
+    else if (stream->request) answered(stream->request, error);
     free(stream->input.memory);
     free(stream->output.memory);
     free(stream);
@@ -256,7 +324,10 @@ static void send_request(Request *request) {
     static Buffer body;
     Session *session = request->client->session;
     const char *path = encode(&body, request);
-    Stream *stream = request->kind == RENEW && session->renewals ? session->renewals : open_stream(request, path);
+    Stream *stream = request->kind == RENEW ? session->renewals : request->kind == PROGRESS ? session->watch : NULL;
+    if (!stream && request->kind == PROGRESS) fail("a progress request needs a watch on its connection");
+    if (!stream) stream = open_stream(request, path);
+    if (request->kind == WATCH) session->watch = stream;
     append(&stream->output, "", 1);
     append(&stream->output, &(uint32_t){htonl(body.count)}, 4);
     append(&stream->output, body.bytes, body.count);
@@ -264,8 +335,9 @@ static void send_request(Request *request) {
     if (request->kind == RENEW) {
         session->renewals = stream;
         enqueue(request);
-        nghttp2_session_resume_data(session->http, stream->id);
     }
+    if (request->kind == RENEW || request->kind == PROGRESS) nghttp2_session_resume_data(session->http, stream->id);
+    if (request->kind == PROGRESS) answered(request, NULL);
 }
 
 static void parse(Client *client) {

@@ -8,8 +8,8 @@ static void open_session(Client *client) {}
 static void send_request(Request *request) {
     static const Type types[KINDS] = {
         [PUT] = WRITE, [TXN] = WRITE, [GRANT] = WRITE, [COMPACT] = WRITE, [GET] = READ, [LIST] = READ, [RANGE] = READ, [RENEW] = RENEWAL,
-        [WATCH] = SUBSCRIBE};
-    bool has_value = request->kind == PUT || request->kind == TXN;
+        [POD] = WRITE, [HEARTBEAT_TXN] = WRITE, [OTHER] = WRITE, [STREAM] = READ, [REPLAY] = READ, [PROGRESS] = RENEWAL, [WATCH] = SUBSCRIBE};
+    bool has_value = is_write(request->kind);
     Message message = {
         .length = has_value ? value_bytes(request->key) : 0,
         .type = types[request->kind],
@@ -23,8 +23,13 @@ static void send_request(Request *request) {
 static void parse(Client *client) {
     for (const Message *message; (message = peek(&client->connection.input)); drop(&client->connection.input)) {
         Request *request = (Request *)(uintptr_t)message->request;
-        if (message->type == EVENT) event_arrived((const uint8_t *)(message + 1));
-        else answered(request, message->length < answer_bytes(request) ? "the answer lacks values" : NULL);
+        if (message->type == EVENT) {
+            event_arrived((const uint8_t *)(message + 1));
+            continue;
+        }
+        size_t received = request->received + message->length;
+        request->received = message->type == PART ? received : 0;
+        if (message->type == ANSWER) answered(request, received < answer_bytes(request) ? "the answer lacks values" : NULL);
     }
 }
 

@@ -26,6 +26,7 @@ import systems  # noqa: E402
 import tools  # noqa: E402
 from scenarios import Load, Scenario  # noqa: E402
 from systems import Running, System  # noqa: E402
+from tools import positive  # noqa: E402
 
 from etcdtest import paths  # noqa: E402
 from etcdtest.waiting import until  # noqa: E402
@@ -101,14 +102,6 @@ def measure(programs: dict[str, System], wanted: set[str], given: argparse.Names
             print(f"{scenarios.SLOW_MEMBER}: {label}", file=sys.stderr, flush=True)
             results[label][scenarios.SLOW_MEMBER] = measure_slow_member(system, given)
     return results, probes
-
-
-def positive(kind: type):
-    def number(text: str):
-        if not kind(text) > 0:
-            raise argparse.ArgumentTypeError(f"{text} must be more than 0")
-        return kind(text)
-    return number
 
 
 def arguments() -> argparse.Namespace:

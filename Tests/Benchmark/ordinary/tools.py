@@ -1,5 +1,6 @@
 """Compiles the C programs of this folder into .build/bench, and runs the two that inject delays."""
 
+import argparse
 import contextlib
 import fcntl
 import functools
@@ -35,6 +36,14 @@ print(statistics.median(took) * 1000)
 
 class Failed(Exception):
     """A measurement could not be made."""
+
+
+def positive(kind: type):
+    def number(text: str):
+        if not kind(text) > 0:
+            raise argparse.ArgumentTypeError(f"{text} must be more than 0")
+        return kind(text)
+    return number
 
 
 @functools.cache

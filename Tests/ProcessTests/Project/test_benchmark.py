@@ -1,10 +1,11 @@
-"""The tools of Tests/Benchmark/ordinary compile, count what they send, and inject the delays that the table names.
+"""The tools of Tests/Benchmark/ordinary and Tests/Benchmark/pods compile, count what they send, and inject the delays that the table names.
 
 Times are only held against lower bounds, which a slow machine can't break.
 """
 
 import subprocess
 import sys
+import zlib
 
 import pytest
 
@@ -59,6 +60,35 @@ def test_a_put_waits_for_the_injected_sync_and_round_trip():
         figures = generator.measure(running, "patience=60 put rate=50 member=0 get rate=50 member=1", 0.3)
     assert (figures["failed"], figures["lost"]) == (0, 0)
     assert figures["put p50_ms"] >= 50 and figures["get p50_ms"] >= 30
+
+
+def test_pods_are_rewritten_despite_conflicts_and_compress_as_real_ones(member, client, tmp_path) -> None:
+    shape = f"patience=60 pods=1 keys=10 nodes=5 bytes=20000 bytes_max=25000 revisions={tmp_path / 'revisions'}"
+    filled = generator.measure(alone(member), f"{shape} fill=10", 0)
+    rows = client.call("Range", key=b"/", range_end=b"0").kvs
+    assert len(rows) == 15 and filled["written_bytes"] == sum(len(row.value) for row in rows)
+    assert all(3 < len(row.value) / len(zlib.compress(row.value)) < 5 for row in rows[:10])
+    aged = generator.measure(alone(member), f"{shape} watches=3 previous=1 megabytes=1 pod concurrent=8 heartbeat follows=2", 0)
+    assert (aged["failed"], aged["lost"]) == (0, 0) and aged["measured_bytes"] >= 1e6
+    assert aged["heartbeat count"] == 2 * aged["pod count"] and aged["event count"] == 3 * aged["requests"]
+    assert client.call("Range", key=b"any").header.revision == 1 + 15 + aged["requests"]
+
+
+def test_replays_streamed_lists_and_progress_requests_are_answered(member) -> None:
+    figures = generator.measure(
+        alone(member), "patience=60 keys=50 fill=50 bytes=40000 watches=1 replay every=0.1 from=2 stream every=0.1 progress every=0.1", 0.4)
+    assert (figures["failed"], figures["lost"], figures["replay count"], figures["stream count"]) == (0, 0, 4, 4)
+    assert figures["progress_answers"] > 0
+
+
+def test_the_table_of_pods_has_figures_for_a_member_and_the_floor(member) -> None:
+    options = "--rounds 1 --gigabytes 0.01 --compactions 2 --seconds 0.3 --rate 50 --members 1 --only pods, --only restart"
+    done = subprocess.run(
+        [sys.executable, paths.ROOT / "Tests/Benchmark/pods/run.py", *options.split(), member.binary], capture_output=True, text=True)
+    assert done.returncode == 0 and "No request failed" in done.stdout, done.stdout + done.stderr
+    cells = {title.strip(): rest for _, title, *rest in (line.split("|") for line in done.stdout.splitlines() if line.startswith("|"))}
+    assert all(float(cell.replace(",", "")) > 0 for cell in cells["pods, 1 member: compaction 2, CPU for a pod, µs"][:2])
+    assert float(cells["recovery, 1 member: restart, cold, s"][0]) > 0
 
 
 def test_the_generator_names_a_setting_that_it_does_not_know():

@@ -249,8 +249,10 @@ let excluded = [
 // `.ci/fuzz.sh` makes a program of FuzzTests, for which libFuzzer has the `main`.
 let isFuzzing = Context.environment["LIBFUZZER"] != nil
 
-// These modules spend their time waiting for a server or a file, so the size of their code matters more than its speed.
-let mostlyWaiting: Set<String> = ["EtcdctlCommands", "EtcdutlCommands", "Confd", "BackupService"]
+// These modules spend their time waiting for a server or a file, or run only at a start. So the size of their code matters more than its speed.
+let mostlyWaiting: Set<String> = [
+    "EtcdctlCommands", "EtcdutlCommands", "Confd", "BackupService", "Doctor", "MemberFlags", "Discovery", "DiscoveryService",
+]
 let small: SwiftSetting = .unsafeFlags(["-Osize"], .when(configuration: .release))
 
 // The console's web files, which a C file embeds. SwiftPM's resources would need Foundation, and files beside the program.

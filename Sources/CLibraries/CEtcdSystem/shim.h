@@ -142,6 +142,11 @@ static inline int csystem_write_range(int file, int64_t begin, int64_t end, int 
     return errno == ENOSYS || errno == EINVAL || errno == ESPIPE || errno == EOPNOTSUPP || errno == EPERM ? 0 : -1;
 }
 
+/// Makes a hole of these bytes, where the file system can. What was not on the disk yet is never written.
+static inline void csystem_drop_range(int file, int64_t begin, int64_t end) {
+    if (begin < end) syscall(SYS_fallocate, file, 3 /* FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE */, begin, end - begin);
+}
+
 /// Bytes of a long file that are on their way to the disk at a time. A sync of another file, such as the log's, waits for them: 1 ms or so, and six times as
 /// long with 4 MiB. Larger pieces are not faster.
 #define CSYSTEM_PIECE_BYTES (256 << 10)
@@ -187,6 +192,29 @@ static inline void *csystem_map_for_reading(int descriptor, size_t count) {
 
 /// Reads a byte of mapped memory, so that the kernel has to load its page.
 static inline void csystem_touch(const void *place) { (void)*(const volatile char *)place; }
+
+/// The same. Returns the nanoseconds that it took.
+static inline int64_t csystem_time_touch(const void *place) {
+    struct timespec before, after;
+    clock_gettime(CLOCK_MONOTONIC, &before);
+    csystem_touch(place);
+    clock_gettime(CLOCK_MONOTONIC, &after);
+    return (int64_t)(after.tv_sec - before.tv_sec) * 1000000000 + (after.tv_nsec - before.tv_nsec);
+}
+
+/// Writes the bytes, and then zeros up to the next multiple of 4 KiB: the kernel would read a page before it changes a part. Returns 0, or -1 with `errno`.
+static inline int csystem_write_pages(int file, const void *bytes, size_t count, int64_t offset) {
+    static const char zeros[4096];
+    size_t end = (count + 4095) & ~(size_t)4095;
+    for (size_t done = 0; done < end;) {
+        size_t taken = done < count ? done : count;
+        struct iovec parts[] = {{(char *)bytes + taken, count - taken}, {(void *)zeros, end - (done < count ? count : done)}};
+        ssize_t written = pwritev(file, parts, 2, offset + (int64_t)done);
+        if (written < 0 && errno != EINTR) return -1;
+        if (written > 0) done += (size_t)written;
+    }
+    return 0;
+}
 
 /// Replaces mapped memory by zeros, from the beginning of the kernel's page that has `address` up to `end`. Returns 0, or -1 after an error.
 static inline int csystem_map_zeros(uintptr_t address, uintptr_t end) {

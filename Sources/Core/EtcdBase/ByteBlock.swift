@@ -11,17 +11,19 @@ package final class ByteBlock: Sendable {
     /// Owned; freed in `deinit`. Never written after `init`.
     @usableFromInline nonisolated(unsafe) let base: UnsafeMutableRawPointer?
     @usableFromInline package let count: Int
+    private let capacity: Int
 
-    /// Takes ownership of malloc'ed memory of at least `count` bytes.
+    /// Takes ownership of malloc'ed memory of `capacity` bytes.
     @usableFromInline
-    init(adopting base: UnsafeMutableRawPointer?, count: Int) {
+    init(adopting base: UnsafeMutableRawPointer?, count: Int, capacity: Int) {
         unsafe self.base = base
         self.count = count
+        self.capacity = capacity
     }
 
-    deinit { unsafe free(base) }
+    deinit { unsafe SpareBlocks.release(base, capacity: capacity) }
 
-    @usableFromInline package static let empty = unsafe ByteBlock(adopting: nil, count: 0)
+    @usableFromInline package static let empty = unsafe ByteBlock(adopting: nil, count: 0, capacity: 0)
 
     @inlinable
     package var span: RawSpan {

@@ -1,6 +1,6 @@
 import CEtcdSystem
 
-/// Growable bytes with one owner, for encoding. Memory comes from malloc and is not cleared.
+/// Growable bytes with one owner, for encoding. Memory comes from malloc or `SpareBlocks`, and is not cleared.
 ///
 /// Appending is amortised O(1); after `reserve` for a message of known size, appends only check bounds. `freeze` transfers the
 /// memory to an immutable `ByteBlock` without copying; `removeAll(keepingCapacity:)` reuses it.
@@ -26,7 +26,7 @@ package struct ByteBuffer: ~Copyable {
     }
 
     @inlinable
-    deinit { unsafe free(base) }
+    deinit { unsafe SpareBlocks.release(base, capacity: allocated) }
 
     @inlinable package var count: Int { used }
     @inlinable package var isEmpty: Bool { used == 0 }
@@ -43,10 +43,34 @@ package struct ByteBuffer: ~Copyable {
 
     @usableFromInline
     mutating func grow(toFit needed: Int) {
-        let target = Swift.max(needed, Swift.max(64, allocated * 2))
+        resize(to: Swift.max(needed, Swift.max(64, allocated * 2)))
+    }
+
+    /// Requires room for all bytes.
+    @usableFromInline
+    mutating func resize(to target: Int) {
+        if target >= SpareBlocks.blockBytesMin || allocated >= SpareBlocks.blockBytesMin, move(toBlockOf: target) { return }
         guard let memory = unsafe realloc(base, target) else { fatalError("out of memory: could not allocate \(target) bytes") }
         unsafe base = memory
         allocated = target
+    }
+
+    /// False: neither the present block nor one of this size is of those that are kept.
+    private mutating func move(toBlockOf target: Int) -> Bool {
+        let block: (memory: UnsafeMutableRawPointer, capacity: Int)?
+        if SpareBlocks.keeps(target) {
+            unsafe block = SpareBlocks.take(target)
+        } else if target < allocated, SpareBlocks.keeps(allocated), let memory = unsafe malloc(target) {
+            unsafe block = (memory, target)
+        } else {
+            return false
+        }
+        guard let (memory, capacity) = unsafe block else { return false }
+        if let old = unsafe base { unsafe memory.copyMemory(from: old, byteCount: used) }
+        unsafe SpareBlocks.release(base, capacity: allocated)
+        unsafe base = memory
+        allocated = capacity
+        return true
     }
 
     /// Ensures space for `extra` more bytes.
@@ -139,7 +163,7 @@ package struct ByteBuffer: ~Copyable {
     package mutating func removeAll(keepingCapacity keep: Bool = true) {
         used = 0
         if !keep {
-            unsafe free(base)
+            unsafe SpareBlocks.release(base, capacity: allocated)
             unsafe base = nil
             allocated = 0
         }
@@ -160,8 +184,8 @@ package struct ByteBuffer: ~Copyable {
     /// the memory is unused, it is trimmed first.
     @inlinable
     package mutating func freeze() -> ByteBlock {
-        if allocated > 4096, used < allocated / 2, let smaller = unsafe realloc(base, Swift.max(used, 1)) { unsafe base = smaller }
-        let block = unsafe ByteBlock(adopting: base, count: used)
+        if allocated > 4096, used < allocated / 2 { resize(to: Swift.max(used, 1)) }
+        let block = unsafe ByteBlock(adopting: base, count: used, capacity: allocated)
         unsafe base = nil
         allocated = 0
         used = 0

@@ -24,4 +24,50 @@ package enum CRC32C {
         }
         return ~rest
     }
+
+    /// Bytes that are known by their checksum and their number alone. A checksum can go on over them without reading them.
+    package struct Part: Sendable {
+        private let sum: UInt32
+        /// x to the power of the number of bits, modulo the polynomial.
+        private var shift = Part.one
+
+        private static let one: UInt32 = 1 << 31
+
+        /// The shifts for 0 to 255 bytes, then for 0 to 255 times 256 bytes, and so on.
+        private static let shifts: [UInt32] = {
+            var (shifts, step) = ([UInt32](), one >> 8)
+            for _ in 0..<MemoryLayout<Int>.size {
+                var shift = one
+                for _ in 0..<256 {
+                    shifts.append(shift)
+                    shift = product(shift, step)
+                }
+                step = shift
+            }
+            return shifts
+        }()
+
+        package init(sum: UInt32, byteCount: Int) {
+            self.sum = sum
+            var (rest, table) = (byteCount, 0)
+            while rest > 0 {
+                let factor = Self.shifts[table + (rest & 255)]
+                shift = table == 0 ? factor : Self.product(shift, factor)
+                (rest, table) = (rest >> 8, table + 256)
+            }
+        }
+
+        package func checksum(continuing before: UInt32) -> UInt32 { Self.product(before, shift) ^ sum }
+
+        /// Of two polynomials, whose highest bit stands for 1.
+        private static func product(_ a: UInt32, _ b: UInt32) -> UInt32 {
+            var (product, a, b): (UInt32, UInt32, UInt32) = (0, a, b)
+            for _ in 0..<32 {
+                product ^= b & (0 &- (a >> 31))
+                a <<= 1
+                b = (b >> 1) ^ (0x82F6_3B78 & (0 &- (b & 1)))
+            }
+            return product
+        }
+    }
 }

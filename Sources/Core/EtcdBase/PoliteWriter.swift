@@ -62,7 +62,7 @@ package struct PoliteWriter {
         }
     }
 
-    private static var now: Int64 {
+    static var now: Int64 {
         var time = timespec()
         unsafe _ = clock_gettime(CLOCK_MONOTONIC, &time)
         return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)

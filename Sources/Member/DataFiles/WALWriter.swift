@@ -33,6 +33,8 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     package internal(set) var offset: Int
     /// Zeros were written to the last segment up to here.
     var zerosEnd = 0
+    /// Bytes of small writes since the last large one.
+    private var smallBytes = Int.max
     /// The last saved state; every later segment repeats it.
     package internal(set) var state: WALHardState
     /// The last saved entry.
@@ -190,9 +192,12 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
 
     /// The first write to a reserved block changes the file's metadata, so that its sync also waits for the file system's journal. After a small write
     /// the next blocks are therefore filled with zeros, and the following syncs write only data. To a reader they are the same as reserved ones.
+    ///
+    /// Not while large writes come between the small ones: they would use up the zeros at once, and the whole log would be written twice.
     private mutating func writeZerosAhead() {
         let end = offset + pending.count
-        guard end > zerosEnd, pending.count <= limits.zerosAheadBytes / 4, end < limits.segmentBytes else { return }
+        smallBytes = pending.count > limits.zerosAheadBytes / 4 ? 0 : min(smallBytes, limits.zerosAheadBytes) + pending.count
+        guard end > zerosEnd, smallBytes > 0, smallBytes >= limits.zerosAheadBytes, end < limits.segmentBytes else { return }
         // Whole pages, of which the next writes replace parts.
         zerosEnd = min((end + limits.zerosAheadBytes) & ~4095, limits.segmentBytes)
         var zeros = ByteBuffer()

@@ -43,12 +43,15 @@ struct SnapshotSource {
     func download(from member: Endpoint, to path: String) throws(BackupFailure) -> ResponseHeader {
         var failure: FileError?
         var size = 0
+        var steadySync: SteadySync?
         let copy = try BackupFailure.reporting { () throws(FileError) in try BackupCopy(path) }
         let before = try with(member) { client throws(ClientError) -> ResponseHeader in
             let before = try client.get(.key([0])).header
             do throws(ClientError) {
-                try client.snapshot { bytes, _ in
-                    do throws(FileError) { try unsafe copy.file.write(bytes.span.bytes, at: size) } catch { failure = error }
+                try client.snapshot { bytes, remaining in
+                    // A member on the same disk must not wait for a long download.
+                    if size == 0, remaining > SteadySync.worthwhileBytes { steadySync = SteadySync() }
+                    do throws(FileError) { try Self.write(bytes, to: copy.file, at: size, &steadySync) } catch { failure = error }
                     size += bytes.count
                     return failure == nil
                 }
@@ -57,6 +60,14 @@ struct SnapshotSource {
         }
         if let failure { throw BackupFailure(failure) }
         return before
+    }
+
+    private static func write(_ bytes: [UInt8], to file: borrowing FileDescriptor, at offset: Int, _ sync: inout SteadySync?) throws(FileError) {
+        let code = try sync?.write(bytes.count, to: file.descriptor) { part throws(FileError) in
+            try file.write(bytes.rawSpan.extracting(part), at: offset + part.lowerBound)
+        }
+        guard let code else { return try file.write(bytes.rawSpan, at: offset) }
+        if code != 0 { throw FileError("sync", file.path, code: code) }
     }
 
     /// The hash of all data up to a revision, as the first of the `members` that answers has it. Nil if the cluster has compacted that revision.

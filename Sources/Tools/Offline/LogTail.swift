@@ -70,7 +70,7 @@ struct LogTail {
         try Files.makeDirectory(place)
         defer { try? Files.removeTree(place) }
         let logBytes = try Files.list(directory).reduce(0) { $0 + Int(Files.stamp("\(directory)/\($1)")?.bytes ?? 0) }
-        let engine = try copy(received ?? database, isLMDB: isLMDB && received == nil, to: place + "/lmdb", growingBy: logBytes)
+        let engine = try copy(received ?? database, isLMDB: received.map(Engine.isStore(at:)) ?? isLMDB, to: place + "/lmdb", growingBy: logBytes)
         let backend = try Backend(engine)
         let found: FoundLog
         do {

@@ -38,6 +38,8 @@ package struct SnapshotRestore {
     /// For a member's database: its log, if that is not beside it, and whether to apply all of it (`StoredFiles`).
     package var sourceLog = ""
     package var takesUncommitted = false
+    /// For a trial, on which no member starts.
+    var omitsLongRows = false
 
     package init(
         snapshot: String, name: String, dataDirectory: String, walDirectory: String?, founders: [ClusterMember], token: String,
@@ -218,7 +220,7 @@ package struct SnapshotRestore {
         let mapBytes = Engine.mapBytes(forFileOf: input.bytes)
         let source = try PortableSnapshot(input.path, scratch: building)
         defer { withExtendedLifetime(source) {} }
-        var work = try BoltImport(source.path, to: path, mapBytes: mapBytes, decodesRows: digest == nil)
+        var work = try BoltImport(source.path, to: path, mapBytes: mapBytes, decodesRows: digest == nil, omitsLongRows: omitsLongRows)
         let total = digest == nil ? input.bytes : 2 * input.bytes
         while try work.step() == .more {
             progress((digest?.bytesRead ?? 0) + min(work.bytesRead, input.bytes), total)
@@ -272,7 +274,7 @@ package struct SnapshotRestore {
         guard revisionBump > 0 || marksCompacted else { return }
         guard revisionBump > 0 else { throw ToolError("--mark-compacted required if --bump-revision is set") }
         var latest: Int64 = 1
-        backend.scanRows(from: .least, through: .greatest) { revision, _, _ in
+        backend.scanOutlines { revision, _, _, _ in
             latest = max(latest, revision.main)
             return true
         }

@@ -4,7 +4,8 @@ import EtcdPlatform
 import MVCC
 import Storage
 
-/// Restores a snapshot into a directory on which no member ever starts, and loads its keys as a member does when it starts.
+/// Restores a snapshot into a directory on which no member ever starts, and loads its keys as a member does when it starts. Long values are read, checked
+/// and hashed, but not written.
 package struct TrialRestore: ~Copyable {
     private var store: Store
     package var revision: Int64 { store.currentRevision }
@@ -15,9 +16,10 @@ package struct TrialRestore: ~Copyable {
     package init(_ snapshot: String, in directory: String) throws(ToolError) {
         let url = "http://localhost:2380"
         let member = ClusterMember(id: Identity.member(peerURLs: [url], token: "trial"), name: "trial", peerURLs: [url])
-        let restore = SnapshotRestore(
+        var restore = SnapshotRestore(
             snapshot: snapshot, name: member.name, dataDirectory: directory, walDirectory: nil, founders: [member], token: "trial",
             skipsHashCheck: false, revisionBump: 0, marksCompacted: false, logger: Logger(level: .error))
+        restore.omitsLongRows = true
         try restore.run { _, _ in }
         try self.init(database: directory + "/member/snap/lmdb")
     }
@@ -28,8 +30,7 @@ package struct TrialRestore: ~Copyable {
     }
 
     private static func load(_ path: String) throws -> Store {
-        // Nothing is written, so that any map is large enough.
-        let store = try Store(backend: Backend(Engine.open(path: path, mapBytes: 1 << 20, receiver: IndexLoader(hashSeed: Entropy.number()))))
+        let store = try Store(backend: Backend(Engine.open(withoutLongRows: path, receiver: IndexLoader(hashSeed: Entropy.number()))))
         if let fault = store.backend.fault { throw fault }
         return store
     }
@@ -42,7 +43,7 @@ package struct TrialRestore: ~Copyable {
             // In memory alone: the files stay as they are.
             if compacted > store.compactRevision { try store.compact(to: compacted) }
             let inputs = try store.hashInputs(revision: revision)
-            var rows = HashRows(revision: inputs.revision, skipped: inputs.sortedSkipped())
+            var rows = HashRows(revision: inputs.revision, skipped: inputs.sortedSkipped(), readsValues: false)
             _ = try rows.step(store.backend.makeWriter(), budgetRows: .max)
             return rows.hash
         } catch { throw ToolError("\(error)") }

@@ -30,7 +30,7 @@ import Testing
     private func give(_ rows: ArraySlice<Row>, to loader: IndexLoader) {
         loader.receive { take in
             for row in rows {
-                let isWanted = take(row.revision, row.isTombstone, row.bytes.span)
+                let isWanted = take(row.revision, row.isTombstone, row.bytes.span, nil)
                 #expect(isWanted)
             }
         }

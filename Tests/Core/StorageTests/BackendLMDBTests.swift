@@ -125,7 +125,7 @@ import Testing
                 == .corrupt(path: fixture.path, reason: "meta page 0 has kind 8, version 2 and a page size of 4096 bytes"))
         changed[4096 + 20] = 2
         #expect(refusal(changed) == .newerFormat(path: fixture.path, found: "LMDB version 2", known: "LMDB version 1"))
-        let format = Array("etcd store format2 (checksums)".utf8)
+        let format = Array("etcd store format3 (long rows apart)".utf8)
         func with(_ other: String) -> [UInt8] {
             var changed = good
             for start in good.indices.dropLast(format.count) where good[start..<start + format.count].elementsEqual(format) {
@@ -133,11 +133,16 @@ import Testing
             }
             return changed
         }
-        #expect(refusal(with("etcd store format3 (something)")) == .newerFormat(path: fixture.path, found: "3 (something)", known: "2 (checksums)"))
+        let newer = BackendError.newerFormat(path: fixture.path, found: "4 (something newer)", known: "3 (long rows apart)")
+        #expect(refusal(with("etcd store format4 (something newer)")) == newer)
         // One bit of the digit was another one.
-        #expect(refusal(with("etcd store format3 (checksums)")) == .corrupt(path: fixture.path, reason: "its format is \"3 (checksums)\""))
-        #expect(refusal(with("etcd store format2 (checksumr)")) == .corrupt(path: fixture.path, reason: "its format is \"2 (checksumr)\""))
-        #expect(refusal(with("ftcd store format2 (checksums)")) == .corrupt(path: fixture.path, reason: "its format is missing"))
+        for found in ["7 (long rows apart)", "2 (long rows apart)", "3 (long rows aparu)"] {
+            #expect(refusal(with("etcd store format" + found)) == .corrupt(path: fixture.path, reason: "its format is \"\(found)\""))
+        }
+        #expect(throws: BackendError.corrupt(path: "", reason: "its format is \"6 (checksums)\"")) {
+            try LMDBEnvironment.hasSums(format: "6 (checksums)", "")
+        }
+        #expect(refusal(with("ftcd store format3 (long rows apart)")) == .corrupt(path: fixture.path, reason: "its format is missing"))
     }
 
     @Test func `a file larger than the requested map still opens and can be compacted`() throws {

@@ -29,7 +29,7 @@ import Testing
         let damage = BackendDamage()
         let reader = try LMDBReader(environment, noting: damage)
         var rows: [Row] = []
-        _ = reader.scanRows(from: .least, before: .greatest) { revision, isTombstone, value in
+        _ = reader.scanRows(from: .least, before: .greatest) { revision, isTombstone, value, _ in
             let row = Row(revision: revision, isTombstone: isTombstone, count: value.byteCount)
             #expect(value.array == bytes(row))
             rows.append(row)

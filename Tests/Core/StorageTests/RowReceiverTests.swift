@@ -13,7 +13,7 @@ import Testing
         func expect(rowCount: Int) { expected.withLock { $0 = rowCount } }
 
         func receive(_ produce: (Take) -> Void) {
-            produce { revision, isTombstone, row in
+            produce { revision, isTombstone, row, _ in
                 let text = "\(revision.main).\(revision.sub) \(isTombstone ? "t " : "")\(String(decoding: row.array, as: UTF8.self))"
                 rows.withLock { $0.append((revision, text)) }
                 return true

@@ -34,20 +34,22 @@ import Testing
         #expect(second.state == logState(3, term: 2))
     }
 
-    @Test func `the zeros ahead of small writes replace no record, and stay inside their segment`() throws {
+    @Test func `the zeros ahead of small writes replace no record, stay inside their segment, and pause after a large write`() throws {
         let directory = try TemporaryDirectory()
         var limits = WALLimits()
         (limits.segmentBytes, limits.zerosAheadBytes) = (100_000, 16384)
         var writer = try WALWriter.create(directory.path + "/wal", metadata: testMetadata, limits: limits)
         var random = RandomSource(seed: 3)
-        let values = (0..<200).map { _ in String(repeating: "v", count: Int.random(in: 1...6000, using: &random)) }
+        let values = (0..<200).map { String(repeating: "v", count: $0 % 40 == 20 ? 6000 : Int.random(in: 1000...1900, using: &random)) }
         for (index, value) in zip(UInt64(1)..., values) {
-            let segments = writer.segments.count
+            let (segments, zerosBefore) = (writer.segments.count, writer.zerosEnd)
             let sync = index % 4 != 0
             try writer.save([logEntry(index, value)], logState(index - 1), sync: sync)
             let (offset, zerosEnd, isCut) = (writer.offset, writer.zerosEnd, writer.segments.count > segments)
             #expect(zerosEnd <= min(offset + limits.zerosAheadBytes, limits.segmentBytes))
-            if sync, !isCut, value.utf8.count < 3000 { #expect(zerosEnd >= offset) }
+            let sinceLarge = (index + 19) % 40
+            if sync, !isCut, sinceLarge > 22 { #expect(zerosEnd >= offset) }
+            if !isCut, sinceLarge < 8 { #expect(zerosEnd == zerosBefore) }
         }
         _ = consume writer
         let log = try recover(directory, limits).log

@@ -54,16 +54,13 @@ struct PeerSnapshotTests {
         return Prepared(SendSnapshotEffect(to: b.id, message: message, file: content), file)
     }
 
-    @Test func `a database of 50 MB arrives whole and leaves room for others, while other messages go on`() throws {
+    @Test func `a database of 50 MB arrives whole, while other messages go on`() throws {
         let (a, b) = try #require(try Node.pair())
         let prepared = try snapshot(a, b, bytes: 50 << 20)
-        let start = Clock.now
         prepared.send(from: a)
         a.transport.send(TransportTests.heartbeat(a, b, 5))
         #expect(Node.run(a, b) { a.sent.count == 1 && b.snapshots.count == 1 })
         #expect(a.sent.first?.succeeded == true && a.sent.first?.to == b.id)
-        // At 128 MiB a second it takes 0.39 s.
-        #expect(Clock.now - start > .milliseconds(380))
         let received = try #require(b.snapshots.first)
         #expect(received.message == prepared.outgoing.message)
         let original = try Files.read("\(a.directory.path)/source")

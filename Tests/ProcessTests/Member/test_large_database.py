@@ -17,6 +17,8 @@ PAGE = 4096
 QUOTA = 100 * 10**9
 ROOM = 20 * 10**6
 MEGABYTE = b"v" * 10**6
+# The row of so long a key stays in pages of LMDB.
+FIRST = b"first" * 300
 
 
 def inflate(path, byte_count: int) -> None:
@@ -64,7 +66,7 @@ def call(server, method: str, **fields):
 @pytest.fixture
 def large(stopped):
     stopped.flags = ["--quota-backend-bytes", str(QUOTA), "--snapshot-count", "10"]
-    call(stopped.start(), "Put", key=b"first", value=b"f" * 5000)
+    call(stopped.start(), "Put", key=FIRST, value=b"f" * 5000)
     assert stopped.stop() in (0, -15)
     inflate(stopped.data / "member/snap/lmdb", QUOTA - ROOM)
     return stopped.start()
@@ -109,7 +111,7 @@ def test_a_snapshot_of_a_full_database_can_be_restored(large, tmp_path):
 
 def test_a_compaction_frees_100_gb_and_a_defragmentation_returns_them(large):
     fill(large)
-    call(large, "Compact", revision=call(large, "DeleteRange", key=b"first").header.revision, physical=True)
+    call(large, "Compact", revision=call(large, "DeleteRange", key=FIRST).header.revision, physical=True)
     until(lambda: not call(large, "Alarm").alarms, "the end of the alarm")
     call(large, "Put", key=b"more", value=MEGABYTE)
     before = state(large)

@@ -15,7 +15,7 @@ from etcdtest.pair import answer
 from etcdtest.stored import Administrator, content
 from etcdtest.utl import restore, run
 
-FORMATS = [1, 2]
+FORMATS = [1, 2, 3]
 # The release that wrote format 1 had no etcd-backup.
 FORMATS_OF_BACKUPS = FORMATS[1:]
 # A restored cluster would end the stored alarm, which has no cause, before it is read.
@@ -82,6 +82,28 @@ def test_a_backup_is_listed_and_restored_whole(stopped, number):
     run(paths.BACKUP, "fetch", "--to", backups, fetched)
     restore(paths.OUR_UTL, fetched, stopped)
     check_whole(stopped, expected, KEEP_ALARM)
+
+
+@pytest.mark.parametrize("number", FORMATS)
+def test_long_values_of_this_release_and_of_an_earlier_one_share_a_database(stopped, number):
+    expected = unpack(number, "stopped", stopped)
+    stopped.flags = ["--enable-v2", "--heartbeat-interval=10", "--election-timeout=100"]
+    earlier, later = b"".join(b"%d " % number for number in range(8000)), b"later" * 9000
+    with contextlib.closing(Administrator(stopped.start())) as root:
+        check_content(root, expected)
+        for alarm in root.call("Alarm").alarms:
+            root.call("Alarm", action="DEACTIVATE", memberID=alarm.memberID, alarm=alarm.alarm)
+        for value in (later[1:], later):
+            revision = root.call("Put", key=b"several pages too", value=value).header.revision
+        root.call("Compact", revision=revision, physical=True)
+    for _ in ("as it is", "defragmented"):
+        assert stopped.stop() == 0
+        assert b"etcd store format%d" % FORMATS[-1] in (stopped.data / "member/snap/lmdb").read_bytes()
+        with contextlib.closing(Administrator(stopped.start())) as root:
+            if "users" in expected:
+                root.sign_in()
+            assert [pair.value for pair in root.call("Range", key=b"several", range_end=b"severam").kvs] == [earlier, later]
+            root.call("Defragment")
 
 
 def test_the_format_that_is_written_today_has_a_fixture(member):

@@ -52,7 +52,7 @@ package final class IndexLoader: RowReceiver {
         var rows = RestoredRows()
         var batches = 1
         let hashSeed = hashSeed
-        produce { revision, isTombstone, row in
+        produce { revision, isTombstone, row, long in
             guard let view = try? Mvccpb.KeyValue.View(decoding: row) else {
                 state.withLock { $0.damaged = revision }
                 return false
@@ -60,7 +60,7 @@ package final class IndexLoader: RowReceiver {
             let key = row.subscripted(view.key)
             rows.append(
                 key, hash: keyHash(key, seed: hashSeed), revision, isTombstone: isTombstone, create: view.createRevision, version: view.version,
-                lease: view.lease, valueBytes: view.value.count)
+                lease: view.lease, valueBytes: long?.valueBytes ?? view.value.count)
             guard rows.rows.count >= batches * Self.batchRows || rows.keyBytes >= batches * Self.batchKeyBytes else { return true }
             batches = add(&rows, waits: batches == Self.waitingFactor) ? 1 : batches + 1
             return true

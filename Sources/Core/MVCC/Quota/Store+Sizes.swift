@@ -6,7 +6,7 @@ import Storage
 /// and the member ends with this turn.
 extension Store {
     /// The length of the value in a row.
-    package func valueLength(at row: Revision) -> Int { (try? rowView(row))?.value.count ?? 0 }
+    package func valueLength(at row: Revision) -> Int { (try? valueBytes(at: row)) ?? 0 }
 
     /// The length of the key's present value. Nil if the key does not exist.
     package func valueLength(of key: RawSpan) -> Int? {

@@ -37,6 +37,7 @@ package final class AnswerOutline {
     private var ahead: RangeCursor?
     /// How much of the text is sent.
     private var position = 0
+    private var lastPartBytes = 0
     package private(set) var sentBytes = 0
     /// Of the whole answer, as far as it is measured.
     package private(set) var bytes: Int
@@ -166,6 +167,8 @@ package final class AnswerOutline {
     package func appendPart(from store: borrowing Store, bytesMax: Int, rowsMax: Int, into out: inout ByteBuffer) throws(StoreError) {
         precondition(isMeasured && !isSent)
         let start = out.count
+        // A part ends with a whole row. Growing step by step would copy it several times.
+        out.reserve(min(bytes - sentBytes, max(lastPartBytes, bytesMax + bytesMax / 8)))
         var left = rowsMax
         defer { cost += rowsMax - left }
         while !isSent, left > 0, out.count - start < bytesMax {
@@ -191,7 +194,8 @@ package final class AnswerOutline {
                 next += 1
             }
         }
-        sentBytes += out.count - start
+        lastPartBytes = out.count - start
+        sentBytes += lastPartBytes
         // What may be left has no bytes: a range without keys, or deleted keys behind the last row.
         if sentBytes == bytes { (next, position) = (gaps.count, text.count) }
     }

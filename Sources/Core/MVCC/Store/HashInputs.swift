@@ -9,6 +9,8 @@ package struct HashInputs: Sendable {
     package let currentRevision: Int64
     /// Lists of rows to omit. They are not sorted and may overlap.
     package let skipped: [[Revision]]
+    /// False: long rows count by their stored checksums. That suffices to compare members, each of which verifies its own rows.
+    package var readsValues = true
 
     package func sortedSkipped() -> [Revision] {
         var all: [Revision] = []

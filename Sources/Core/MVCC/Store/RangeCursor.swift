@@ -165,6 +165,10 @@ extension Store {
         let end = out.count + bytesMax
         let (field, keysOnly) = (cursor.field, cursor.keysOnly)
         var budget = AnswerBudget.message
+        if !keysOnly, cursor.sorter == nil, cursor.revision >= prunedRevision, backend.isReadingFromDisk {
+            let (start, end) = (cursor.start, cursor.end)
+            expectRows(index.walk(BorrowedKeyRange(start.span, end.span)), at: cursor.point, count: cursor.left)
+        }
         try advance(&cursor, rowsMax: rowsMax) { revision throws(StoreError) in
             try appendRow(field, revision, keysOnly: keysOnly, &budget, into: &out)
             return out.count < end

@@ -10,7 +10,7 @@ extension Store {
     package func hasLiveKeys(at revision: Int64) -> Bool { index.hasLive(at: revision) }
 
     /// For HashKV(`revision`), 0 = now. O(keys changed since the last compaction).
-    package func hashInputs(revision: Int64) throws(StoreError) -> HashInputs {
+    package func hashInputs(revision: Int64, readsValues: Bool = true) throws(StoreError) -> HashInputs {
         if revision > 0, revision < compactRevision { throw .compacted }
         if revision > currentRevision { throw .futureRevision }
         let revision = revision == 0 ? currentRevision : revision
@@ -18,6 +18,6 @@ extension Store {
         // Rows that a compaction has dropped may still be stored, but do not count.
         return HashInputs(
             revision: revision, compactRevision: compactRevision, currentRevision: currentRevision,
-            skipped: [skipped] + jobs.map(\.dropped) + (compaction.map { [$0.dropped] } ?? []))
+            skipped: [skipped] + jobs.map(\.dropped) + (compaction.map { [$0.dropped] } ?? []), readsValues: readsValues)
     }
 }

@@ -65,7 +65,7 @@ extension Store {
         var total = live
         var seen = 0
         var isComplete = true
-        backend.scanRows(from: Revision(main: revision + 1, sub: 0), through: Revision(main: .max, sub: .max)) { changed, _, row in
+        backend.scanOutlines(from: Revision(main: revision + 1, sub: 0)) { changed, _, row, _ in
             seen += 1
             guard seen <= changesMax, let view = try? Mvccpb.KeyValue.View(decoding: row) else {
                 isComplete = false
@@ -81,6 +81,19 @@ extension Store {
         return isComplete ? total : nil
     }
 
+    /// The disk reads so much side by side, and at most so many keys are looked at for that.
+    private static let (expectedBytesMax, expectedKeysMax) = (4 << 20, 256)
+
+    /// If rows come from the disk, has it begin with the next ones. Otherwise each would wait for the one before.
+    func expectRows(_ walk: KeyIndex.Walk, at point: Revision, count: Int) {
+        guard count > 1, backend.isReadingFromDisk else { return }
+        var (walk, bytes, left) = (walk, 0, min(count, Self.expectedKeysMax))
+        while left > 0, bytes < Self.expectedBytesMax, let ref = walk.next() {
+            left -= 1
+            if let found = ref.revision(at: point) { bytes += backend.expectRow(at: found) }
+        }
+    }
+
     /// Rows in key order up to the limit.
     private func appendPlain(
         _ request: Etcdserverpb.RangeRequest.View, _ range: BorrowedKeyRange, in message: RawSpan, at point: Revision, visible: Int64,
@@ -91,6 +104,7 @@ extension Store {
         var walk = index.walk(range)
         var (count, seen) = (0, 0)
         var last: KeyRef?
+        if !request.keysOnly { expectRows(walk, at: point, count: limit) }
         while count < limit, !budget.isExceeded, seen <= keysMax, let ref = walk.next() {
             seen += 1
             if let found = ref.revision(at: point.main) {

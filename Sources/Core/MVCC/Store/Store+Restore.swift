@@ -37,7 +37,7 @@ extension Store {
         }
         let loader = IndexLoader(hashSeed: hashSeed)
         loader.expect(rowCount: backend.committedRowCount)
-        loader.receive { take in backend.scanRows(take) }
+        loader.receive { take in backend.scanRows { take($0, $1, $2, nil) } }
         return loader
     }
 

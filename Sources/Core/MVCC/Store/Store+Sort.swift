@@ -61,7 +61,7 @@ extension Store {
         // The index has the numbers of the latest row. Those of an older row have to be read from it.
         var (create, version) = (ref.create, ref.version)
         if request.sortTarget == .value || found != ref.latest {
-            let bytes = try rowBytes(found)
+            let bytes = request.sortTarget == .value ? try rowBytes(found) : try rowOutline(found)
             let row = try rowView(of: bytes, at: found)
             (create, version) = (row.createRevision, row.version)
             if request.sortTarget == .value {

@@ -88,7 +88,7 @@ extension Store {
         case .mod: return compare.accepts(compare.order(of: ref.mod))
         case .lease:
             guard ref.hasLease else { return compare.accepts(compare.order(of: 0)) }
-            guard let row = try? rowView(ref.latest) else { return false }
+            guard let row = try? outlineView(ref.latest) else { return false }
             return compare.accepts(compare.order(of: row.lease))
         case .value:
             guard let bytes = try? rowBytes(ref.latest), let row = try? rowView(of: bytes, at: ref.latest) else { return false }

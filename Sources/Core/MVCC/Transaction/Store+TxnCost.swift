@@ -96,8 +96,8 @@ extension Store {
         var walk = index.walk(range)
         while rows < limit, rowsMax > 0, !budget.isExceeded, let ref = walk.next() {
             rowsMax -= 1
-            guard let found = ref.revision(at: revision), let row = try? rowBytes(found) else { continue }
-            budget.spend(bytes: row.byteCount)
+            guard let found = ref.revision(at: revision), let length = backend.rowLength(at: found) else { continue }
+            budget.spend(bytes: length)
             rows += 1
         }
     }

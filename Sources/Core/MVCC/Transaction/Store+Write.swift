@@ -18,7 +18,7 @@ extension Store {
         var oldLease = LeaseID.zero
         var value = request.value
         if let found, let previous, found.hasLease || request.ignoreValue {
-            let old = try rowView(previous)
+            let old = try request.ignoreValue ? rowView(of: rowBytes(previous), at: previous) : outlineView(previous)
             oldLease = LeaseID(old.lease)
             if request.ignoreLease { lease = oldLease }
             if request.ignoreValue { value = old.value }
@@ -121,7 +121,7 @@ extension Store {
     /// The caller has to count the deletion in the index.
     private mutating func deleteUncounted(_ ref: KeyRef, _ transaction: inout Transaction, _ changes: inout ChangeSet) throws(StoreError) {
         let previous = ref.latest
-        let oldLease = ref.hasLease ? LeaseID(try rowView(previous).lease) : .zero
+        let oldLease = ref.hasLease ? LeaseID(try outlineView(previous).lease) : .zero
         let revision = transaction.nextRevision()
         let row = changes.appendTombstone(key: ref.key)
         backend.append(revision, tombstone: true, changes.bytes.span.subscripted(row.kv))
@@ -147,8 +147,24 @@ extension Store {
         return .damaged(revision)
     }
 
+    /// The same, but a long value is missing.
     @inline(__always)
-    func rowView(_ revision: Revision) throws(StoreError) -> Mvccpb.KeyValue.View { try rowView(of: try rowBytes(revision), at: revision) }
+    @_lifetime(borrow self)
+    func rowOutline(_ revision: Revision) throws(StoreError) -> RawSpan {
+        var long: LongRow?
+        guard let row = backend.outline(at: revision, &long) else { throw damaged(revision) }
+        return row
+    }
+
+    @inline(__always)
+    func outlineView(_ revision: Revision) throws(StoreError) -> Mvccpb.KeyValue.View { try rowView(of: try rowOutline(revision), at: revision) }
+
+    func valueBytes(at revision: Revision) throws(StoreError) -> Int {
+        var long: LongRow?
+        guard let row = backend.outline(at: revision, &long) else { throw damaged(revision) }
+        if let long { return long.valueBytes }
+        return try rowView(of: row, at: revision).value.count
+    }
 
     /// `row`: what `rowBytes` returns for the revision. It compares the row's checksum each time.
     @inline(__always)
@@ -162,12 +178,13 @@ extension Store {
     func appendRow(
         _ tag: UInt8, _ revision: Revision, keysOnly: Bool, _ budget: inout AnswerBudget, into out: inout ByteBuffer
     ) throws(StoreError) -> Bool {
-        let row = try rowBytes(revision)
         guard keysOnly else {
+            let row = try rowBytes(revision)
             guard budget.takes(row: row.byteCount) else { return false }
             out.appendField(tag, row)
             return true
         }
+        let row = try rowOutline(revision)
         let view = try rowView(of: row, at: revision)
         guard !view.value.isEmpty else {
             guard budget.takes(row: row.byteCount) else { return false }
@@ -202,10 +219,7 @@ extension Store {
     /// How many bytes `appendRow` takes for the row.
     func rowLength(_ revision: Revision, keysOnly: Bool) throws(StoreError) -> Int {
         guard var length = backend.rowLength(at: revision) else { throw damaged(revision) }
-        if keysOnly {
-            let value = try rowView(revision).value
-            if !value.isEmpty { length -= 1 + varintSize(UInt64(value.count)) + value.count }
-        }
+        if keysOnly, case let count = try valueBytes(at: revision), count > 0 { length -= 1 + varintSize(UInt64(count)) + count }
         return 1 + varintSize(UInt64(length)) + length
     }
 }

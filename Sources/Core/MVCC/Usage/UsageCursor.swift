@@ -47,7 +47,7 @@ extension Store {
         try visit(&cursor, effort: effort) { ref, revision throws(StoreError) in
             let key = ref.key.extracting(droppingFirst: hidden)
             if ref.mod <= main, let valueBytes = ref.valueBytes { return (tally.add(key, valueBytes: valueBytes), true) }
-            let valueBytes = try rowView(revision).value.count
+            let valueBytes = try valueBytes(at: revision)
             return (tally.add(key, valueBytes: valueBytes) + Self.rowEffort + valueBytes >> 7, true)
         }
     }

@@ -67,8 +67,8 @@ extension WatchHub {
         var seen = 0
         var end = published
         var lastMain = start
-        store.backend.scanRows(from: Revision(main: start, sub: 0), through: Revision(main: published, sub: .max)) {
-            revision, isTombstone, row in
+        store.backend.scanOutlines(from: Revision(main: start, sub: 0), through: Revision(main: published, sub: .max)) {
+            revision, isTombstone, row, long in
             if revision.main != lastMain, seen >= limits.sliceRows || rows.bytes.count >= limits.sliceBytes {
                 end = lastMain
                 return false
@@ -79,25 +79,33 @@ extension WatchHub {
             }
             lastMain = revision.main
             seen += 1
-            take(revision, isTombstone, row, view, into: &rows)
+            guard isWanted(row.subscripted(view.key), asChange: rows.changes.count) else { return true }
+            guard long != nil else {
+                Self.take(revision, isTombstone, row, view, into: &rows)
+                return true
+            }
+            guard let whole = try? store.rowBytes(revision), let view = try? store.rowView(of: whole, at: revision) else { return false }
+            Self.take(revision, isTombstone, whole, view, into: &rows)
             return true
         }
         return store.backend.isDamaged ? nil : end
     }
 
-    private mutating func take(
-        _ revision: Revision, _ isTombstone: Bool, _ row: RawSpan, _ view: Mvccpb.KeyValue.View, into rows: inout ChangeSet
-    ) {
+    /// Notes the change for the selectors of this slice that match its key.
+    private mutating func isWanted(_ key: RawSpan, asChange change: Int) -> Bool {
         scratch.found.removeAll(keepingCapacity: true)
-        selectors.match(row.subscripted(view.key), into: &scratch.found)
+        selectors.match(key, into: &scratch.found)
         var isTaken = false
         for place in scratch.found.indices {
             let selector = scratch.found[place]
             guard selectors.records[Int(selector)].firstInSlice != Self.none else { continue }
-            note(rows.changes.count, for: selector)
+            note(change, for: selector)
             isTaken = true
         }
-        guard isTaken else { return }
+        return isTaken
+    }
+
+    private static func take(_ revision: Revision, _ isTombstone: Bool, _ row: RawSpan, _ view: Mvccpb.KeyValue.View, into rows: inout ChangeSet) {
         let start = rows.bytes.count
         rows.bytes.append(row)
         let isCreate = !isTombstone && view.createRevision == view.modRevision

@@ -37,7 +37,7 @@ extension WatchHub {
         let isFull = variant & 4 != 0
         var set = EventSet(isMade: true, firstMark: scratch.marks.count)
         scratch.chosen.removeAll(keepingCapacity: true)
-        var isAdjacent = true
+        var (isAdjacent, expectedBytes) = (true, 0)
         var match = selectors.records[Int(selector)].firstMatch
         while match != Self.none {
             let change = scratch.matches[Int(match)].change
@@ -48,8 +48,11 @@ extension WatchHub {
             if known.isEmpty || (!scratch.chosen.isEmpty && Int(known.offset) != set.end) { isAdjacent = false }
             set.end = Int(known.offset) + known.count
             scratch.chosen.append(change)
+            // A previous value is usually as long as the new one.
+            expectedBytes += (changes.changes[Int(change)].kv.count + 16) * (isFull && changes.changes[Int(change)].previous != nil ? 2 : 1)
         }
         set.count = scratch.chosen.count
+        if !isAdjacent { outputs.events.reserve(expectedBytes) }
         for place in 0..<set.count {
             let change = Int(scratch.chosen[place])
             if !isAdjacent { encode(change, isFull: isFull, changes, store, into: &outputs.events) }

@@ -109,7 +109,7 @@ extension Replica {
     }
 
     private mutating func begin(_ kind: CorruptionMonitor.Kind, into effects: inout Effects) {
-        guard let inputs = try? state.store.hashInputs(revision: 0) else { return }
+        guard let inputs = try? state.store.hashInputs(revision: 0, readsValues: false) else { return }
         hash(for: newComparison(kind), inputs, into: &effects)
     }
 
@@ -186,7 +186,9 @@ extension Replica {
         switch comparison.kind {
         case .initial: concludeInitial(own, comparison.answers, into: &effects)
         case .periodic:
-            guard raft.isLeader, raft.term == comparison.term, let inputs = try? state.store.hashInputs(revision: 0) else { return }
+            guard raft.isLeader, raft.term == comparison.term, let inputs = try? state.store.hashInputs(revision: 0, readsValues: false) else {
+                return
+            }
             monitors.corruption.underWay = comparison
             monitors.corruption.underWay?.isRepeated = true
             hash(for: comparison.number, inputs, into: &effects)
@@ -261,7 +263,7 @@ extension Replica {
             return respondHash(report, request.ticket, responses)
         }
         do throws(StoreError) {
-            startJob(.hashKV(try state.store.hashInputs(revision: revision)), for: request, batch.loop, into: &effects)
+            startJob(.hashKV(try state.store.hashInputs(revision: revision, readsValues: false)), for: request, batch.loop, into: &effects)
         } catch {
             let text = CallError(error).text
             let inner = text.hasPrefix("etcdserver: ") ? String(text.dropFirst("etcdserver: ".count)) : text

@@ -22,7 +22,8 @@ extension Replica {
         startSnapshotIfDue(into: &effects)
         let open = state.store.backend.openOperations
         guard open > 0, commits.inFlight < configuration.commitsInFlight else { return }
-        guard open >= configuration.commitOperations || nextCommit <= now else { return }
+        let isFull = open >= configuration.commitOperations || state.store.backend.openByteCount >= configuration.commitBytes
+        guard isFull || nextCommit <= now else { return }
         sealOpenBatch(into: &effects)
     }
 

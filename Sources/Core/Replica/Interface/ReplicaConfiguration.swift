@@ -109,6 +109,8 @@ package struct ReplicaConfiguration: Sendable {
     package var commitInterval = Interval.milliseconds(100)
     /// … or when there are this many (`--backend-batch-limit`).
     package var commitOperations = 10_000
+    /// A batch of so many bytes does not wait either. The log's syncs queue behind what a commit writes.
+    package var commitBytes = 3 << 20
     /// A batch below `smallCommitBytes` waits so long instead, if that is longer. Its writes are durable in the log, and a commit has a high fixed cost.
     package var smallCommitInterval = Interval.zero
     package var smallCommitBytes = 512 << 10

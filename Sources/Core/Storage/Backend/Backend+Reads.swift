@@ -29,21 +29,42 @@ extension Backend {
         revision < overlayStart ? reader.rowLength(at: revision) : row(at: revision)?.byteCount
     }
 
+    /// Like `row`, for a caller that needs no value. If the result lacks the value, `long` is set; it must be nil before.
+    @_lifetime(borrow self)
+    package func outline(at revision: Revision, _ long: inout LongRow?) -> RawSpan? {
+        revision < overlayStart ? reader.outline(at: revision, &long) : row(at: revision)
+    }
+
+    /// Rows have lately come from the disk. Whoever is about to read many should announce them with `expectRow`.
+    package var isReadingFromDisk: Bool { reader.isReadingFromDisk }
+
+    /// Has the disk begin to read the row. Returns the bytes that it has asked for.
+    package func expectRow(at revision: Revision) -> Int { revision < overlayStart ? reader.expectRow(at: revision) : 0 }
+
     /// All rows from `start` through `end`, tombstones too, ascending, until `body` returns false.
     package func scanRows(
         from start: Revision = .least, through end: Revision = .greatest, _ body: (Revision, _ tombstone: Bool, RawSpan) -> Bool
     ) {
+        scanRows(from: start, through: end, .whole) { revision, isTombstone, row, _ in body(revision, isTombstone, row) }
+    }
+
+    /// The same, but of a `LongRow` only the outline is read.
+    package func scanOutlines(from start: Revision = .least, through end: Revision = .greatest, _ body: RowReceiver.Take) {
+        scanRows(from: start, through: end, .outline, body)
+    }
+
+    private func scanRows(from start: Revision, through end: Revision, _ extent: RowExtent, _ body: RowReceiver.Take) {
         let limit = end.sub == .max ? end : Revision(main: end.main, sub: end.sub + 1)
-        guard scanCommitted(from: start, before: Swift.min(limit, overlayStart), body) else { return }
+        guard scanCommitted(from: start, before: Swift.min(limit, overlayStart), extent, body) else { return }
         for batch in sealed {
             let rows = batch.rows
             for entry in rows.entries[rows.entries.firstIndex(notBefore: start)...] {
-                guard entry.revision <= end, body(entry.revision, entry.isTombstone, rows.span(entry)) else { return }
+                guard entry.revision <= end, body(entry.revision, entry.isTombstone, rows.span(entry), nil) else { return }
             }
         }
         for entry in openRows[openRows.firstIndex(notBefore: start)...] {
             let row = openBytes.span._extracting(unchecked: entry.offset, count: Int(entry.length))
-            guard entry.revision <= end, body(entry.revision, entry.isTombstone, row) else { return }
+            guard entry.revision <= end, body(entry.revision, entry.isTombstone, row, nil) else { return }
         }
     }
 
@@ -54,14 +75,14 @@ extension Backend {
     package var hasUncommittedRows: Bool { overlayStart != .greatest }
 
     /// A scan from the beginning loads the state at start: it reads ahead, and leaves no pages in memory afterwards.
-    private func scanCommitted(from start: Revision, before end: Revision, _ body: (Revision, Bool, RawSpan) -> Bool) -> Bool {
-        guard start == .least else { return reader.scanRows(from: start, before: end, body) }
+    private func scanCommitted(from start: Revision, before end: Revision, _ extent: RowExtent, _ body: RowReceiver.Take) -> Bool {
+        guard start == .least else { return reader.scanRows(from: start, before: end, extent, body) }
         reader.expectScan(true)
         defer {
             reader.expectScan(false)
             engine.trimResident()
         }
-        return reader.scanRows(from: start, before: end, body)
+        return reader.scanRows(from: start, before: end, extent, body)
     }
 
     /// The value under `key` in a bucket other than `key`.

@@ -27,6 +27,8 @@ package struct Backend: ~Copyable {
 
     var openRows: [RowEntry] = []
     var openBytes = ByteBuffer()
+    /// Of the last batch's rows. Growing to that size step by step would copy them twice.
+    private var expectedBytes = 0
     var openChanges = BucketChanges.none
     /// The sum of their `byteCount`, which each write needs.
     private var openChangeBytes = 0
@@ -86,6 +88,7 @@ package struct Backend: ~Copyable {
         precondition(lastAppended < revision && row.byteCount <= Int32.max)
         lastAppended = revision
         if openRows.isEmpty {
+            openBytes.reserve(expectedBytes)
             openStart = revision
             if sealed.isEmpty || overlayStart == .greatest { overlayStart = revision }
         }
@@ -150,6 +153,7 @@ package struct Backend: ~Copyable {
             sealedIndex = appliedIndex
         }
         let expected = openRows.count
+        expectedBytes = min(openBytes.count + openBytes.count / 8, 8 << 20)
         let batch = CommitBatch(
             id: CommitBatch.ID(rawValue: nextID), appliedIndex: appliedIndex, appliedTerm: appliedTerm, operations: operations,
             rows: RowTable(entries: openRows, bytes: openBytes.freeze()), changes: openChanges)

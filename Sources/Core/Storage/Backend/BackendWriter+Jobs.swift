@@ -18,26 +18,25 @@ extension BackendWriter {
     func readRows(
         from start: Revision, before end: Revision, _ body: (Revision, _ tombstone: Bool, RawSpan) -> Bool
     ) throws(BackendError) -> Bool {
-        let damage = BackendDamage()
-        let reader = try engine.makeReader(noting: damage)
-        reader.expectScan(true)
-        let isAll = reader.scanRows(from: start, before: end, body)
-        reader.expectScan(false)
-        if let fault = damage.fault { throw fault }
-        return isAll
+        try scan { $0.scanRows(from: start, before: end, .whole) { row, isTombstone, bytes, _ in body(row, isTombstone, bytes) } }
     }
 
     /// The same with the lengths alone. They are not compared with the rows' checksums.
     func readRowLengths(
         from start: Revision, before end: Revision, _ body: (Revision, _ tombstone: Bool, _ length: Int) -> Bool
     ) throws(BackendError) {
+        _ = try scan { $0.scanRows(from: start, before: end, .length) { row, isTombstone, bytes, _ in body(row, isTombstone, bytes.byteCount) } }
+    }
+
+    /// For `body` to read rows in order. Throws the damage that it has met.
+    func scan(_ body: (borrowing EngineReader) -> Bool) throws(BackendError) -> Bool {
         let damage = BackendDamage()
         let reader = try engine.makeReader(noting: damage)
-        // Short values lie beside their keys, and have to be loaded with them.
         reader.expectScan(true)
-        _ = reader.scanRowLengths(from: start, before: end, body)
+        let result = body(reader)
         reader.expectScan(false)
         if let fault = damage.fault { throw fault }
+        return result
     }
 
     /// All buckets except `key`, and the revision of the last row, from one transaction. The bucket of v2 keys may be large, and is left out

@@ -47,6 +47,9 @@ package struct BackendWriter: Sendable {
         return (environment.path, environment.place)
     }
 
+    /// Opening the store has left rows unread, so that a `RowScrub` should follow.
+    package var hasUnverifiedRows: Bool { engine.hasUnverifiedRows }
+
     /// Removes the store's pages from this process's resident memory.
     package func trimResident() { engine.trimResident() }
 }

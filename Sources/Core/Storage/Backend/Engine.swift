@@ -41,12 +41,27 @@ package enum Engine: Sendable {
         .lmdb(LMDBStore(try LMDBEnvironment(path: path, mapBytes: mapBytes, isChecked: true)))
     }
 
+    /// Opens a store whose import has omitted the long rows.
+    package static func open(withoutLongRows path: String, receiver: any RowReceiver) throws(BackendError) -> Engine {
+        // Nothing is written, so that any map is large enough.
+        .lmdb(LMDBStore(try LMDBEnvironment(path: path, mapBytes: 1 << 20, receiver: receiver, verifiedBytesMax: 0), receiver: receiver))
+    }
+
     /// Opens the store at `path` to read it, while a member may be running on it.
     package static func open(reading path: String) throws(BackendError) -> Engine { .lmdb(LMDBStore(try LMDBEnvironment(reading: path))) }
 
     /// Whether a file that begins with these bytes is a store of this program, and no bbolt file.
     package static func isStore(beginningWith start: RawSpan) -> Bool {
         start.byteCount >= LMDBFormat.pageBytes && LMDBMeta(start, page: 0).magic == LMDBMeta.magic
+    }
+
+    /// The same for the file at `path`. False if it cannot be read.
+    package static func isStore(at path: String) -> Bool {
+        let descriptor = unsafe Glibc.open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        var start = [UInt8](repeating: 0, count: LMDBFormat.pageBytes)
+        return unsafe pread(descriptor, &start, LMDBFormat.pageBytes, 0) == LMDBFormat.pageBytes && isStore(beginningWith: start.rawSpan)
     }
 
     /// Removes the store's pages from this process's resident memory, after a scan of everything. Any thread.
@@ -56,6 +71,9 @@ package enum Engine: Sendable {
         case .memory: break
         }
     }
+
+    /// Its long rows were too many to be read when it was opened. `RowScrub` should follow.
+    var hasUnverifiedRows: Bool { if case .lmdb(let store) = self { store.environment.hasUnverifiedRows } else { false } }
 
     /// For messages.
     var path: String {
@@ -88,6 +106,8 @@ package enum Engine: Sendable {
 package final class LMDBStore: Sendable {
     private let current: Mutex<LMDBEnvironment>
     fileprivate let receiver: Mutex<(any RowReceiver)?>
+    /// What the last compaction has left, ascending.
+    let keptRows = Mutex<[KeptRows]>([])
 
     init(_ environment: LMDBEnvironment, receiver: (any RowReceiver)? = nil) {
         current = Mutex(environment)
@@ -139,18 +159,39 @@ enum EngineReader: ~Copyable {
         }
     }
 
-    /// Rows from `start` before `end`, ascending, until `body` returns false; then the result is false.
-    func scanRows(from start: Revision, before end: Revision, _ body: (Revision, _ tombstone: Bool, RawSpan) -> Bool) -> Bool {
+    @_lifetime(borrow self)
+    func outline(at revision: Revision, _ long: inout LongRow?) -> RawSpan? {
         switch self {
-        case .lmdb(let reader): reader.scanRows(from: start, before: end, body)
-        case .memory(let reader): reader.scanRows(from: start, before: end, body)
+        case .lmdb(let reader):
+            let row = reader.outline(at: revision, &long)
+            return unsafe _overrideLifetime(row, borrowing: self)
+        case .memory(let reader):
+            let row = reader.row(at: revision)
+            return unsafe _overrideLifetime(row, borrowing: self)
         }
     }
 
-    func scanRowLengths(from start: Revision, before end: Revision, _ body: (Revision, _ tombstone: Bool, Int) -> Bool) -> Bool {
+    var isReadingFromDisk: Bool {
         switch self {
-        case .lmdb(let reader): reader.scanRowLengths(from: start, before: end, body)
-        case .memory(let reader): reader.scanRows(from: start, before: end) { body($0, $1, $2.byteCount) }
+        case .lmdb(let reader): reader.isReadingFromDisk
+        case .memory: false
+        }
+    }
+
+    func expectRow(at revision: Revision) -> Int {
+        switch self {
+        case .lmdb(let reader): reader.expectRow(at: revision)
+        case .memory: 0
+        }
+    }
+
+    /// Rows from `start` before `end`, ascending, until `body` returns false; then the result is false.
+    func scanRows(
+        from start: Revision, before end: Revision, _ extent: RowExtent, _ body: (Revision, _ tombstone: Bool, RawSpan, LongRow?) -> Bool
+    ) -> Bool {
+        switch self {
+        case .lmdb(let reader): reader.scanRows(from: start, before: end, extent, body)
+        case .memory(let reader): reader.scanRows(from: start, before: end) { body($0, $1, $2, nil) }
         }
     }
 

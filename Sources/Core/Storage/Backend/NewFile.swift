@@ -5,6 +5,8 @@ import EtcdBase
 package enum WritingPace: Sendable {
     /// As fast as the disk takes it.
     case full
+    /// With a sync after each piece (`SteadySync`).
+    case steady
     /// Half as fast: a member answers its clients meanwhile, and their writes need the disk.
     case polite
 }
@@ -15,6 +17,7 @@ struct NewFile: ~Copyable {
     private let descriptor: Int32
     private let pace: WritingPace
     private var politeWriter = PoliteWriter()
+    private var steadySync = SteadySync()
     /// Where the last two pieces begin that are on their way to the disk, and where they end.
     private var pieces = (0, 0, 0)
 
@@ -41,6 +44,20 @@ struct NewFile: ~Copyable {
             guard count > 0 else { throw LMDBFile.failure(path, "writing") }
             done += count
         }
+    }
+
+    /// For a file that is written in order.
+    mutating func append(_ bytes: RawSpan, at offset: Int) throws(BackendError) {
+        guard pace == .steady else {
+            try write(bytes, at: offset)
+            return try writeBehind(offset + bytes.byteCount)
+        }
+        var sync = steadySync
+        let code = try sync.write(bytes.byteCount, to: descriptor) { part throws(BackendError) in
+            try write(bytes.extracting(part), at: offset + part.lowerBound)
+        }
+        steadySync = sync
+        if code != 0 { throw .system(path: path, operation: "syncing", reason: FileAccess.write.reason(code: code, path: path)) }
     }
 
     /// For a file that is written in order: has what comes before `end` written to the disk while more comes. A sync of another file, such as the log's,

@@ -17,8 +17,7 @@ final class NewFileWriter {
             do throws(BackendError) {
                 for start in stride(from: 0, to: bytes.count, by: NewFileWriter.pieceBytes) {
                     let count = min(NewFileWriter.pieceBytes, bytes.count - start)
-                    try file.write(bytes.span._extracting(unchecked: start, count: count), at: offset + start)
-                    try file.writeBehind(offset + start + count)
+                    try file.append(bytes.span._extracting(unchecked: start, count: count), at: offset + start)
                 }
             } catch { failure = error }
         }

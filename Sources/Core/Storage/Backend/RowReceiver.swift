@@ -5,8 +5,8 @@ import EtcdBase
 /// The rows come in the order of the file, which is not that of their revisions. They end early at the first one that is damaged, without an error:
 /// a receiver that has fewer than the store is of no use, and a scan then finds the reason.
 package protocol RowReceiver: AnyObject, Sendable {
-    /// False: no more rows are wanted.
-    typealias Take = (Revision, _ isTombstone: Bool, _ row: RawSpan) -> Bool
+    /// Of a `LongRow` it gets the outline. False: no more rows are wanted.
+    typealias Take = (Revision, _ isTombstone: Bool, _ row: RawSpan, LongRow?) -> Bool
 
     /// Called first. In a damaged file the number may be wrong.
     func expect(rowCount: Int)

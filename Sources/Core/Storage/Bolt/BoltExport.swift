@@ -13,11 +13,14 @@ package struct BoltExport: ~Copyable {
     private let edit: Edit?
     /// See `BoltOrigin`.
     package var origin: UInt64?
+    /// Lets another member import the file while it arrives (`BoltRowStream`).
+    package var namesRowPages = false
     /// To be set before the first slice. Nil: no compaction runs meanwhile.
     package var compacted: CompactedRows?
 
     private var pages = BoltPageWriter()
     private var rows = BoltTreeWriter()
+    private var firstRowPage: UInt64 = 0
     private var next = Revision.least
     private var last: Revision?
     /// All buckets except `key`, until they are written.
@@ -91,7 +94,7 @@ package struct BoltExport: ~Copyable {
         if last != nil, try countRows(writer, budget: budgetRows * Self.countedForEachWritten) { return .more }
         let layout = try finishTrees()
         self.layout = layout
-        pages = BoltPageWriter(output, layout, origin: origin)
+        pages = BoltPageWriter(output, layout, origin: origin, namesRowPages: namesRowPages)
         try addCopies()
         copies = []
         return .more
@@ -125,6 +128,7 @@ package struct BoltExport: ~Copyable {
             if copy.bucket == .v2, copy.contents.isEmpty { continue }
             roots[Int(copy.bucket.rawValue)] = try Self.complete(&tree, in: &pages)
         }
+        firstRowPage = pages.nextPage
     }
 
     /// Returns true when rows are left.
@@ -181,6 +185,7 @@ package struct BoltExport: ~Copyable {
 
     private mutating func finishTrees() throws(BackendError) -> BoltLayout {
         roots[Int(Bucket.key.rawValue)] = try Self.complete(&rows, in: &pages)
+        let rowPages = firstRowPage..<pages.nextPage
         var root = BoltTreeWriter()
         for bucket in Bucket.allCases {
             guard let value = roots[Int(bucket.rawValue)] else {
@@ -190,6 +195,6 @@ package struct BoltExport: ~Copyable {
             try root.add(Array(bucket.name.utf8).rawSpan, value.rawSpan, isBucket: true, to: &pages)
         }
         let page = try root.finish(in: &pages)
-        return BoltLayout(root: page, pages: pages.nextPage)
+        return BoltLayout(root: page, pages: pages.nextPage, rowPages: rowPages)
     }
 }

@@ -34,15 +34,30 @@ package struct BoltImport: ~Copyable {
     ///
     /// `isGoMembers`: a Go member has written the file lately. If there are v2 keys in it, they are left from before, and are not taken.
     /// `decodesRows`: a row that is no KeyValue is an error. Otherwise that shows when the keys of the store are loaded.
+    /// `omitsLongRows`: their pages stay holes. The store is good only for its keys and hashes (`Engine.open(withoutLongRows:)`).
     package init(
-        _ bolt: String, to path: String, mapBytes: Int, isGoMembers: Bool = false, pace: WritingPace = .full, decodesRows: Bool = false
+        _ bolt: String, to path: String, mapBytes: Int, isGoMembers: Bool = false, pace: WritingPace = .full, decodesRows: Bool = false,
+        omitsLongRows: Bool = false
     ) throws(BackendError) {
         // The file may be larger than this member's quota. Its rows need no map while they are written, but the other buckets do.
-        var status = stat()
-        let fileBytes = unsafe stat(bolt, &status) == 0 ? Int(status.st_size) : 0
-        try self.init(bolt, .file(try NewStore(path, mapBytes: max(mapBytes, 2 * fileBytes), pace)))
+        try self.init(bolt, .file(try NewStore(path, mapBytes: max(mapBytes, 2 * Self.size(bolt)), pace, omitsLongRows: omitsLongRows)))
         self.decodesRows = decodesRows
         if isGoMembers { buckets.removeAll { Bucket(name: $0.name) == .v2 } }
+    }
+
+    /// Completes the store that `rows` has begun while `bolt` was growing.
+    package init(_ bolt: String, after rows: BoltRowStream, mapBytes: Int) throws(BackendError) {
+        let fileBytes = Self.size(bolt)
+        try rows.finish(at: fileBytes)
+        rows.store.mapBytes = max(mapBytes, 2 * fileBytes)
+        try self.init(bolt, .file(rows.store))
+        buckets.removeLast()
+        (entries, bytesRead) = (rows.entries, rows.byteCount)
+    }
+
+    private static func size(_ path: String) -> Int {
+        var status = stat()
+        return unsafe stat(path, &status) == 0 ? Int(status.st_size) : 0
     }
 
     package init(_ bolt: String, to disk: MemoryDisk) throws(BackendError) { try self.init(bolt, .memory(BackendWriter(.memory(disk)))) }
@@ -131,17 +146,23 @@ package struct BoltImport: ~Copyable {
     }
 
     private mutating func nextRow(_ entry: borrowing BoltCursor) throws(BoltError) -> (revision: Revision, isTombstone: Bool) {
-        guard let row = RevisionKey.decode(entry.key) else { throw reader.malformed(entry.page, "a key of bucket key is not a revision") }
+        do {
+            let row = try Self.row(entry.key, entry.value, after: lastRow, decodes: decodesRows)
+            lastRow = row.revision
+            return row
+        } catch { throw reader.malformed(entry.page, error.reason) }
+    }
+
+    static func row(
+        _ key: RawSpan, _ value: RawSpan, after last: Revision?, decodes: Bool
+    ) throws(BoltPage.Malformation) -> (revision: Revision, isTombstone: Bool) {
+        guard let row = RevisionKey.decode(key) else { throw .init("a key of bucket key is not a revision") }
         // A live row and a tombstone of the same revision have different keys, which ascend.
-        if let lastRow, lastRow >= row.revision {
-            throw reader.malformed(entry.page, "revision \(row.revision.main).\(row.revision.sub) occurs twice")
+        if let last, last >= row.revision { throw .init("revision \(row.revision.main).\(row.revision.sub) occurs twice") }
+        guard decodes else { return row }
+        do throws(WireError) { _ = try Mvccpb.KeyValue.View(decoding: value) } catch {
+            throw .init("the row of revision \(row.revision.main).\(row.revision.sub) is no KeyValue: \(error)")
         }
-        if decodesRows {
-            do throws(WireError) { _ = try Mvccpb.KeyValue.View(decoding: entry.value) } catch {
-                throw reader.malformed(entry.page, "the row of revision \(row.revision.main).\(row.revision.sub) is no KeyValue: \(error)")
-            }
-        }
-        lastRow = row.revision
         return row
     }
 

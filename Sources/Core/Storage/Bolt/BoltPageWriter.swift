@@ -5,6 +5,8 @@ struct BoltLayout: Equatable {
     /// Number of the page that the root bucket begins with.
     var root: UInt64
     var pages: UInt64
+    /// Those of bucket `key`; none if it is inline.
+    var rowPages: Range<UInt64> = 0..<0
 
     var byteCount: Int64 { Int64(pages) * Int64(BoltFormat.pageBytes) }
 }
@@ -22,10 +24,10 @@ struct BoltPageWriter: ~Copyable {
     /// Only lays the pages out.
     init() { output = nil }
 
-    /// `origin`: see `BoltOrigin`.
-    init(_ output: any BoltOutput, _ layout: BoltLayout, origin: UInt64? = nil) {
+    /// `origin`: see `BoltOrigin`. `namesRowPages`: for `BoltRowStream`.
+    init(_ output: any BoltOutput, _ layout: BoltLayout, origin: UInt64? = nil, namesRowPages: Bool = false) {
         self.output = output
-        appendFirstPages(layout, origin)
+        appendFirstPages(layout, origin, namesRowPages)
     }
 
     /// Adds a page with all its overflow pages, padded with zeros. `appendBody` has to append `bodyBytes`. Returns the page's number.
@@ -51,7 +53,7 @@ struct BoltPageWriter: ~Copyable {
     }
 
     /// Both meta pages, and an empty freelist, since every page is used.
-    private mutating func appendFirstPages(_ layout: BoltLayout, _ origin: UInt64?) {
+    private mutating func appendFirstPages(_ layout: BoltLayout, _ origin: UInt64?, _ namesRowPages: Bool) {
         for transaction in 0..<2 as Range<UInt64> {
             pending.appendBoltHeader(id: transaction, flags: BoltFormat.metaFlag, count: 0)
             var meta = ByteBuffer(capacity: BoltFormat.metaBytes)
@@ -66,6 +68,7 @@ struct BoltPageWriter: ~Copyable {
             meta.append(littleEndian: transaction)
             meta.append(littleEndian: BoltFormat.checksum(meta.span))
             if transaction == 0, let origin { BoltOrigin.append(origin, to: &meta) }
+            if transaction == 0, namesRowPages { BoltRowStream.note(layout.rowPages, in: &meta) }
             pending.append(meta.span)
             pending.append(zeros: BoltFormat.pageBytes - BoltFormat.headerBytes - meta.count)
         }

@@ -24,7 +24,7 @@ package final class BoltReader {
 
     static let depthMax = 32
     /// The largest run of overflow pages accepted as valid; etcd's requests are far smaller.
-    private static let runBytesMax = 1 << 31
+    static let runBytesMax = 1 << 31
 
     package init(_ path: String) throws(BoltError) {
         let descriptor = unsafe csystem_open_for_reading(path)

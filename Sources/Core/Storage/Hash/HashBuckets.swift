@@ -54,15 +54,16 @@ package struct HashBuckets: Sendable {
         _ writer: BackendWriter, from start: Revision, through last: Revision, budget: Int
     ) throws(BackendError) -> Revision? {
         var sum = hash
-        var count = 0
+        var (count, cost) = (0, 0)
         var following: Revision?
         let end = Revision(main: last.main, sub: last.sub + 1)
         _ = try writer.readRows(from: start, before: end) { row, isTombstone, bytes in
-            guard count < budget else {
+            guard cost < budget else {
                 following = row
                 return false
             }
             count += 1
+            cost += HashRows.cost(of: bytes)
             sum = HashRows.sum(sum, row, isTombstone, bytes)
             return true
         }

@@ -7,11 +7,7 @@ import Synchronization
 /// The address space that shows the file. LMDB cannot write beyond it, and cannot enlarge it under a transaction.
 extension LMDBEnvironment {
     /// More than three quarters of it are in use.
-    var isMapShort: Bool {
-        var info = unsafe MDB_envinfo()
-        unsafe mdb_env_info(environment, &info)
-        return unsafe (Int(info.me_last_pgno) + 1) * pageBytes > mapBytes / 4 * 3
-    }
+    var isMapShort: Bool { pageCount * pageBytes > mapBytes / 4 * 3 }
 
     /// Under a limit on address space, this much stays for everything else.
     private static let spareBytes = 64 << 20
@@ -30,7 +26,7 @@ extension LMDBEnvironment {
             let code = unsafe mdb_env_set_mapsize(environment, bytes)
             // The old map is gone by then.
             if code != 0 { LastLine.format.withLock { $0 }("\(Self.failure(code, "mapping \(bytes) bytes", path: path, mapBytes: bytes))").end() }
-            view = unsafe View(environment, path, byteCount: bytes, pageBytes: pageBytes)
+            view = unsafe View(environment, path, descriptor, byteCount: bytes, pageBytes: pageBytes)
             mapStart.store(view.start, ordering: .relaxed)
         }
         return true

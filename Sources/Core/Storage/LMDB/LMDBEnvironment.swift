@@ -7,8 +7,9 @@ import Synchronization
 ///
 /// ```
 /// main database:  "etcd store format" → `format`
+///                 "etcd row pages" → how many pages the long rows take
 ///                 one named database for each bucket, under etcd's name for it
-/// key:            the 17 or 18 bytes of RevisionKey → mvccpb.KeyValue, LMDBSum
+/// key:            the 17 or 18 bytes of RevisionKey → mvccpb.KeyValue, LMDBSum; or the head of a `LongRow`
 /// other buckets:  LMDBKey → value (after the whole key, if that is longer than LMDB allows), LMDBSum
 /// ```
 /// Durability: a commit syncs its pages before the meta page that refers to them is written, and does not sync the meta page
@@ -35,8 +36,18 @@ final class LMDBEnvironment: Sendable {
     let mapStart: Atomic<UInt>
     var mapBytes: Int { view.withLock(\.byteCount) }
     /// Holds the lock on the file.
-    private let descriptor: Int32
+    let descriptor: Int32
     let closer: FileCloser
+    let rowPages: Mutex<RowPages>
+    /// A power loss undoes no transaction up to this one.
+    let durableTransaction = Atomic<UInt64>(0)
+    /// Pages may have been written without a sync, and any number of them.
+    private let hasUnsyncedPages = Atomic(true)
+    /// The check of the file has left its long rows unread.
+    let hasUnverifiedRows: Bool
+    private let verifiedBytesMax: Int
+    /// Above zero while long rows have lately come from the disk, and not from the system's cache.
+    let diskReadCredit = Atomic(0)
     /// Bytes of rows that scans have loaded into this process's memory since it was last trimmed.
     private let scannedBytes = Atomic(0)
     static let scannedBytesMax = 64 << 20
@@ -53,22 +64,15 @@ final class LMDBEnvironment: Sendable {
         let byteCount: Int
         let mapped: MappedFile?
 
-        init(_ environment: OpaquePointer, _ path: String, byteCount: Int, pageBytes: Int) {
+        init(_ environment: OpaquePointer, _ path: String, _ descriptor: Int32, byteCount: Int, pageBytes: Int) {
             let map = unsafe pageBytes == LMDBFormat.pageBytes ? findMap(environment) : nil
             let reason = "the disk cannot read a page of the database \(path), or the file was cut off while it was in use"
             let line = LastLine.format.withLock { $0 }("\(reason); \(wayOut)")
             start = UInt(bitPattern: map)
             self.byteCount = byteCount
-            mapped = unsafe map.flatMap { unsafe MappedFile($0, byteCount: byteCount, line: line) }
+            mapped = unsafe map.flatMap { unsafe MappedFile($0, byteCount: byteCount, line: line, descriptor: descriptor) }
         }
     }
-
-    static let formatKey = "etcd store format"
-    /// More than a digit, since damage must not make it the one of the format before. A later format has other words too: this one with another
-    /// digit is damaged, and not newer.
-    static let format = "\(formatNumber) (checksums)"
-    private static let formatNumber = 2
-    private static let formatWithoutSums = "1"
 
     /// Opens the store at `path` or creates one. `mapBytes` limits its size until the map is enlarged. The
     /// directory must exist. `besideBolt`: creates a new store even if etcd's own database is there. `name`: the path to show in
@@ -76,7 +80,7 @@ final class LMDBEnvironment: Sendable {
     /// during the check.
     convenience init(
         path: String, mapBytes: Int, besideBolt: Bool = false, shownAs name: String? = nil, isChecked: Bool = false,
-        closingBy closer: @escaping FileCloser = closeFile, receiver: (any RowReceiver)? = nil
+        closingBy closer: @escaping FileCloser = closeFile, receiver: (any RowReceiver)? = nil, verifiedBytesMax: Int = DamageMark.verifiedBytesMax
     ) throws(BackendError) {
         precondition(mapBytes > 0)
         var file = try LMDBFile(path)
@@ -84,10 +88,11 @@ final class LMDBEnvironment: Sendable {
             _ = unsafe unlink(path)
             throw .foreignBoltDatabase(path: bolt)
         }
+        var findings = LMDBFile.Findings()
         if file.byteCount == 0 {
             try file.writeEmptyStore()
         } else if !isChecked, !file.hasLargerPages {
-            try file.checkStructure(file.latestMeta(), receiver: receiver)
+            findings = try file.checkStructure(file.latestMeta(), receiver: receiver, verifiedBytesMax: verifiedBytesMax)
         }
         // A store larger than the given map (after a lowered quota) must still be able to delete, which first needs more pages.
         let mapBytes = Swift.max(mapBytes, file.byteCount + file.byteCount / 2)
@@ -99,7 +104,7 @@ final class LMDBEnvironment: Sendable {
             let isNew = unsafe info.me_last_txnid == 0
             let contents = try unsafe Self.openDatabases(environment, path, isNew: isNew)
             if isNew { try LMDBFile.syncDirectory(of: path) }
-            unsafe self.init(environment, name ?? path, Int(info.me_mapsize), contents, file.take(), closer)
+            unsafe self.init(environment, name ?? path, Int(info.me_mapsize), contents, file.take(), closer, findings, verifiedBytesMax)
         } catch {
             unsafe mdb_env_close(environment)
             throw error
@@ -151,8 +156,11 @@ final class LMDBEnvironment: Sendable {
 
     private init(
         _ environment: OpaquePointer, _ path: String, _ mapBytes: Int, _ contents: (databases: [MDB_dbi], hasSums: Bool), _ descriptor: Int32,
-        _ closer: @escaping FileCloser
+        _ closer: @escaping FileCloser, _ findings: LMDBFile.Findings = .init(), _ verifiedBytesMax: Int = .max
     ) {
+        rowPages = Mutex(findings.rowPages)
+        hasUnverifiedRows = findings.hasUnverifiedRows
+        self.verifiedBytesMax = verifiedBytesMax
         unsafe self.environment = environment
         self.path = path
         (databases, hasSums) = contents
@@ -161,7 +169,7 @@ final class LMDBEnvironment: Sendable {
         var statistics = MDB_stat()
         unsafe mdb_env_stat(environment, &statistics)
         pageBytes = Int(statistics.ms_psize)
-        let view = unsafe View(environment, path, byteCount: mapBytes, pageBytes: pageBytes)
+        let view = unsafe View(environment, path, descriptor, byteCount: mapBytes, pageBytes: pageBytes)
         mapStart = Atomic(view.start)
         self.view = Mutex(view)
         unsafe mdb_env_set_userctx(environment, Unmanaged.passUnretained(self).toOpaque())
@@ -211,13 +219,22 @@ final class LMDBEnvironment: Sendable {
         }
     }
 
+    func markDamaged() { DamageMark.set(descriptor, ifLargerThan: verifiedBytesMax) }
+
+    private var information: MDB_envinfo {
+        var info = unsafe MDB_envinfo()
+        unsafe mdb_env_info(environment, &info)
+        return unsafe info
+    }
+
+    /// As of the last commit.
+    var pageCount: Int { unsafe information.me_last_pgno + 1 }
+
     /// The address behind the file's last page. What a damaged length names beyond it cannot be read.
     var end: UInt {
         let start = mapStart.load(ordering: .relaxed)
         guard start != 0 else { return .max }
-        var info = unsafe MDB_envinfo()
-        unsafe mdb_env_info(environment, &info)
-        return unsafe start + (UInt(info.me_last_pgno) + 1) * UInt(LMDBFormat.pageBytes)
+        return start + UInt(pageCount) * UInt(LMDBFormat.pageBytes)
     }
 
     /// Makes all commits durable, including the last one, and the name that a defragmentation gave the file.
@@ -225,10 +242,27 @@ final class LMDBEnvironment: Sendable {
         // A tool that was killed while it read the store would keep old pages from being used again.
         unsafe mdb_reader_check(environment, nil)
         // The log's syncs, for which clients wait, must not queue behind hundreds of megabytes.
-        guard csystem_write_out(descriptor) == 0 else { throw LMDBFile.failure(path, "writing") }
+        if hasUnsyncedPages.exchange(false, ordering: .relaxed), csystem_write_out(descriptor) != 0 { throw LMDBFile.failure(path, "writing") }
+        try syncCommits()
+        try LMDBFile.syncDirectory(of: path)
+    }
+
+    func syncCommits() throws(BackendError) {
+        let latest = unsafe UInt64(information.me_last_txnid)
         let code = unsafe mdb_env_sync(environment, 1)
         if code != 0 { throw failure(code, "sync") }
-        try LMDBFile.syncDirectory(of: path)
+        durableTransaction.store(latest, ordering: .relaxed)
+    }
+
+    /// A commit's sync makes the meta page of the one before durable. LMDB skips a commit that changes nothing.
+    func noteCommit(_ transaction: UInt64) {
+        var flags: UInt32 = 0
+        unsafe mdb_env_get_flags(environment, &flags)
+        if flags & UInt32(MDB_NOSYNC) != 0 {
+            hasUnsyncedPages.store(true, ordering: .relaxed)
+        } else if unsafe information.me_last_txnid == transaction {
+            durableTransaction.store(transaction - 1, ordering: .relaxed)
+        }
     }
 
     /// For a file that is deleted unless it is completed: commits don't sync, and one `sync` at the end does.
@@ -295,8 +329,8 @@ extension LMDBEnvironment {
         do throws(BackendError) {
             var main: MDB_dbi = 0
             try check(unsafe mdb_dbi_open(transaction, nil, 0, &main), "opening")
-            if isNew { try check(unsafe put(Self.format, under: formatKey, transaction, main), "writing the format") }
-            let hasSums = try unsafe Self.hasSums(transaction, main, path)
+            if isNew { try check(unsafe put(Array(format.utf8), under: formatKey, transaction), "writing the format") }
+            let hasSums = try unsafe Self.hasSums(transaction, path)
             var databases: [MDB_dbi] = []
             for bucket in Bucket.allCases {
                 var database: MDB_dbi = 0
@@ -322,48 +356,6 @@ extension LMDBEnvironment {
         }
     }
 
-    private static func put(_ text: String, under key: String, _ transaction: OpaquePointer?, _ database: MDB_dbi) -> Int32 {
-        var key = Array(key.utf8)
-        var text = Array(text.utf8)
-        return unsafe key.withUnsafeMutableBytes { key in
-            unsafe text.withUnsafeMutableBytes { text in
-                var keyValue = unsafe MDB_val(mv_size: key.count, mv_data: key.baseAddress)
-                var textValue = unsafe MDB_val(mv_size: text.count, mv_data: text.baseAddress)
-                return unsafe mdb_put(transaction, database, &keyValue, &textValue, 0)
-            }
-        }
-    }
-
-    private static func get(_ key: String, _ transaction: OpaquePointer?, _ database: MDB_dbi) -> (code: Int32, value: MDB_val) {
-        var key = Array(key.utf8)
-        return unsafe key.withUnsafeMutableBytes { key in
-            var keyValue = unsafe MDB_val(mv_size: key.count, mv_data: key.baseAddress)
-            var value = unsafe MDB_val()
-            let code = unsafe mdb_get(transaction, database, &keyValue, &value)
-            return unsafe (code, value)
-        }
-    }
-
-    /// Throws if the store's format is not known.
-    private static func hasSums(_ transaction: OpaquePointer?, _ main: MDB_dbi, _ path: String) throws(BackendError) -> Bool {
-        let (code, value) = unsafe get(formatKey, transaction, main)
-        if code == MDB_NOTFOUND {
-            // What has our buckets has had our format too.
-            let isOurs = unsafe get(Bucket.key.name, transaction, main).code != MDB_NOTFOUND
-            throw isOurs ? .corrupt(path: path, reason: "its format is missing") : .notOurs(path: path, reason: "an LMDB file of another program")
-        }
-        if code != 0 { throw failure(code, "reading the format", path: path, mapBytes: 0) }
-        let found = unsafe String(decoding: UnsafeRawBufferPointer(start: value.mv_data, count: Swift.min(value.mv_size, 20)), as: UTF8.self)
-        return try hasSums(format: found, path)
-    }
-
-    static func hasSums(format found: String, _ path: String) throws(BackendError) -> Bool {
-        if found == format || found == formatWithoutSums { return found == format }
-        let number = Int(found.prefix { ("0"..."9").contains($0) }) ?? 0
-        throw number > formatNumber && found.drop { $0.isNumber } != format.drop { $0.isNumber }
-            ? .newerFormat(path: path, found: found, known: format) : .corrupt(path: path, reason: "its format is \(found.debugDescription)")
-    }
-
     /// LMDB does not report where its map is. But a page's header begins with the page's number, so any address within a page
     /// leads to the map's start; the first page's magic number confirms it.
     private static func findMap(_ environment: OpaquePointer) -> UnsafeMutableRawPointer? {
@@ -373,7 +365,7 @@ extension LMDBEnvironment {
         var main: MDB_dbi = 0
         var statistics = MDB_stat()
         guard unsafe mdb_dbi_open(transaction, nil, 0, &main) == 0, unsafe mdb_stat(transaction, main, &statistics) == 0 else { return nil }
-        let (code, value) = unsafe get(formatKey, transaction, main)
+        let (code, value) = unsafe get(formatKey, transaction)
         guard code == 0, let address = unsafe value.mv_data else { return nil }
         let pageBytes = UInt(statistics.ms_psize)
         guard let page = unsafe UnsafeRawPointer(bitPattern: UInt(bitPattern: address) / pageBytes * pageBytes) else { return nil }

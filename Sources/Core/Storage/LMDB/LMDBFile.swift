@@ -99,10 +99,24 @@ struct LMDBFile: ~Copyable {
         return meta.transaction == transaction ? meta : nil
     }
 
+    /// What a check has learnt about the long rows.
+    struct Findings {
+        var rowPages = RowPages()
+        var hasUnverifiedRows = false
+    }
+
     /// Checks all that LMDB relies on, so that it neither ends the process nor writes over pages that are in use. `meta`: a state that nothing
     /// changes meanwhile. Costs about 60 ns of processor time for each row, and what is long in a value is read only for a `receiver`
-    /// (`Tests/Benchmark/StoreBench`).
-    func checkStructure(_ meta: LMDBMeta, receiver: (any RowReceiver)? = nil, directBytesMin: Int = LMDBMap.directBytesMin) throws(BackendError) {
+    /// (`Tests/Benchmark/StoreBench`). Long rows of more than `verifiedBytesMax` in all are read only after a `DamageMark`.
+    @discardableResult
+    func checkStructure(
+        _ meta: LMDBMeta, receiver: (any RowReceiver)? = nil, directBytesMin: Int = LMDBMap.directBytesMin,
+        verifiedBytesMax: Int = DamageMark.verifiedBytesMax
+    ) throws(BackendError) -> Findings {
+        let isMarked = DamageMark.isSet(descriptor)
+        var (findings, isIntact) = (Findings(), false)
+        // After direct I/O is switched off.
+        defer { if isMarked, isIntact { DamageMark.clear(descriptor) } }
         // In a store that another process writes, the latest pages are behind the end that it had when it was opened.
         let byteCount = Int(lseek(descriptor, 0, SEEK_END))
         guard let map = unsafe csystem_map_for_reading(descriptor, byteCount) else { throw Self.failure(path, "mapping") }
@@ -124,9 +138,14 @@ struct LMDBFile: ~Copyable {
             let pages = unsafe LMDBMap(map, descriptor: descriptor, cached: cached, directBytesMin: directBytesMin)
             var structure = try LMDBStructure(
                 unsafe RawSpan(_unsafeStart: map, byteCount: byteCount), meta, path: path, of: pages, receiver: receiver)
-            try structure.checkLeaves(pages: 1 << 10)
+            let isLarge = structure.statedRowPages > verifiedBytesMax / LMDBFormat.pageBytes
+            structure.longRowReading = !isLarge ? .inOrder : isMarked ? .oneByOne : .never
+            let free = try structure.checkLeaves(pages: 1 << 10)
+            findings = Findings(rowPages: RowPages(free, after: meta.transaction), hasUnverifiedRows: structure.longRowReading == .never)
+            isIntact = structure.hasHandedOverAll && unreadable() == nil
         } catch { throw unreadable() ?? error }
         if let error = unreadable() { throw error }
+        return findings
     }
 
     /// Writes all that is intact into the file of a snapshot.

@@ -49,7 +49,17 @@ package struct LMDBFileReader {
     /// The entries of a bucket, ascending. Checksums are verified, and are not part of the values.
     package func scan(_ bucket: Bucket, _ body: Visitor) throws {
         guard let tree = trees[bucket] else { return }
+        var rowBytesLeft = fileBytes
         try walk(tree) { key, stored, place in
+            if bucket == .key, let long = LongRow.head(key, stored: stored) {
+                rowBytesLeft -= long.byteCount
+                guard rowBytesLeft >= 0 else { throw damage("the row at byte \(long.offset) overlaps others") }
+                let row = try read(try self.place(of: UInt64(long.firstPage), long.byteCount), long.byteCount)
+                guard LongRow.sum(key, row.span) == long.sum else {
+                    throw damage("the value at byte \(long.offset), in bucket \(bucket.name), does not have its checksum")
+                }
+                return try body(key, row.span, long.offset)
+            }
             guard !hasSums || LMDBSum.isRight(bucket, key, stored: stored) else {
                 throw damage("the value at byte \(place), in bucket \(bucket.name), does not have its checksum")
             }

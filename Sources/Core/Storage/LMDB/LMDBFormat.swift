@@ -10,6 +10,7 @@
 ///             last page 8, transaction 8
 /// ```
 /// The main tree holds the record of each bucket's tree. The free list is a tree too: the pages that a transaction has freed, under its number.
+/// Between these pages are those of `LongRow`s.
 enum LMDBFormat {
     static let pageBytes = 4096
     static let headerBytes = 16

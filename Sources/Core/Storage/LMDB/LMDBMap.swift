@@ -25,20 +25,30 @@ struct LMDBMap {
     }
 
     /// Has the system load one page, and does not wait. Without this, the first use of the page would load all that lies behind it.
-    func expect(_ page: Int) { advise(page..<page + 1, MADV_WILLNEED) }
+    func expect(_ page: Int) { expect(page..<page + 1) }
 
-    /// The pages leave this process's resident memory.
-    func release(_ pages: Range<Int>) { advise(pages, MADV_DONTNEED) }
+    func expect(_ pages: Range<Int>) { Self.expect(pages, inMapAt: unsafe UInt(bitPattern: start)) }
 
-    /// The kernel's pages may be larger than ours.
-    private func bytes(_ pages: Range<Int>) -> Range<Int> {
-        let first = pages.lowerBound * LMDBFormat.pageBytes
-        return first - first % Int(getpagesize())..<pages.upperBound * LMDBFormat.pageBytes
+    /// Linux may cut a request that is longer than the disk's read-ahead, which is 128 KiB by default.
+    private static let requestPages = 32
+
+    static func expect(_ pages: Range<Int>, inMapAt start: UInt) {
+        for first in stride(from: pages.lowerBound, to: pages.upperBound, by: requestPages) {
+            let bytes = bytes(first..<min(first + requestPages, pages.upperBound))
+            unsafe madvise(UnsafeMutableRawPointer(bitPattern: start + UInt(bytes.lowerBound)), bytes.count, MADV_WILLNEED)
+        }
     }
 
-    private func advise(_ pages: Range<Int>, _ advice: Int32) {
-        let bytes = bytes(pages)
-        unsafe madvise(start + bytes.lowerBound, bytes.count, advice)
+    /// The pages leave this process's resident memory.
+    func release(_ pages: Range<Int>) {
+        let bytes = Self.bytes(pages)
+        unsafe madvise(start + bytes.lowerBound, bytes.count, MADV_DONTNEED)
+    }
+
+    /// The kernel's pages may be larger than ours.
+    private static func bytes(_ pages: Range<Int>) -> Range<Int> {
+        let first = pages.lowerBound * LMDBFormat.pageBytes
+        return first - first % Int(getpagesize())..<pages.upperBound * LMDBFormat.pageBytes
     }
 
     /// Whether the system's cache lacks more than a quarter of these pages, judged by a few. `mincore` would tell of all, but systemd ends a service for

@@ -12,15 +12,15 @@ import Synchronization
 /// then LMDB does not search from the root.
 @safe
 struct LMDBReader: ~Copyable {
-    private let environment: LMDBEnvironment
-    private let transaction: OpaquePointer
+    let environment: LMDBEnvironment
+    let transaction: OpaquePointer
     /// Over bucket `key`.
-    private let rows: OpaquePointer
+    let rows: OpaquePointer
     private let damage: BackendDamage
     /// Bytes of the checksum behind each value.
     private let sumBytes: Int
     /// `LMDBEnvironment.end` as of the transaction's beginning.
-    private var end: UInt
+    private(set) var end: UInt
 
     init(_ environment: LMDBEnvironment, noting damage: BackendDamage) throws(BackendError) {
         var transaction: OpaquePointer?
@@ -75,101 +75,6 @@ struct LMDBReader: ~Copyable {
         end = environment.end
     }
 
-    // MARK: Rows
-
-    @_lifetime(borrow self)
-    func row(at revision: Revision) -> RawSpan? {
-        var found = unsafe MDB_val()
-        return unsafe find(revision, &found, isRead: true) ? value(found) : nil
-    }
-
-    /// The length of the row's value, of which no byte is read.
-    func rowLength(at revision: Revision) -> Int? {
-        var found = unsafe MDB_val()
-        return unsafe find(revision, &found, isRead: false) ? value(found).byteCount : nil
-    }
-
-    @unsafe
-    private func find(_ revision: Revision, _ found: inout MDB_val, isRead: Bool) -> Bool {
-        var key = RevisionKey(revision)
-        var foundKey = unsafe MDB_val()
-        return key.withSpan { key in
-            let code = unsafe Self.move(rows, to: key, MDB_SET, &foundKey, &found)
-            guard code == 0 else {
-                if code != MDB_NOTFOUND { note(code, "reading row \(revision.main).\(revision.sub)") }
-                return false
-            }
-            return unsafe isRead ? isIntact(.key, key, found) : hasRoom(.key, key, found)
-        }
-    }
-
-    /// The lengths of the rows' values, of which no byte is read.
-    func scanRowLengths(from start: Revision, before end: Revision, _ body: (Revision, _ tombstone: Bool, Int) -> Bool) -> Bool {
-        scanRows(from: start, before: end, isRead: false) { body($0, $1, $2.byteCount) }
-    }
-
-    func scanRows(
-        from start: Revision, before end: Revision, isRead: Bool = true, _ body: (Revision, _ tombstone: Bool, RawSpan) -> Bool
-    ) -> Bool {
-        var key = RevisionKey(start)
-        var foundKey = unsafe MDB_val()
-        var found = unsafe MDB_val()
-        var code = key.withSpan { unsafe Self.move(rows, to: $0, MDB_SET_RANGE, &foundKey, &found) }
-        var count = 0
-        var scanned = 0
-        defer { environment.noteScanned(scanned) }
-        var place = unsafe UInt(bitPattern: found.mv_data)
-        while code == 0 {
-            if isRead { unsafe Self.prefetch(after: found, &place) }
-            unsafe Self.prefetch(pageAfter: foundKey, valueBytes: isRead ? found.mv_size : 0)
-            let key = unsafe span(foundKey)
-            guard unsafe isRead ? isIntact(.key, key, found) : hasRoom(.key, key, found) else { return false }
-            guard let (revision, isTombstone) = RevisionKey.decode(key) else {
-                note("a key of bucket key is not a revision")
-                return false
-            }
-            if revision >= end { return true }
-            if !body(revision, isTombstone, unsafe value(found)) { return false }
-            count += 1
-            scanned += unsafe found.mv_size
-            if scanned > LMDBEnvironment.scannedBytesMax {
-                environment.noteScanned(scanned)
-                scanned = 0
-            }
-            code = unsafe mdb_cursor_get(rows, &foundKey, &found, MDB_NEXT)
-        }
-        return isEnd(code, of: .key, count: start == .least ? count : nil)
-    }
-
-    /// Rows that were written one after the other lie at equal distances, so that the processor can load the next but one in time.
-    /// `previous`: where the row before this one is.
-    @unsafe
-    private static func prefetch(after found: MDB_val, _ previous: inout UInt) {
-        let place = unsafe UInt(bitPattern: found.mv_data)
-        unsafe csystem_prefetch_all(place &+ 2 &* (place &- previous) &- 32, min(found.mv_size + 32, 1024))
-        previous = place
-    }
-
-    /// Leaves that were written one after the other mostly follow each other in the file. Each row has the same part of the next page loaded, and that page's
-    /// list of nodes: the processor does not look beyond a page by itself.
-    @unsafe
-    private static func prefetch(pageAfter key: MDB_val, valueBytes: Int) {
-        let node = unsafe UInt(bitPattern: key.mv_data) &- UInt(LMDBFormat.nodeHeaderBytes) &+ UInt(LMDBFormat.pageBytes)
-        csystem_prefetch_all(node & ~UInt(LMDBFormat.pageBytes - 1), 1)
-        csystem_prefetch_all(node, LMDBFormat.nodeHeaderBytes + RevisionKey.byteCount + (valueBytes <= LMDBFormat.nodeBytesMax ? valueBytes : 8))
-    }
-
-    var lastRow: Revision? {
-        var key = unsafe MDB_val()
-        var found = unsafe MDB_val()
-        let code = unsafe mdb_cursor_get(rows, &key, &found, MDB_LAST)
-        if code != 0, code != MDB_NOTFOUND { note(code, "reading the last row") }
-        guard code == 0, unsafe isIntact(.key, span(key), found) else { return nil }
-        let revision = RevisionKey.decode(unsafe span(key))?.revision
-        if revision == nil { note("the last key of bucket key is not a revision") }
-        return revision
-    }
-
     // MARK: Other buckets
 
     func value(_ bucket: Bucket, key: RawSpan) -> [UInt8]? {
@@ -216,24 +121,28 @@ struct LMDBReader: ~Copyable {
     }
 
     /// Keys and values of any bucket as LMDB has them, without the checksums, until `body` returns false; then the result is false.
+    /// Requires that the bucket has no `LongRow`s.
     func scanStored<Failure: Error>(_ bucket: Bucket, _ body: (RawSpan, RawSpan) throws(Failure) -> Bool) throws(Failure) -> Bool {
-        var opened: OpaquePointer?
-        var code = unsafe mdb_cursor_open(transaction, environment.database(bucket), &opened)
-        guard code == 0, let cursor = unsafe opened else {
-            note(code, "reading bucket \(bucket.name)")
-            return false
-        }
+        guard let cursor = unsafe openCursor(bucket) else { return false }
         defer { unsafe mdb_cursor_close(cursor) }
         var key = unsafe MDB_val()
         var found = unsafe MDB_val()
         var count = 0
-        code = unsafe mdb_cursor_get(cursor, &key, &found, MDB_FIRST)
+        var code = unsafe mdb_cursor_get(cursor, &key, &found, MDB_FIRST)
         while code == 0 {
             guard unsafe isIntact(bucket, span(key), found), try body(unsafe span(key), unsafe value(found)) else { return false }
             count += 1
             code = unsafe mdb_cursor_get(cursor, &key, &found, MDB_NEXT)
         }
         return isEnd(code, of: bucket, count: count)
+    }
+
+    /// The caller closes it.
+    func openCursor(_ bucket: Bucket) -> OpaquePointer? {
+        var cursor: OpaquePointer?
+        let code = unsafe mdb_cursor_open(transaction, environment.database(bucket), &cursor)
+        if code != 0 { note(code, "reading bucket \(bucket.name)") }
+        return unsafe cursor
     }
 
     /// How many keys the bucket has.
@@ -251,9 +160,9 @@ struct LMDBReader: ~Copyable {
     var usage: EngineUsage {
         var info = unsafe MDB_envinfo()
         unsafe mdb_env_info(environment.environment, &info)
-        var pages = 2
+        var pages = 2 + (unsafe LMDBEnvironment.rowPageCount(transaction))
         var pageBytes = 4096
-        for database in [1] + environment.databases {
+        for database in [LMDBEnvironment.mainDatabase] + environment.databases {
             var statistics = MDB_stat()
             guard unsafe mdb_stat(transaction, database, &statistics) == 0 else { continue }
             pages += statistics.ms_branch_pages + statistics.ms_leaf_pages + statistics.ms_overflow_pages
@@ -269,13 +178,13 @@ struct LMDBReader: ~Copyable {
 // MARK: - Damage
 
 extension LMDBReader {
-    private func note(_ code: Int32, _ operation: String) { damage.note(environment.failure(code, operation)) }
+    func note(_ code: Int32, _ operation: String) { damage.note(environment.failure(code, operation)) }
 
-    private func note(_ reason: String) { damage.note(.corrupt(path: environment.path, reason: reason)) }
+    func note(_ reason: String) { damage.note(.corrupt(path: environment.path, reason: reason)) }
 
     /// Whether the value that LMDB has found under `key` lies in the file and has the right checksum.
     @unsafe
-    private func isIntact(_ bucket: Bucket, _ key: RawSpan, _ found: MDB_val) -> Bool {
+    func isIntact(_ bucket: Bucket, _ key: RawSpan, _ found: MDB_val) -> Bool {
         guard unsafe hasRoom(bucket, key, found) else { return false }
         if unsafe sumBytes == 0 || LMDBSum.isRight(bucket, key, stored: span(found)) { return true }
         note("the checksum of \(Self.text(key, bucket)) in bucket \(bucket.name) is wrong")
@@ -284,13 +193,13 @@ extension LMDBReader {
 
     /// Whether a value of this length can be there, with its checksum.
     @unsafe
-    private func hasRoom(_ bucket: Bucket, _ key: RawSpan, _ found: MDB_val) -> Bool {
+    func hasRoom(_ bucket: Bucket, _ key: RawSpan, _ found: MDB_val) -> Bool {
         if unsafe found.mv_size >= sumBytes, unsafe UInt(bitPattern: found.mv_data) &+ UInt(found.mv_size) <= end { return true }
         note("the length of \(Self.text(key, bucket)) in bucket \(bucket.name) is wrong")
         return false
     }
 
-    private static func text(_ key: RawSpan, _ bucket: Bucket) -> String {
+    static func text(_ key: RawSpan, _ bucket: Bucket) -> String {
         if bucket == .key, let (revision, _) = RevisionKey.decode(key) { return "revision \(revision.main).\(revision.sub)" }
         let isReadable = key.array.allSatisfy { (0x20..<0x7F).contains($0) }
         if isReadable { return "key \"\(String(decoding: key.array, as: UTF8.self))\"" }
@@ -299,7 +208,7 @@ extension LMDBReader {
 
     /// Whether a scan has come to the end of the bucket. `count`: the keys that it has seen, if it began with the first one. A damaged page that
     /// refers to another one leaves some out.
-    private func isEnd(_ code: Int32, of bucket: Bucket, count: Int?) -> Bool {
+    func isEnd(_ code: Int32, of bucket: Bucket, count: Int?) -> Bool {
         guard code == MDB_NOTFOUND else {
             note(code, "reading bucket \(bucket.name)")
             return false
@@ -316,7 +225,7 @@ extension LMDBReader {
     /// LMDB's values lie in the map and are valid until the transaction is renewed or ends.
     @unsafe
     @_lifetime(borrow self)
-    private func span(_ value: MDB_val) -> RawSpan {
+    func span(_ value: MDB_val) -> RawSpan {
         let span = unsafe RawSpan(_unsafeStart: UnsafeRawPointer(value.mv_data.unsafelyUnwrapped), byteCount: value.mv_size)
         return unsafe _overrideLifetime(span, borrowing: self)
     }
@@ -324,7 +233,7 @@ extension LMDBReader {
     /// Without the checksum.
     @unsafe
     @_lifetime(borrow self)
-    private func value(_ found: MDB_val) -> RawSpan {
+    func value(_ found: MDB_val) -> RawSpan {
         let stored = unsafe span(found)
         let value = stored._extracting(unchecked: 0, count: stored.byteCount - sumBytes)
         return unsafe _overrideLifetime(value, borrowing: self)
@@ -332,7 +241,7 @@ extension LMDBReader {
 
     /// Moves the cursor to a key. The result is LMDB's.
     @unsafe
-    private static func move(
+    static func move(
         _ cursor: OpaquePointer, to key: RawSpan, _ operation: MDB_cursor_op, _ foundKey: inout MDB_val, _ found: inout MDB_val
     ) -> Int32 {
         unsafe key.withUnsafeBytes { bytes in

@@ -16,6 +16,12 @@ struct LMDBRowWriter: ~Copyable {
     /// Pages that have no parent yet, by level: first the leaves.
     private var orphans: [[Child]] = []
     private var counts = LMDBTreeRecord.Counts()
+    /// Full leaves that wait for more, with their first keys. Between long rows each would cost a start a request to the disk.
+    private var heldLeaves = ByteBuffer()
+    private var heldKeys: [RevisionKey] = []
+    private var rowPageCount = 0
+    /// Their pages stay holes.
+    var omitsLongRows = false
 
     private struct Child {
         /// The first one below this page.
@@ -24,6 +30,7 @@ struct LMDBRowWriter: ~Copyable {
     }
 
     private static let pendingBytesMax = 4 << 20
+    private static let heldLeavesMax = 256
     private static let childrenMax =
         (LMDBFormat.pageBytes - LMDBFormat.headerBytes) / (2 + LMDBFormat.nodeHeaderBytes + RevisionKey.byteCount + 1)
 
@@ -42,14 +49,12 @@ struct LMDBRowWriter: ~Copyable {
     /// Requires a revision above all earlier ones.
     mutating func append(_ revision: Revision, tombstone: Bool, _ row: RawSpan) throws(BackendError) {
         var key = RevisionKey(revision, tombstone: tombstone)
+        if let value = LongRow.value(of: row), !LongRow.imitatesLeaf(row, at: Int(nextPage)) { return try appendLongRow(key, row, value: value) }
         let sum = key.withSpan { LMDBSum.of(.key, $0, row) }
         let byteCount = row.byteCount + LMDBSum.byteCount
         let isLong = LMDBFormat.nodeHeaderBytes + key.byteCount + byteCount > LMDBFormat.nodeBytesMax
         let place = isLong ? try appendLongValue(row, sum) : 0
-        if !leaf.hasRoom(for: LMDBFormat.nodeHeaderBytes + key.byteCount + (isLong ? 8 : byteCount)) { try writeLeaf() }
-        if leaf.isEmpty { firstKey = key }
-        leaf.begin(isLong ? .longValue : .inNode, key: key.byteCount, data: byteCount)
-        key.withSpan { leaf.bytes.append($0) }
+        try beginNode(key, isLong ? .longValue : .inNode, byteCount: byteCount)
         if isLong {
             leaf.bytes.append(littleEndian: place)
         } else {
@@ -57,6 +62,34 @@ struct LMDBRowWriter: ~Copyable {
             leaf.bytes.append(bigEndian: sum)
         }
         leaf.end()
+    }
+
+    private mutating func appendLongRow(_ key: RevisionKey, _ row: RawSpan, value: ByteRange) throws(BackendError) {
+        if pages.count >= (omitsLongRows ? 1 : Self.pendingBytesMax) { try flush() }
+        var key = key
+        var head = ByteBuffer(capacity: 256)
+        let (first, count) = (Int(nextPage), LongRow.pageCount(ofBytes: row.byteCount))
+        key.withSpan { LongRow.makeHead($0, row, value: value, firstPage: first, in: &head) }
+        if omitsLongRows {
+            firstPending += UInt64(count)
+        } else {
+            pages.append(row)
+            pages.append(zeros: count * LMDBFormat.pageBytes - row.byteCount)
+        }
+        rowPageCount += count
+        try beginNode(key, .inNode, byteCount: head.count)
+        leaf.bytes.append(head.span)
+        leaf.end()
+    }
+
+    /// The data has to follow.
+    @inline(__always)
+    private mutating func beginNode(_ key: RevisionKey, _ kind: LMDBFormat.DataKind, byteCount: Int) throws(BackendError) {
+        var key = key
+        if !leaf.hasRoom(for: LMDBFormat.nodeHeaderBytes + key.byteCount + (kind == .longValue ? 8 : byteCount)) { try writeLeaf() }
+        if leaf.isEmpty { firstKey = key }
+        leaf.begin(kind, key: key.byteCount, data: byteCount)
+        key.withSpan { leaf.bytes.append($0) }
         counts.entries += 1
     }
 
@@ -67,7 +100,7 @@ struct LMDBRowWriter: ~Copyable {
             let record = bucket == .key ? rows : LMDBTreeRecord(options: 0, depth: 0, counts: .init(), root: nil)
             return (name: bucket.name, kind: LMDBFormat.DataKind.treeRecord, data: record.words.flatMap(Self.bytes))
         }
-        list.append((LMDBEnvironment.formatKey, .inNode, Array(LMDBEnvironment.format.utf8)))
+        for (key, value) in LMDBEnvironment.settings(rowPageCount: rowPageCount) { list.append((key, .inNode, value)) }
         list.sort { Array($0.name.utf8).lexicographicallyPrecedes(Array($1.name.utf8)) }
         var main = Nodes()
         for (name, kind, data) in list {
@@ -106,12 +139,31 @@ struct LMDBRowWriter: ~Copyable {
     }
 
     private mutating func writeLeaf() throws(BackendError) {
-        let page = nextPage
-        leaf.append(to: &pages, as: page, .leaf)
+        if rowPageCount == 0 {
+            let page = nextPage
+            leaf.append(to: &pages, as: page, .leaf)
+            addChild(Child(key: firstKey, page: page), level: 0)
+        } else {
+            leaf.append(to: &heldLeaves, as: 0, .leaf)
+            heldKeys.append(firstKey)
+            if heldKeys.count == Self.heldLeavesMax { writeHeldLeaves() }
+        }
         leaf.removeAll()
         counts.leafPages += 1
         if pages.count >= Self.pendingBytesMax { try flush() }
-        addChild(Child(key: firstKey, page: page), level: 0)
+    }
+
+    private mutating func writeHeldLeaves() {
+        var leaves = exchange(&heldLeaves, with: ByteBuffer())
+        for (index, key) in heldKeys.enumerated() {
+            let page = nextPage
+            pages.append(littleEndian: page)
+            pages.append(leaves.span._extracting(unchecked: index * LMDBFormat.pageBytes + 8, count: LMDBFormat.pageBytes - 8))
+            addChild(Child(key: key, page: page), level: 0)
+        }
+        leaves.removeAll()
+        heldLeaves = leaves
+        heldKeys.removeAll(keepingCapacity: true)
     }
 
     private mutating func flush() throws(BackendError) {
@@ -154,6 +206,7 @@ struct LMDBRowWriter: ~Copyable {
     private mutating func finishTree() throws(BackendError) -> LMDBTreeRecord {
         guard counts.entries > 0 else { return LMDBTreeRecord(options: 0, depth: 0, counts: counts, root: nil) }
         try writeLeaf()
+        writeHeldLeaves()
         var level = 0
         while level < orphans.count - 1 || orphans[level].count > 1 {
             writeBranch(level)

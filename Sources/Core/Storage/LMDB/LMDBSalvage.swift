@@ -93,10 +93,28 @@ struct LMDBSalvage: ~Escapable {
         case nil: return
         }
         guard byteCount >= LMDBSum.byteCount, place + byteCount <= end else { return }
+        if takeLongRow(key, head: LMDBStructure.KeyPlace(place: place, count: byteCount), page) { return }
         let value = LMDBStructure.KeyPlace(place: place, count: byteCount - LMDBSum.byteCount)
         if take(key, value, page), isLong {
             for page in place / LMDBFormat.pageBytes...(place + byteCount - 1) / LMDBFormat.pageBytes { isInValue[page] = true }
         }
+    }
+
+    /// False: this is no intact head.
+    @_lifetime(self: copy self)
+    private mutating func takeLongRow(_ keyPlace: LMDBStructure.KeyPlace, head: LMDBStructure.KeyPlace, _ page: Int) -> Bool {
+        let key = file._extracting(unchecked: keyPlace.place, count: keyPlace.count)
+        guard let long = LongRow.head(key, stored: file._extracting(unchecked: head.place, count: head.count)),
+            let (revision, isTombstone) = RevisionKey.decode(key)
+        else { return false }
+        if long.offset + long.byteCount <= file.byteCount,
+            LongRow.sum(key, file._extracting(unchecked: long.offset, count: long.byteCount)) == long.sum
+        {
+            rows.append(Row(revision: revision, isTombstone: isTombstone, value: .init(place: long.offset, count: long.byteCount), page: page))
+        } else if damaged.count < Self.damagedMax {
+            damaged.append((key.array, .init(place: head.place + LongRow.fieldBytes, count: head.count - LongRow.fieldBytes - LMDBSum.byteCount)))
+        }
+        return true
     }
 
     /// False when the value is not what was written.
@@ -117,8 +135,9 @@ struct LMDBSalvage: ~Escapable {
             settings.append(Setting(bucket: bucket, key: whole, value: content, page: page))
             return true
         }
-        // The name of the format has no checksum, and neither has the list of free pages.
-        let hasSum = key.array != Array(LMDBEnvironment.formatKey.utf8) && (knowsFreePages || key.byteCount != 8)
+        // What the main tree has beside the buckets has no checksum, and neither has the list of free pages.
+        let isSetting = [LMDBEnvironment.formatKey, LMDBEnvironment.rowPagesKey].contains { key.array.elementsEqual($0.utf8) }
+        let hasSum = !isSetting && (knowsFreePages || key.byteCount != 8)
         if hasSum, damaged.count < Self.damagedMax { damaged.append((key.array, place)) }
         return false
     }

@@ -137,7 +137,7 @@ extension LMDBStructure {
             if page < first + UInt64(needed) { touch(Int(page)) }
         }
         trees[tree].found.longValuePages += pages
-        residentValues = (residentValues.count + needed, min(residentValues.start, Int(first)), max(residentValues.end, Int(first) + needed))
+        noteResident(Int(first)..<Int(first) + needed)
         return start + LMDBFormat.headerBytes
     }
 

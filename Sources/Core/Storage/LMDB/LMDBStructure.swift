@@ -6,7 +6,7 @@ import EtcdBase
 ///
 /// Every page of every tree is looked at once, and every number is checked before it is followed. What the values say does not decide anything here.
 /// Branch pages come first, about one in a hundred; they tell the places of the leaves, which `checkLeaves` then takes in the order of the
-/// file. Pages that are neither in use nor free only waste space until the next defragmentation, and are accepted.
+/// file. Pages that are neither in use nor in the free list are free for long rows.
 struct LMDBStructure: ~Escapable {
     let file: RawSpan
     let path: String
@@ -50,6 +50,21 @@ struct LMDBStructure: ~Escapable {
     /// In use by a long value of a leaf that `checkLeaves` has found.
     static let value: UInt64 = 3
     var isCheckingLeaves = false
+    /// Pages of long rows: what the main tree says, and what was found.
+    private(set) var statedRowPages = 0
+    var foundRowPages = 0
+
+    /// How long rows are verified before `receiver` gets their outlines.
+    enum LongRowReading {
+        case never
+        /// The system reads ahead, and its cache keeps what is needed later.
+        case inOrder
+        case oneByOne
+    }
+
+    var longRowReading = LongRowReading.inOrder
+    /// `receiver` has got every row.
+    var hasHandedOverAll: Bool
     /// Pages of long values that are in this process's memory: how many, and between which numbers.
     var residentValues = (count: 0, start: Int.max, end: 0)
     /// Free pages that the file is too short for.
@@ -69,6 +84,7 @@ struct LMDBStructure: ~Escapable {
         self.meta = meta
         self.map = map
         self.receiver = receiver
+        hasHandedOverAll = receiver != nil
         pageCount = min(file.byteCount / LMDBFormat.pageBytes, Int(meta.lastPage) + 1)
         trees = [Tree(record: meta.freeList, name: nil), Tree(record: meta.main, name: nil)]
         states = [UInt64](repeating: 0, count: pageCount)
@@ -174,7 +190,8 @@ struct LMDBStructure: ~Escapable {
         let file = file
         let page = LMDBPage(Int(number), in: file)
         guard levels > 1 else {
-            _ = try checkLeaf(page, tree, range)
+            let count = try checkLeaf(page, tree, range)
+            if tree == Self.main { for index in 0..<count { noteSetting(page, page.node(index)) } }
             return
         }
         let count = try checkNodes(of: page, .branch, tree, range)
@@ -187,6 +204,12 @@ struct LMDBStructure: ~Escapable {
         }
         for index in 0..<count where page.child(index) < UInt64(pageCount) { map?.expect(Int(page.child(index))) }
         for index in 0..<count { try walk(page.child(index), levels: levels - 1, tree, self.range(of: page, index, count, in: range)) }
+    }
+
+    @_lifetime(self: copy self)
+    private mutating func noteSetting(_ page: LMDBPage, _ node: Int) {
+        guard page.word(node) & 0xFFFF_FFFF_FFFF == 8, page.key(at: node).array.elementsEqual(LMDBEnvironment.rowPagesKey.utf8) else { return }
+        statedRowPages = Int(clamping: page.word(page.data(at: node)))
     }
 
     /// Notes a child of the last parent. A page has fewer than 4,096 nodes.

@@ -1,14 +1,19 @@
 import CLMDB
 import EtcdBase
+import Synchronization
 
 /// A write transaction on the store's file; ends without effect unless committed. Background thread only.
 @safe
 struct LMDBWriter: ~Copyable {
-    private let environment: LMDBEnvironment
+    let environment: LMDBEnvironment
     /// nil once ended.
-    private var transaction: OpaquePointer?
+    private(set) var transaction: OpaquePointer?
     /// Over bucket `key`; LMDB frees it with the transaction.
     private let rows: OpaquePointer
+    /// Empty again after a commit that has succeeded.
+    var pages = PageChanges()
+    /// Of the long row that was written last.
+    var head = ByteBuffer()
 
     init(_ environment: LMDBEnvironment) throws(BackendError) {
         var transaction: OpaquePointer?
@@ -27,33 +32,59 @@ struct LMDBWriter: ~Copyable {
 
     deinit {
         if unsafe transaction != nil { unsafe mdb_txn_abort(transaction) }
+        guard !pages.taken.isEmpty else { return }
+        let (taken, end) = (pages.taken, environment.pageCount)
+        environment.rowPages.withLock { $0.giveBack(taken, end: end) }
     }
 
     consuming func commit() throws(BackendError) {
+        if !pages.isEmpty { try storePageCount() }
         let ended = unsafe transaction
+        let (number, freed) = (unsafe UInt64(mdb_txn_id(ended)), pages.freed)
         unsafe transaction = nil
         let code = unsafe mdb_txn_commit(ended)
         if code != 0 { throw environment.failure(code, "committing") }
+        pages = PageChanges()
+        environment.noteCommit(number)
+        if !freed.isEmpty { environment.rowPages.withLock { $0.add(freed, freedBy: number) } }
     }
 
     /// Adds a row after all others.
     mutating func append(_ revision: Revision, tombstone: Bool, _ row: RawSpan) throws(BackendError) {
         var key = RevisionKey(revision, tombstone: tombstone)
-        let code = key.withSpan { store(.key, $0, row, MDB_APPEND) }
+        let code: Int32
+        if let value = LongRow.value(of: row), try key.withSpan({ key throws(BackendError) in try write(row, value: value, under: key) }) {
+            code = key.withSpan { appendHead(under: $0) }
+        } else {
+            code = key.withSpan { store(.key, $0, row, MDB_APPEND) }
+        }
         if code == MDB_KEYEXIST {
             throw .corrupt(path: environment.path, reason: "it already has a row at or after revision \(revision.main).\(revision.sub)")
         }
         if code != 0 { throw environment.failure(code, "writing row \(revision.main).\(revision.sub)") }
     }
 
-    mutating func delete(_ revision: Revision, tombstone: Bool) throws(BackendError) {
-        var key = RevisionKey(revision, tombstone: tombstone)
-        let code = key.withSpan { span in
-            unsafe span.withUnsafeBytes { bytes in
-                var value = unsafe MDB_val(mv_size: bytes.count, mv_data: UnsafeMutableRawPointer(mutating: bytes.baseAddress))
-                return unsafe mdb_del(transaction, environment.database(.key), &value, nil)
+    private func appendHead(under key: RawSpan) -> Int32 {
+        unsafe key.withUnsafeBytes { key in
+            unsafe head.span.withUnsafeBytes { head in
+                var keyValue = unsafe MDB_val(mv_size: key.count, mv_data: UnsafeMutableRawPointer(mutating: key.baseAddress))
+                var value = unsafe MDB_val(mv_size: head.count, mv_data: UnsafeMutableRawPointer(mutating: head.baseAddress))
+                return unsafe mdb_cursor_put(rows, &keyValue, &value, UInt32(MDB_APPEND))
             }
         }
+    }
+
+    mutating func delete(_ revision: Revision, tombstone: Bool) throws(BackendError) {
+        var key = RevisionKey(revision, tombstone: tombstone)
+        var long: LongRow?
+        let code = key.withSpan { key in
+            var (foundKey, found) = unsafe (MDB_val(), MDB_val())
+            let code = unsafe LMDBReader.move(rows, to: key, MDB_SET, &foundKey, &found)
+            guard code == 0, let start = unsafe found.mv_data else { return code }
+            long = unsafe LongRow.head(key, stored: RawSpan(_unsafeStart: UnsafeRawPointer(start), byteCount: found.mv_size))
+            return unsafe mdb_cursor_del(rows, 0)
+        }
+        if code == 0, let long { pages.freed.append(long.pages) }
         if code != 0, code != MDB_NOTFOUND { throw environment.failure(code, "deleting row \(revision.main).\(revision.sub)") }
     }
 
@@ -65,7 +96,8 @@ struct LMDBWriter: ~Copyable {
     }
 
     /// Adds a value as another store has it, under a key after all others of the bucket.
-    func append(_ bucket: Bucket, _ key: RawSpan, _ value: RawSpan) throws(BackendError) {
+    mutating func append(_ bucket: Bucket, _ key: RawSpan, _ value: RawSpan) throws(BackendError) {
+        if bucket == .key, let (revision, isTombstone) = RevisionKey.decode(key) { return try append(revision, tombstone: isTombstone, value) }
         let code = store(bucket, key, value, MDB_APPEND)
         if code != 0 { throw environment.failure(code, "writing bucket \(bucket.name)") }
     }

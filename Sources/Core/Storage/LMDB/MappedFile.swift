@@ -21,6 +21,8 @@ package struct MappedFile {
         let line = Atomic<UInt>(0)
         /// The first address that could not be read.
         let unreadable = Atomic<UInt>(0)
+        /// Of the file, for its `DamageMark`.
+        let descriptor = Atomic<Int32>(-1)
     }
 
     private static let slotCount = 64
@@ -36,7 +38,7 @@ package struct MappedFile {
 
     /// Nil when more files are mapped than there are slots: the kernel's way to end the process remains for this one.
     /// `line`: with which the process ends; nil while the file is checked.
-    package init?(_ start: UnsafeMutableRawPointer, byteCount: Int, line: LastLine?) {
+    package init?(_ start: UnsafeMutableRawPointer, byteCount: Int, line: LastLine?, descriptor: Int32 = -1) {
         let free = Self.isHandling.withLock { isHandling -> Int? in
             if !isHandling { isHandling = unsafe csystem_on_bus_error(Self.handle, Self.previous) == 0 }
             guard let free = (0..<Self.slotCount).first(where: { unsafe Self.slots[$0].end.load(ordering: .relaxed) == 0 }) else { return nil }
@@ -44,6 +46,7 @@ package struct MappedFile {
             let line = line.map { unsafe UInt(bitPattern: Unmanaged.passRetained($0).toOpaque()) } ?? 0
             unsafe Self.slots[free].start.store(address, ordering: .relaxed)
             unsafe Self.slots[free].line.store(line, ordering: .relaxed)
+            unsafe Self.slots[free].descriptor.store(descriptor, ordering: .relaxed)
             unsafe Self.slots[free].unreadable.store(0, ordering: .relaxed)
             unsafe Self.slots[free].end.store(address + UInt(byteCount), ordering: .releasing)
             return free
@@ -75,6 +78,7 @@ package struct MappedFile {
             let end = unsafe slots[index].end.load(ordering: .acquiring)
             guard address < end, unsafe address >= slots[index].start.load(ordering: .relaxed) else { continue }
             if let line = unsafe UnsafeRawPointer(bitPattern: slots[index].line.load(ordering: .relaxed)) {
+                DamageMark.set(unsafe slots[index].descriptor.load(ordering: .relaxed))
                 unsafe Unmanaged<LastLine>.fromOpaque(line)._withUnsafeGuaranteedRef { line -> Void in line.end() }
             }
             // All that follows is as good as lost too: one map of zeros suffices.

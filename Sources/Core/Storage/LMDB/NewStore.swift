@@ -8,20 +8,24 @@ import Glibc
 final class NewStore {
     private let path: String
     private let temporary: String
-    private let mapBytes: Int
+    /// Needed only after the rows.
+    var mapBytes: Int
     /// Nil when all rows are there.
     private var rows: LMDBRowWriter?
     private var rowBytes = 0
+    private let pace: WritingPace
     private let early: EarlySync
     private var environment: LMDBEnvironment?
 
-    init(_ path: String, mapBytes: Int, _ pace: WritingPace) throws(BackendError) {
+    init(_ path: String, mapBytes: Int, _ pace: WritingPace, omitsLongRows: Bool = false) throws(BackendError) {
         self.path = path
         self.mapBytes = mapBytes
+        self.pace = pace
         temporary = path + ".importing"
         LMDBEnvironment.remove(temporary)
         rows = try LMDBRowWriter(temporary, pace)
         early = EarlySync(temporary)
+        rows?.omitsLongRows = omitsLongRows
     }
 
     deinit { LMDBEnvironment.remove(temporary) }
@@ -30,7 +34,7 @@ final class NewStore {
     func append(_ revision: Revision, tombstone: Bool, _ row: RawSpan) throws(BackendError) {
         try rows?.append(revision, tombstone: tombstone, row)
         rowBytes += row.byteCount
-        early.reached(rowBytes)
+        if pace != .steady { early.reached(rowBytes) }
     }
 
     /// Requires that all rows are there.
@@ -49,6 +53,8 @@ final class NewStore {
         try environment.sync()
         guard unsafe rename(temporary, path) == 0 else { throw LMDBFile.failure(path, "renaming") }
         try LMDBFile.syncDirectory(of: path)
+        // Its lock would keep the store from being opened.
+        self.environment = nil
     }
 
     private func open() throws(BackendError) -> LMDBEnvironment {

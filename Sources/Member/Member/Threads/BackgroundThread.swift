@@ -58,6 +58,8 @@ struct BackgroundThread: ~Copyable {
     /// A map of this size could not be enlarged ahead of need.
     private var largestMapBytes = 0
     private var places: PlaceWatch
+    /// Begins after a compaction, and when a database was opened without reading all of it. It runs while no job is due.
+    private var scrub: (rows: RowScrub, nextSlice: Instant)?
 
     init(
         writer: BackendWriter, mapBytes: Int, directory: String, inbox: Inbox<Work>, replica: ReplicaInbox, logger: Logger,
@@ -78,10 +80,11 @@ struct BackgroundThread: ~Copyable {
     mutating func run() {
         var work: [Work] = []
         var hasJob = false
+        if writer.hasUnverifiedRows { beginScrub() }
         while true {
             // An installation gives the name to the new file within the slice after which the writer is that one's.
             places.lookIfDue(now: Clock.now) { [writer] in writer.file.map { [$0] } ?? [] }
-            inbox.wait(until: min(nextSlice, places.nextLook))
+            inbox.wait(until: min(nextSlice, places.nextLook, scrub?.nextSlice ?? .distantFuture))
             inbox.drain(into: &work)
             for item in work {
                 switch item {
@@ -108,6 +111,7 @@ struct BackgroundThread: ~Copyable {
             }
             work.removeAll(keepingCapacity: true)
             runSlice()
+            continueScrub()
             if writer.isMapShort, writer.mapBytes != largestMapBytes, !writer.hasOtherReaders, !enlargeMap() { largestMapBytes = writer.mapBytes }
             if hasJob == active.isEmpty {
                 hasJob.toggle()
@@ -164,6 +168,23 @@ struct BackgroundThread: ~Copyable {
     private var fullDiskHint: String {
         guard let free = try? Files.freeBytes(directory), free < 1 << 20 else { return "" }
         return ". No space left on device: free space on the file system of \(directory) and start the member again; nothing is lost"
+    }
+
+    // MARK: Scrubbing
+
+    private mutating func beginScrub() { scrub = scrub ?? (RowScrub(), Clock.now) }
+
+    private mutating func continueScrub() {
+        guard var (rows, due) = scrub, case let now = Clock.now, due <= now, nextSlice > now else { return }
+        scrub = nil
+        do throws(BackendError) {
+            guard try rows.step(writer) == .more else { return }
+            due = now + rows.pause
+            scrub = (rows, due)
+        } catch {
+            guard case .corrupt = error else { return logger.warn("failed to verify the database", ["error": .string("\(error)")]) }
+            replica.post(.failed(error.reasonToEnd))
+        }
     }
 
     // MARK: Turns
@@ -255,8 +276,11 @@ struct BackgroundThread: ~Copyable {
         guard let result else { return }
         if case .installed(let database) = result {
             writer = BackendWriter(database.engine)
+            scrub = nil
+            if writer.hasUnverifiedRows { beginScrub() }
             logger.info("installed the leader's database", ["directory": .string(directory)])
         }
+        if case .compacted = result { beginScrub() }
         if case .failed(let reason) = result { logger.error("background job failed", ["error": .string(reason)]) }
         if presentSnapshot == id { presentSnapshot = nil }
         for id in [id] + (sharers.removeValue(forKey: id) ?? []) { replica.post(.input(.finished(job: id, result))) }

@@ -7,25 +7,25 @@ import Replica
 import Storage
 import Synchronization
 
-/// Imports the database that came with a leader's snapshot into a store beside the present one, and gives it that one's name.
+/// Gives the database that came with a leader's snapshot the name of the present one.
 ///
-/// A crash on the way leaves the old store under its name and the received file: the next start imports it again
+/// A crash on the way leaves the old store under its name and the received file: the next start installs it
 /// (`ReceivedDatabase`). Background thread, or whoever starts the member.
 struct DatabaseInstall: ~Copyable {
-    /// Nil when the check of the file has left a store that is imported already.
+    /// Only for a bbolt file, which a Go member or an earlier release has left. Ours are imported before they get their name.
     private var work: BoltImport?
     private let temporary: String
     private let path: String
     private let mapBytes: Int
     private let snapshot: WALSnapshot
 
-    /// `received`: the bbolt file that came with `snapshot`. `imported`: a store with its content, if there is one already.
-    init(_ received: String, of snapshot: WALSnapshot, imported: String? = nil, directory: String, mapBytes: Int) throws(BackendError) {
+    /// `received`: the database that came with `snapshot`.
+    init(_ received: String, of snapshot: WALSnapshot, directory: String, mapBytes: Int) throws(BackendError) {
         self.mapBytes = mapBytes
         self.snapshot = snapshot
         path = directory + "/lmdb"
-        if let imported {
-            temporary = imported
+        if Engine.isStore(at: received) {
+            temporary = received
             work = nil
         } else {
             // What an interrupted import leaves under such a name is removed at the next start.
@@ -34,14 +34,10 @@ struct DatabaseInstall: ~Copyable {
         }
     }
 
-    /// Imported so far.
-    private(set) var entries = 0
-
     /// The new store, once it has its name.
     mutating func step() throws(BackendError) -> Engine? {
         if var running = work.take() {
             let progress = try running.step()
-            entries = running.entries
             if progress == .more {
                 work = consume running
                 return nil
@@ -55,34 +51,21 @@ struct DatabaseInstall: ~Copyable {
 /// An install as a job: copyable jobs share it.
 final class InstallJob {
     private var install: DatabaseInstall
-    /// Keeps its files.
-    private let transfer: DatabaseTransfer
-    private let received: String
     private let loader: DatabaseLoader
-    private let logger: Logger
-    private var nextReport = Clock.now + .seconds(1)
 
     init(
         _ file: SnapshotFile, _ loader: DatabaseLoader, directory: String, mapBytes: Int, logger: Logger
     ) throws(BackendError) {
-        transfer = ReceivedDatabase.transfer(of: file)
         self.loader = loader
-        self.logger = logger
         let snapshot = loader.snapshot.record
-        received = ReceivedDatabase.path(in: directory, index: snapshot.index)
-        install = try DatabaseInstall(received, of: snapshot, imported: transfer.store, directory: directory, mapBytes: mapBytes)
+        let received = ReceivedDatabase.path(in: directory, index: snapshot.index)
+        install = try DatabaseInstall(received, of: snapshot, directory: directory, mapBytes: mapBytes)
         logger.info("installing the leader's database", ["snapshot-index": .uint(snapshot.index.rawValue), "size": .int(file.bytes)])
     }
 
     func step() throws(BackendError) -> JobResult? {
         if let engine = try install.step() {
-            // The new store is durable under its name; a second copy on the disk is of no use.
-            ReceivedDatabase.remove(received, logger)
             do throws(RecoveryError) { return .installed(try loader.load(engine)) } catch { return .failed(error.description) }
-        }
-        if Clock.now >= nextReport {
-            nextReport = Clock.now + .seconds(1)
-            logger.info("installing the leader's database", ["entries": .int(Int64(install.entries))])
         }
         return nil
     }
@@ -96,10 +79,11 @@ enum ReceivedDatabase {
     }
 
     static func keep(_ file: SnapshotFile, index: LogIndex, in directory: String) throws(FileError) {
-        try Files.rename(transfer(of: file).path, to: path(in: directory, index: index))
+        try Files.rename(transfer(of: file).store, to: path(in: directory, index: index))
     }
 
     static func remove(_ path: String, _ logger: Logger) {
+        guard Files.stamp(path) != nil else { return }
         do throws(FileError) { try Files.removeLarge(path) } catch {
             logger.warn("failed to remove a received database file", ["path": .string(path), "error": .error(error)])
         }
@@ -119,7 +103,11 @@ enum ReceivedDatabase {
         return checking.withLock { _ in
             defer { try? Files.remove(transfer.store + "-lock") }
             do {
-                var work = try BoltImport(transfer.path, to: transfer.store, mapBytes: mapBytes, pace: .polite, decodesRows: true)
+                let rows = transfer.rows.withLock { $0.take() }
+                var work =
+                    if let rows { try BoltImport(transfer.path, after: rows, mapBytes: mapBytes) } else {
+                        try BoltImport(transfer.path, to: transfer.store, mapBytes: mapBytes, pace: .steady, decodesRows: true)
+                    }
                 repeat {
                     if let obstacle = transfer.obstacle(toWriting: work.bytesLeft) { return obstacle }
                 } while try work.step() == .more

@@ -25,7 +25,8 @@ enum RunningJob {
             let compaction = BackendCompaction(
                 revision: job.revision, previous: job.previous, dropped: job.sortedDropped(), keepsNothing: job.keepsNothing)
             self = .compaction(compaction, remembersHash: job.remembersHash)
-        case .hashKV(let inputs): self = .hashRows(HashRows(revision: inputs.revision, skipped: inputs.sortedSkipped()))
+        case .hashKV(let inputs):
+            self = .hashRows(HashRows(revision: inputs.revision, skipped: inputs.sortedSkipped(), readsValues: inputs.readsValues))
         case .hash: self = .hashBuckets(HashBuckets(leavingOutLogPosition: true))
         case .snapshot: self = .snapshot(SnapshotBuild(in: directory, version: version, isForClients: true))
         case .defragment: self = .defragment(Defragmentation(.polite))
@@ -36,8 +37,8 @@ enum RunningJob {
         }
     }
 
-    /// The least time from one slice to the next. A compaction that has written leaves the disk to others for `compactionPause`. It reads all
-    /// rows for its hash, and in a large database most of its slices remove nothing.
+    /// The least time from one slice to the next. A compaction that has written leaves the disk to others for `compactionPause`. The first
+    /// one after a start visits all rows for its hash, and in a large database most of its slices remove nothing.
     func pause(compactionPause: Interval) -> Interval {
         switch self {
         case .compaction(_, _, let hasDeleted, let awaitsRoom): awaitsRoom ? .milliseconds(10) : hasDeleted ? compactionPause : .zero

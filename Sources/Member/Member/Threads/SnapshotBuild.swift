@@ -45,6 +45,7 @@ final class SnapshotBuild {
         compacted = CompactedRows(in: SnapshotSpill(in: directory))
         export = BoltExport(to: pipe, hasV2Keys: hasV2Keys)
         export.compacted = compacted
+        export.namesRowPages = !isForClients
         if isForClients { export.origin = DataDirectory.incarnation(inMember: Files.directory(of: directory)) }
     }
 

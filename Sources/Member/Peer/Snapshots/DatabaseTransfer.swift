@@ -1,18 +1,21 @@
 import DataFiles
 import EtcdPlatform
+import Storage
 import Synchronization
 
 /// The files of a database that another member sends. Their names are the transfer's own: anybody can send a second database for the same snapshot.
 ///
 /// The files go with the last reference. The receiver, the replica, the log thread and the installation each hold one for as long as they need them.
 package final class DatabaseTransfer: Sendable {
-    /// The database as it was sent: a bbolt file. It gets another name once Raft has accepted the snapshot.
+    /// The database as it was sent: a bbolt file. With `rows` it is incomplete.
     package let path: String
-    /// Where the check of the database leaves what it has imported, for the installation.
+    /// Where the check of the database leaves what it has imported. That gets another name once Raft has accepted the snapshot.
     package let store: String
     let file: FileDescriptor
     private let reserveBytes: Int
     private let isAbandoned = Atomic(false)
+    /// What was imported while the file arrived. The check of the database takes it.
+    package let rows = Mutex<BoltRowStream?>(nil)
 
     /// `reserveBytes`: what the transfer leaves free on the disk.
     package init(_ path: String, reserveBytes: Int) throws(FileError) {

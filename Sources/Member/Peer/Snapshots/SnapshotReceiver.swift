@@ -2,8 +2,10 @@ import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
 import Raft
+import Storage
+import Synchronization
 
-/// Receives one database (formats.md §7.4): the message, then the file, which is written piece by piece and made durable on its own
+/// Receives one database (formats.md §7.4): the message, then the file, which is written piece by piece and imported on its own
 /// thread, so that a slow disk does not block the links. Loop's thread but for that.
 final class SnapshotReceiver {
     /// The answer to a request that cannot continue.
@@ -77,18 +79,27 @@ final class SnapshotReceiver {
         guard let database, position < piece.byteCount else { return }
         if bytes >= nextLook {
             nextLook = bytes + Self.lookBytes
-            // The import takes as much again.
-            if let obstacle = database.obstacle(toWriting: nextLook) { throw SnapshotReceiver.saveFailed(obstacle) }
             // A short one is written when it is complete.
-            if bytes > 0 {
-                follower = follower ?? FileFollower(database.path) { [stream, news] in news.post(.written(stream)) }
-                follower?.reached(bytes)
-            }
+            if bytes > 0, follower == nil { try beginFollowing(database) }
+            if let failure = follower?.failure { throw SnapshotReceiver.saveFailed("\(failure)") }
+            // An import that has not begun takes as much again.
+            let needed = database.rows.withLock { $0 == nil } ? nextLook : 8 * Self.lookBytes
+            if let obstacle = database.obstacle(toWriting: needed) { throw SnapshotReceiver.saveFailed(obstacle) }
+            follower?.reached(bytes)
         }
         do throws(FileError) {
             try database.file.write(piece._extracting(unchecked: position, count: piece.byteCount - position), at: bytes)
         } catch { throw SnapshotReceiver.saveFailed("\(error)") }
         bytes += piece.byteCount - position
+    }
+
+    private func beginFollowing(_ database: DatabaseTransfer) throws(Refusal) {
+        var rows = database.rows.withLock { $0 }
+        do throws(BackendError) {
+            if rows == nil { rows = try BoltRowStream.open(database.path, to: database.store) }
+        } catch { throw SnapshotReceiver.saveFailed("\(error)") }
+        database.rows.withLock { [rows] in $0 = rows }
+        follower = FileFollower(database.path, rows: rows) { [stream, news] in news.post(.written(stream)) }
     }
 
     /// More is to be written to the disk than should be.
@@ -102,7 +113,7 @@ final class SnapshotReceiver {
 
     static func saveFailed(_ reason: String) -> Refusal { Refusal(status: 500, text: "failed to save KV snapshot (\(reason))") }
 
-    /// The body is complete: makes the database durable, checks it, and posts the outcome.
+    /// The body is complete: imports and checks the database, and posts the outcome.
     func save(check: @escaping DatabaseCheck) throws(Refusal) {
         guard let database, let message else { throw Refusal(status: 400, text: "failed to decode raft message (unexpected EOF)") }
         let (follower, stream, news) = (follower.take(), stream, news)
@@ -111,8 +122,9 @@ final class SnapshotReceiver {
                 Thread.setComputesLong(true)
                 let start = Clock.now
                 var saved = Saved(stream: stream)
-                do throws(FileError) {
+                do {
                     try follower?.end()
+                    // What the disk has failed to store would later be read as zeros.
                     try database.file.writeOut()
                     try database.file.sync()
                     saved.syncTook = Clock.now - start

@@ -4,7 +4,7 @@ import EtcdPlatform
 import Raft
 import Replica
 
-/// Sends one database to one peer (formats.md §7.4): the message, then the file, read piece by piece as the peer takes it, at a limited pace. The
+/// Sends one database to one peer (formats.md §7.4): the message, then the file, read piece by piece as the peer takes it. The
 /// file was written a moment ago and is in memory, so that reading it does not block the loop. Loop's thread.
 final class SnapshotSender: HTTP1ClientHandler, TimerHandler {
     private unowned let link: PeerLink
@@ -17,13 +17,6 @@ final class SnapshotSender: HTTP1ClientHandler, TimerHandler {
     private var isDone = false
     private let started = Clock.now
     private static let pieceBytes = 256 << 10
-    /// A database leaves at most this fast, whatever the network can do: clients need the processors and the disk meanwhile. With it, 99 % of their puts
-    /// took 14 ms instead of 22 while a member on the same machine got 3 GB, and the transfer took 46 s instead of 35.
-    private static let bytesPerSecondMax = 128 << 20
-    private static let pieceInterval = Interval.microseconds(Int64(1_000_000 * pieceBytes / bytesPerSecondMax))
-    /// When a timer is late, the next pieces follow at once, to make up for at most this much.
-    private static let latenessMax = Interval.milliseconds(4)
-    private var nextPieceAt = Instant(nanoseconds: 0)
     /// When more of the database is looked for.
     private static let bytesInterval = Interval.milliseconds(2)
 
@@ -54,11 +47,6 @@ final class SnapshotSender: HTTP1ClientHandler, TimerHandler {
         guard !isDone else { return }
         let left = snapshot.file.bytes - offset
         guard left > 0 else { return connection.finishBody() }
-        let now = transport.loop.now
-        guard nextPieceAt <= now else {
-            _ = transport.loop.schedule(nextPieceAt, self)
-            return
-        }
         var piece = ByteBuffer(capacity: SnapshotSender.pieceBytes)
         let wanted = Int(min(Int64(SnapshotSender.pieceBytes), left))
         do throws(SnapshotReadError) {
@@ -72,7 +60,6 @@ final class SnapshotSender: HTTP1ClientHandler, TimerHandler {
         }
         offset += Int64(piece.count)
         link.metrics.sentBytes.add(UInt64(piece.count))
-        nextPieceAt = max(nextPieceAt, now - Self.latenessMax) + Self.pieceInterval
         connection.write(piece.span)
     }
 

@@ -236,13 +236,14 @@ final class Connection: EventHandler, TimerHandler {
         var more = true
         var rounds = 0
         while more, rounds < roundsMax {
-            rounds += 1
+            let share = rounds > 0 && takesLongWrites ? min(Self.roundsOfLongWrite, roundsMax - rounds) : 1
+            rounds += share
             server.output.removeAll()
             if let prelude {
                 server.output.append(prelude.span)
                 self.prelude = nil
             }
-            let limit = server.limits.writeAheadBytes
+            let limit = share * server.limits.writeAheadBytes
             switch state {
             case .http2(let session): session.encode(limit: limit)
             case .http1(let session): session.encode(limit: limit)
@@ -258,6 +259,15 @@ final class Connection: EventHandler, TimerHandler {
         pauseOrResumeReading()
         if more { return needsFlush() }
         if blockedSince == nil, isFinished { close() }
+    }
+
+    /// Long writes need fewer system calls, and wake the client less often.
+    private static let roundsOfLongWrite = 4
+
+    /// Not where a watch has to pass long answers, or memory is scarce: what the socket does not take is kept.
+    private var takesLongWrites: Bool {
+        guard case .http2(let session) = state, server.limits.scarceMemory == nil else { return false }
+        return !(session.hasSentBulk && session.hasSentToOpenCall)
     }
 
     /// Hands waiting calls to the service as far as there is room.

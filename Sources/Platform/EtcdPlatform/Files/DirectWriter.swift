@@ -14,6 +14,8 @@ package final class DirectWriter {
     private let memory: UnsafeMutableRawPointer
     private var helper: HelperThread?
     package private(set) var byteCount = 0
+    /// Leaves the disk to others after each piece (`SteadySync`).
+    package var isSteady = false
 
     /// A multiple of every disk's sector, and one huge page.
     static let blockBytes = Int(CSYSTEM_HUGE_PAGE_BYTES)
@@ -23,6 +25,7 @@ package final class DirectWriter {
         let file: FileDescriptor
         var isDirect: Bool
         var failure: FileError?
+        private var steadySync = SteadySync()
 
         init(_ file: consuming FileDescriptor) {
             isDirect = csystem_set_direct(file.descriptor, 1) == 0
@@ -36,6 +39,13 @@ package final class DirectWriter {
                 useCache()
                 write(bytes, at: offset)
             }
+        }
+
+        func writeSteadily(_ bytes: RawSpan, at offset: Int) {
+            var sync = steadySync
+            let code = sync.write(bytes.byteCount, to: file.descriptor) { write(bytes.extracting($0), at: offset + $0.lowerBound) }
+            steadySync = sync
+            if code != 0 { failure = failure ?? FileError("sync", file.path, code: code) }
         }
 
         func useCache() {
@@ -68,9 +78,12 @@ package final class DirectWriter {
             guard byteCount % Self.blockBytes == 0 else { continue }
             try awaitHelper()
             let start = byteCount - Self.blockBytes
-            early.reached(start)
+            if !isSteady { early.reached(start) }
             let block = unsafe place(of: start)
-            helper = HelperThread { [target] in target.write(unsafe RawSpan(_unsafeStart: block, byteCount: Self.blockBytes), at: start) }
+            helper = HelperThread { [target, isSteady] in
+                let bytes = unsafe RawSpan(_unsafeStart: block, byteCount: Self.blockBytes)
+                if isSteady { target.writeSteadily(bytes, at: start) } else { target.write(bytes, at: start) }
+            }
         }
     }
 

@@ -1,7 +1,7 @@
 import CEtcdSystem
 import EtcdBase
 
-/// Gives memory back to the system that the C library keeps for reuse after a load has gone.
+/// Gives memory back to the system that the C library and `SpareBlocks` keep for reuse after a load has gone.
 ///
 /// Freed blocks that lie between others in use are returned by `malloc_trim` alone. It holds up allocations meanwhile, 0.14 ms for each
 /// megabyte on an idle machine, so that it runs only while the process does little. Loop's thread.
@@ -23,6 +23,7 @@ package final class MemoryReturn: TimerHandler {
         // Larger blocks go back when they are freed. By itself the library raises this bound up to 32 MiB, as such blocks are freed.
         // Each thread keeps its own freed blocks, which adds up where memory is scarce.
         _ = mallopt(M_MMAP_THRESHOLD, Int32(MemoryLimit.ofProcess.bound(1 << 20, part: 1024, atLeast: 128 << 10)))
+        SpareBlocks.bytesMax = MemoryLimit.ofProcess.bound(64 << 20, part: 128)
         timer = loop.schedule(loop.now + Self.interval, self)
     }
 
@@ -35,7 +36,10 @@ package final class MemoryReturn: TimerHandler {
     }
 
     /// For a process that is short of memory, however busy it is.
-    package static func now() { malloc_trim(0) }
+    package static func now() {
+        SpareBlocks.freeUnused(all: true)
+        malloc_trim(0)
+    }
 
     package func stop() { loop.cancel(timer) }
 
@@ -44,6 +48,7 @@ package final class MemoryReturn: TimerHandler {
         let seconds = ProcessMetrics.cpuSeconds()
         let isBusy = seconds - busySeconds > Self.busyShare * Self.interval.seconds
         busySeconds = seconds
+        SpareBlocks.freeUnused(all: !isBusy)
         let bytes = ProcessMetrics.privateBytes()
         if isTrimming { settledBytes = bytes }
         isTrimming = false

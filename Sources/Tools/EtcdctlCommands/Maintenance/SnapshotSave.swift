@@ -87,6 +87,7 @@ enum SnapshotSave {
                     logger.info("opened snapshot stream; downloading", ["logger": "client"])
                     logger.info("fetching snapshot", ["endpoint": .string(endpoint)])
                     total = bytes.count + Int(clamping: remaining)
+                    sink.expect(total)
                 }
                 sink.append(bytes)
                 bar.update(sink.size, of: total) { GoText.size(UInt64($0)) }

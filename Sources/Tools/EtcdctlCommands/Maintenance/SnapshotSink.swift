@@ -46,6 +46,9 @@ final class SnapshotSink {
     /// The incomplete file; nil for a pipe.
     var part: PartFile? { if case .file(let part, _, _) = target { part } else { nil } }
 
+    /// A member on the same disk must not wait for a long download.
+    func expect(_ byteCount: Int) { if case .file(_, let writer, _) = target { writer.isSteady = byteCount > SteadySync.worthwhileBytes } }
+
     func append(_ bytes: [UInt8]) {
         guard failure == nil, !bytes.isEmpty else { return }
         size += bytes.count

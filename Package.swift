@@ -261,48 +261,51 @@ let consoleFiles = Target.target(name: "CConsoleFiles", path: "Sources/CLibrarie
 // RE2 has only a C++ interface. This gives it one in C.
 let re2 = Target.target(name: "CRE2", path: "Sources/CLibraries/CRE2", linkerSettings: [.linkedLibrary("re2")])
 
+// Each list has its own type, because Swift 6.2 cannot check them as one expression.
+let systemLibraries: [Target] = ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CZstd", "CEtcdSystem"]
+    .map { .systemLibrary(name: $0, path: "Sources/CLibraries/\($0)") }
+
+let moduleTargets: [Target] = modules.map { module in
+    let own: [SwiftSetting] = mostlyWaiting.contains(module.name) ? [small] : []
+    return .target(
+        name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },
+        path: path(of: module.name, in: "Sources", sourceFolders), exclude: module.name == "EtcdWire" ? ["Protos"] : [], swiftSettings: settings + own
+    )
+}
+
+let executableTargets: [Target] = executables.map { executable in
+    .executableTarget(
+        name: executable.name, dependencies: executable.dependencies.map { .init(stringLiteral: $0) },
+        path: "Sources/Executables/\(executable.name)", exclude: executable.name == "wire-generator" ? ["generate.sh"] : [], swiftSettings: settings)
+}
+
+// What tests share, and programs for measuring and probing the transport alone; not shipped.
+let supportTargets: [Target] = [
+    .target(
+        name: "TestSupport", dependencies: ["EtcdBase", "EtcdPlatform", "CEtcdSystem"], path: "Tests/Support/TestSupport", swiftSettings: settings),
+    .executableTarget(
+        name: "transport-echo", dependencies: ["EtcdBase", "EtcdPlatform", "EtcdHTTP", "CEtcdSystem"], path: "Tests/Benchmark/TransportEcho",
+        swiftSettings: settings),
+    .executableTarget(
+        name: "store-bench", dependencies: ["EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "CEtcdSystem"], path: "Tests/Benchmark/StoreBench",
+        swiftSettings: settings),
+]
+
+let testTargets: [Target] = tests.map { test in
+    let dependencies = test.dependencies.map { Target.Dependency(stringLiteral: $0) }
+    guard isFuzzing, test.name == "FuzzTests" else {
+        return .testTarget(
+            name: test.name, dependencies: dependencies, path: path(of: test.name, in: "Tests", testFolders), exclude: excluded[test.name] ?? [],
+            swiftSettings: settings)
+    }
+    return .executableTarget(
+        name: "fuzz", dependencies: dependencies, path: "Tests/FuzzTests", exclude: ["Corpus", "FuzzTests.swift", "Mutation.swift"],
+        swiftSettings: settings)
+}
+
 let package = Package(
     name: "etcd",
     // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
     products: [.library(name: "Etcd", targets: ["Etcd"])],
-    targets: ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CZstd", "CEtcdSystem"]
-        .map { .systemLibrary(name: $0, path: "Sources/CLibraries/\($0)") }
-        + [consoleFiles, re2]
-        + modules.map { module in
-            .target(
-                name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },
-                path: path(of: module.name, in: "Sources", sourceFolders),
-                exclude: module.name == "EtcdWire" ? ["Protos"] : [], swiftSettings: settings + (mostlyWaiting.contains(module.name) ? [small] : []))
-        }
-        + executables.map { executable in
-            .executableTarget(
-                name: executable.name, dependencies: executable.dependencies.map { .init(stringLiteral: $0) },
-                path: "Sources/Executables/\(executable.name)",
-                exclude: executable.name == "wire-generator" ? ["generate.sh"] : [], swiftSettings: settings)
-        }
-        // What tests share, and programs for measuring and probing the transport alone; not shipped.
-        + [
-            .target(
-                name: "TestSupport", dependencies: ["EtcdBase", "EtcdPlatform", "CEtcdSystem"], path: "Tests/Support/TestSupport",
-                swiftSettings: settings),
-            .executableTarget(
-                name: "transport-echo", dependencies: ["EtcdBase", "EtcdPlatform", "EtcdHTTP", "CEtcdSystem"], path: "Tests/Benchmark/TransportEcho",
-                swiftSettings: settings),
-            .executableTarget(
-                name: "store-bench", dependencies: ["EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "CEtcdSystem"],
-                path: "Tests/Benchmark/StoreBench",
-                swiftSettings: settings),
-        ]
-        + tests.map { test in
-            let dependencies = test.dependencies.map { Target.Dependency(stringLiteral: $0) }
-            guard isFuzzing, test.name == "FuzzTests" else {
-                return .testTarget(
-                    name: test.name, dependencies: dependencies, path: path(of: test.name, in: "Tests", testFolders),
-                    exclude: excluded[test.name] ?? [],
-                    swiftSettings: settings)
-            }
-            return .executableTarget(
-                name: "fuzz", dependencies: dependencies, path: "Tests/FuzzTests", exclude: ["Corpus", "FuzzTests.swift", "Mutation.swift"],
-                swiftSettings: settings)
-        }
+    targets: [systemLibraries, [consoleFiles, re2], moduleTargets, executableTargets, supportTargets, testTargets].flatMap { $0 }
 )

@@ -1,5 +1,6 @@
 """What an operator waits for with a full database: a snapshot, a verified backup, a new member, a cold restart and a failover."""
 
+import os
 import pathlib
 import socket
 import subprocess
@@ -50,6 +51,8 @@ def copy(members: Members, name: str, job: Callable[[], None]) -> None:
         job()
         return {"job s": time.monotonic() - began}
 
+    # The disk may still be freeing the copy of the step before.
+    os.sync()
     megabytes = members.leader.call("Status").dbSize / 1e6
     found = members.load(OTHER_CLIENT, 0.5, timed)
     members.record({"s": found["job s"], "MB/s": megabytes / found["job s"], "p99_ms": found["other p99_ms"]}, f"{name} ")

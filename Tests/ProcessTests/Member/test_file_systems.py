@@ -103,14 +103,16 @@ int main(int count, char **words) {
 
 
 def test_a_database_with_larger_pages_is_converted(member, tmp_path):
-    call(member, "Put", key=b"key", value=b"v" * 5000)
+    # Only earlier releases have written such pages, and all their rows are in LMDB's trees. So is the row of a very long key today.
+    key = b"key" * 500
+    call(member, "Put", key=key, value=b"v" * 5000)
     member.stop()
     subprocess.run(["clang", "-x", "c", "-", "-o", tmp_path / "copy", "-l:liblmdb.a", "-Wl,--wrap=sysconf"], input=COPY, text=True, check=True)
     database = member.data / "member/snap/lmdb"
     subprocess.run([tmp_path / "copy", database, database.with_name("copy")], check=True)
     database.with_name("copy").replace(database)
     assert int.from_bytes(database.read_bytes()[40:44], "little") == 16384
-    assert call(member.start(), "Range", key=b"key").kvs[0].value == b"v" * 5000
+    assert call(member.start(), "Range", key=key).kvs[0].value == b"v" * 5000
     assert "the database is lost" not in member.log()
     assert int.from_bytes(database.read_bytes()[40:44], "little") == 4096
 

@@ -28,7 +28,7 @@ def test_a_compaction_is_followed_by_a_scrub_that_finds_a_damaged_value():
         member = running.start().leader()
         member.put(b"damaged", bytes(5000) + MARK)
         damage(member)
-        member.answer("Compact", revision=member.put(b"other"), physical=True)
+        member.answer("Compact", revision=member.put(b"other").header.revision, physical=True)
         assert member.wait_exit() == 1
         assert "the checksum of revision 2.0 in bucket key is wrong" in member.log()
 

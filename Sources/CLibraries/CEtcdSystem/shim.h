@@ -193,13 +193,11 @@ static inline void *csystem_map_for_reading(int descriptor, size_t count) {
 /// Reads a byte of mapped memory, so that the kernel has to load its page.
 static inline void csystem_touch(const void *place) { (void)*(const volatile char *)place; }
 
-/// The same. Returns the nanoseconds that it took.
-static inline int64_t csystem_time_touch(const void *place) {
-    struct timespec before, after;
-    clock_gettime(CLOCK_MONOTONIC, &before);
-    csystem_touch(place);
-    clock_gettime(CLOCK_MONOTONIC, &after);
-    return (int64_t)(after.tv_sec - before.tv_sec) * 1000000000 + (after.tv_nsec - before.tv_nsec);
+/// Of the monotonic clock.
+static inline int64_t csystem_nanoseconds(void) {
+    struct timespec time;
+    clock_gettime(CLOCK_MONOTONIC, &time);
+    return (int64_t)time.tv_sec * 1000000000 + time.tv_nsec;
 }
 
 /// Writes the bytes, and then zeros up to the next multiple of 4 KiB: the kernel would read a page before it changes a part. Returns 0, or -1 with `errno`.

@@ -62,11 +62,7 @@ package struct PoliteWriter {
         }
     }
 
-    static var now: Int64 {
-        var time = timespec()
-        unsafe _ = clock_gettime(CLOCK_MONOTONIC, &time)
-        return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
-    }
+    private static var now: Int64 { csystem_nanoseconds() }
 
     private static func sleep(until end: Int64) {
         let rest = end - now

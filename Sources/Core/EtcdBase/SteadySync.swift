@@ -29,11 +29,11 @@ package struct SteadySync {
     ) throws(Failure) -> Int32 {
         var done = 0
         while done < count {
-            let (part, start) = (min(count - done, bytesLeft), PoliteWriter.now)
+            let (part, start) = (min(count - done, bytesLeft), csystem_nanoseconds())
             try write(done..<done + part)
             (done, bytesLeft) = (done + part, bytesLeft - part)
             if bytesLeft == 0, fdatasync(descriptor) != 0 { return csystem_errno() }
-            time += PoliteWriter.now - start
+            time += csystem_nanoseconds() - start
             if bytesLeft == 0 { endPiece(after: exchange(&time, with: 0)) }
         }
         return 0

@@ -63,30 +63,22 @@ package struct SnapFiles: Sendable {
 
     /// Removes files of interrupted work: partly received snapshots and defragmentation targets. Only at start.
     package func removeLeftovers() throws(FileError) {
-        for name in try Files.list(directory) where name.hasPrefix("tmp") || name.hasPrefix("db.tmp.") {
+        for name in try Files.list(directory) where name.hasPrefix("tmp") || name.hasPrefix("db.tmp.") || name.hasSuffix(".snap.db-lock") {
             try Files.removeTree("\(directory)/\(name)")
         }
     }
 
-    /// Removes the oldest files except the newest `kept` (0 keeps all), and received databases older than the newest snapshot.
-    /// Returns the removed names.
+    /// Removes the oldest files except the newest `kept` (0 keeps all). Returns the removed names. A received database stays: its installation may
+    /// be under way when a newer snapshot is saved.
     package func purge(kept: Int) throws(FileError) -> [String] {
-        let all = try names()
-        var removed: [String] = []
-        if kept > 0 { removed = all.dropLast(kept).map(\.description) }
-        if let newest = all.last {
-            removed += try Files.list(directory).filter { name in
-                guard let index = Self.databaseIndex(name) else { return false }
-                return index < newest.index
-            }
-        }
+        let removed = kept > 0 ? try names().dropLast(kept).map(\.description) : []
         for name in removed { try Files.removeLarge("\(directory)/\(name)") }
         return removed
     }
 
-    /// Removes all received databases. Returns their names.
-    package func removeReceived() throws(FileError) -> [String] {
-        let names = try Files.list(directory).filter { Self.databaseIndex($0) != nil }
+    /// Removes the received databases up to an index, or all. Returns their names.
+    package func removeReceived(through last: LogIndex = LogIndex(.max)) throws(FileError) -> [String] {
+        let names = try Files.list(directory).filter { name in Self.databaseIndex(name).map { $0 <= last } ?? false }
         for name in names { try Files.removeLarge("\(directory)/\(name)") }
         return names
     }

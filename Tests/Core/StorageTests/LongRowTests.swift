@@ -128,6 +128,17 @@ import Testing
         expectEqual(store.isWhole(try store.fixture.open()), true)
     }
 
+    @Test func `what a commit that was cut short has left behind the store's end is cleared when the file grows`() throws {
+        let store = try PodStore()
+        var backend = try store.fixture.open()
+        try store.write(1, valueBytes: 4_000_000...4_000_000, to: &backend)
+        let (end, rest) = (Int(backend.sizeBytes), [UInt8](repeating: 0xEE, count: 4096))
+        for page in 0..<30 { try FilePatcher(store.fixture.path).write(rest, at: end + page * 4096) }
+        try store.write(1, valueBytes: 9000...9000, to: &backend)
+        let bytes = readFile(store.fixture.path)
+        #expect(bytes.count > end + 10 * 4096 && !stride(from: end, to: bytes.count, by: 4096).contains { bytes[$0...].starts(with: rest) })
+    }
+
     @Test func `a compaction and a range of keys read no long value, and a scrub finds its damage`() throws {
         let store = try PodStore()
         var backend = try store.fixture.open()

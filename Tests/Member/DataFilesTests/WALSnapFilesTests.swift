@@ -73,17 +73,18 @@ import Testing
         }
     }
 
-    @Test func `the oldest files except the newest ones are purged, with databases of older snapshots`() throws {
+    @Test func `the oldest files except the newest ones are purged, and a database that waits for its installation is not`() throws {
         let directory = try TemporaryDirectory()
         let files = SnapFiles(directory.path)
         for index in 1...7 as ClosedRange<UInt64> { try files.save(snapshot(at: index)) }
-        for name in ["0000000000000003.snap.db", "0000000000000009.snap.db", "tmp123", "db.tmp.4", "db"] {
+        for name in ["0000000000000003.snap.db", "0000000000000009.snap.db", "0000000000000003.snap.db-lock", "tmp123", "db.tmp.4", "db"] {
             _ = try FileDescriptor("\(directory.path)/\(name)", [.write, .create])
         }
-        #expect(try files.purge(kept: 5).count == 3)
+        #expect(try files.purge(kept: 5).count == 2)
         #expect(try files.names().map(\.index.rawValue) == [3, 4, 5, 6, 7])
         #expect(try files.purge(kept: 0).isEmpty)
         try files.removeLeftovers()
+        #expect(try files.removeReceived(through: LogIndex(8)) == ["0000000000000003.snap.db"])
         let others = try Files.list(directory.path).filter { !$0.hasSuffix(".snap") }
         #expect(others == ["0000000000000009.snap.db", "db"])
     }

@@ -153,8 +153,8 @@ extension Store {
     package func measure(_ cursor: inout RangeCursor, rowsMax: Int) throws(StoreError) -> Int {
         var bytes = 0
         let keysOnly = cursor.keysOnly
-        try advance(&cursor, rowsMax: rowsMax) { revision throws(StoreError) in
-            bytes += try rowLength(revision, keysOnly: keysOnly)
+        try advance(&cursor, rowsMax: rowsMax) { revision, ref throws(StoreError) in
+            bytes += try rowLength(revision, of: ref, keysOnly: keysOnly)
             return true
         }
         return bytes
@@ -169,8 +169,8 @@ extension Store {
             let (start, end) = (cursor.start, cursor.end)
             expectRows(index.walk(BorrowedKeyRange(start.span, end.span)), at: cursor.point, count: cursor.left)
         }
-        try advance(&cursor, rowsMax: rowsMax) { revision throws(StoreError) in
-            try appendRow(field, revision, keysOnly: keysOnly, &budget, into: &out)
+        try advance(&cursor, rowsMax: rowsMax) { revision, ref throws(StoreError) in
+            try appendRow(field, revision, of: ref, keysOnly: keysOnly, &budget, into: &out)
             return out.count < end
         }
     }
@@ -178,7 +178,7 @@ extension Store {
     /// Calls `take` for each row until it returns false, `rowsMax` rows were read, or the range or its limit is at its end. Before the first
     /// row it may only sort, and after the last one only count: then it does some of that.
     private func advance(
-        _ cursor: inout RangeCursor, rowsMax: Int, _ take: (Revision) throws(StoreError) -> Bool
+        _ cursor: inout RangeCursor, rowsMax: Int, _ take: (Revision, KeyRef?) throws(StoreError) -> Bool
     ) throws(StoreError) {
         guard cursor.revision >= prunedRevision else { throw .compacted }
         guard !cursor.isAtEnd else { return }
@@ -198,7 +198,7 @@ extension Store {
             guard let found = ref.revision(at: point) else { continue }
             cursor.took()
             rows += 1
-            goesOn = try take(found)
+            goesOn = try take(found, ref)
         }
         if let last { cursor.pause(after: last.key) }
         if walk.position == walk.end { cursor.finish() }
@@ -206,7 +206,7 @@ extension Store {
     }
 
     private func advance(
-        _ cursor: inout RangeCursor, _ sorter: RowSorter, rowsMax: Int, _ take: (Revision) throws(StoreError) -> Bool
+        _ cursor: inout RangeCursor, _ sorter: RowSorter, rowsMax: Int, _ take: (Revision, KeyRef?) throws(StoreError) -> Bool
     ) throws(StoreError) {
         guard sorter.isDone else {
             cursor.spent(rowsMax)
@@ -221,7 +221,7 @@ extension Store {
         for row in sorter.rows[cursor.count...].prefix(rowsMax) where goesOn {
             cursor.took()
             cursor.spent(1)
-            goesOn = try take(row)
+            goesOn = try take(row, nil)
         }
     }
 

@@ -82,7 +82,7 @@ extension Store {
     }
 
     /// The disk reads so much side by side, and at most so many keys are looked at for that.
-    private static let (expectedBytesMax, expectedKeysMax) = (4 << 20, 256)
+    private static let (expectedBytesMax, expectedKeysMax) = (2 << 20, 32)
 
     /// If rows come from the disk, has it begin with the next ones. Otherwise each would wait for the one before.
     func expectRows(_ walk: KeyIndex.Walk, at point: Revision, count: Int) {
@@ -108,7 +108,7 @@ extension Store {
         while count < limit, !budget.isExceeded, seen <= keysMax, let ref = walk.next() {
             seen += 1
             if let found = ref.revision(at: point.main) {
-                guard try appendRow(0x12, found, keysOnly: request.keysOnly, &budget, into: &out) else { break }
+                guard try appendRow(0x12, found, of: ref, keysOnly: request.keysOnly, &budget, into: &out) else { break }
                 count += 1
             }
             last = ref

@@ -10,7 +10,7 @@ import Storage
 /// Answers of many megabytes or keys, made in pieces. `LongAnswers` has the ones that are under way.
 extension Replica {
     /// Reading so many rows takes about two milliseconds, which is what other requests may have to wait.
-    private static let rowsPerPiece = 2_000
+    private var rowsPerPiece: Int { state.store.backend.isReadingFromDisk ? 16 : 2_000 }
     /// To copy so many bytes takes about as long as to look a row up.
     private static let shortRowBytes = 256
 
@@ -18,6 +18,13 @@ extension Replica {
 
     /// What the next request may read at once.
     var budgetAtOnce: AnswerBudget { turn.forNext(isMemoryScarce: isBacklogged || longAnswers.heldBytes >= configuration.answerBytesInMaking) }
+
+    /// The same for a range of many keys. Rows that come from the disk take a hundred times as long.
+    var budgetOfRange: AnswerBudget {
+        let budget = budgetAtOnce
+        guard state.store.backend.isReadingFromDisk else { return budget }
+        return .atOnce(bytes: min(budget.bytesLeft, configuration.answerBytesAtOnce / 32))
+    }
 
     /// Makes the rest of an answer piece by piece. `isApplied`: the request has changed something.
     mutating func beginLongAnswer(
@@ -71,17 +78,18 @@ extension Replica {
 
     /// A piece of one answer, or several answers that lack only a few rows. More is not done in a turn, since other requests wait meanwhile.
     mutating func continueLongAnswers(into effects: inout Effects) {
-        var left = Self.rowsPerPiece
+        guard longAnswers.hasWork else { return }
+        var left = rowsPerPiece
         while left > 0, !isBacklogged, longAnswers.hasWork { left -= continueLongAnswer(into: &effects) }
     }
 
     /// Returns what it has cost, in rows.
     private mutating func continueLongAnswer(into effects: inout Effects) -> Int {
-        guard let answer = longAnswers.takeNext() else { return Self.rowsPerPiece }
+        guard let answer = longAnswers.takeNext() else { return rowsPerPiece }
         let responses = effects.responses[Int(answer.call.loop)]
         let (start, produced) = (responses.bytes.count, responses.producedBytes)
         // What cannot be cut may take long, and so may what fails.
-        var rows = Self.rowsPerPiece
+        var rows = rowsPerPiece
         do throws(CallError) {
             switch answer.content {
             case .message(let outline):
@@ -101,7 +109,7 @@ extension Replica {
         }
         let bytes = responses.producedBytes - produced
         if let source = answer.source, bytes > 0 { usage.count(readBytes: bytes, to: source) }
-        return max(1, rows, bytes * Self.rowsPerPiece / configuration.answerPartBytes)
+        return max(1, rows, bytes * rowsPerPiece / configuration.answerPartBytes)
     }
 
     private mutating func serveWhole(_ request: WaitingRequest, _ responses: ResponseBuilder, into effects: inout Effects) throws(CallError) {
@@ -119,7 +127,7 @@ extension Replica {
         if !outline.isMeasured {
             let textMax = textBytesMax(of: outline)
             do throws(StoreError) {
-                try outline.prepare(from: state.store, textMax: textMax, rowsMax: Self.rowsPerPiece)
+                try outline.prepare(from: state.store, textMax: textMax, rowsMax: rowsPerPiece)
             } catch { throw CallError(error) }
             try checkLength(of: outline, answer)
             guard outline.isMeasured else { return longAnswers.add(answer, goesOn: true) }
@@ -129,7 +137,7 @@ extension Replica {
         // A short answer is sent as a whole, unless it has very many rows.
         let bytesMax = outline.bytes <= configuration.answerBytesAtOnce ? outline.bytes : configuration.answerPartBytes
         do throws(StoreError) {
-            try outline.appendPart(from: state.store, bytesMax: bytesMax, rowsMax: Self.rowsPerPiece, into: &responses.bytes)
+            try outline.appendPart(from: state.store, bytesMax: bytesMax, rowsMax: rowsPerPiece, into: &responses.bytes)
         } catch { throw CallError(error) }
         guard outline.isSent ? outline.sentBytes == outline.bytes : outline.sentBytes < outline.bytes else {
             // What was announced cannot be kept any more, but no reader may end a member.
@@ -175,7 +183,7 @@ extension Replica {
         do throws(StoreError) {
             if !rows.isAtEnd {
                 try state.store.appendRows(
-                    of: &rows, bytesMax: configuration.answerPartBytes, rowsMax: Self.rowsPerPiece, into: &responses.bytes)
+                    of: &rows, bytesMax: configuration.answerPartBytes, rowsMax: rowsPerPiece, into: &responses.bytes)
             }
         } catch { throw CallError(error) }
         answer.content = .stream(rows)

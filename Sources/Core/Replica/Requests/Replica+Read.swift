@@ -38,7 +38,7 @@ extension Replica {
         let isBroad = !range.rangeEnd.isEmpty
         // One row is sent at once, whatever its length, as long as there is memory for it.
         let isMemoryScarce = isBacklogged || responses.bytesOfTurn > configuration.answerBytesPerTurn
-        var budget = isMemoryScarce ? turn.forNext(isMemoryScarce: true) : isBroad ? budgetAtOnce : .message
+        var budget = isMemoryScarce ? turn.forNext(isMemoryScarce: true) : isBroad ? budgetOfRange : .message
         let rest = try state.range(range, access, in: message, stamp: stamp, &budget, into: &responses.bytes)
         if isBroad, !isMemoryScarce { turn.took(budget) }
         guard let rest else { return responses.finishMessage(request.ticket, from: start) }

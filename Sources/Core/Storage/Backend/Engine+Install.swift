@@ -19,6 +19,7 @@ extension Engine {
         let environment = try LMDBEnvironment(
             path: temporary, mapBytes: mapBytes, besideBolt: true, shownAs: path, closingBy: closer, receiver: receiver)
         try raisePosition(of: .lmdb(LMDBStore(environment)), to: snapshot)
+        try environment.syncCommits()
         // The new file has its own reader table, which keeps the two files apart until the old one is closed.
         guard unsafe rename(temporary + "-lock", path + "-lock") == 0, unsafe rename(temporary, path) == 0 else {
             throw .system(path: path, operation: "replacing", reason: unsafe String(cString: strerror(csystem_errno())))

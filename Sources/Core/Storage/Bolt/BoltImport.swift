@@ -36,11 +36,12 @@ package struct BoltImport: ~Copyable {
     /// `decodesRows`: a row that is no KeyValue is an error. Otherwise that shows when the keys of the store are loaded.
     /// `omitsLongRows`: their pages stay holes. The store is good only for its keys and hashes (`Engine.open(withoutLongRows:)`).
     package init(
-        _ bolt: String, to path: String, mapBytes: Int, isGoMembers: Bool = false, pace: WritingPace = .full, decodesRows: Bool = false,
-        omitsLongRows: Bool = false
+        _ bolt: String, to path: String, mapBytes: Int, isGoMembers: Bool = false, pace: WritingPace = .full,
+        closingBy closer: @escaping FileCloser = closeFile, decodesRows: Bool = false, omitsLongRows: Bool = false
     ) throws(BackendError) {
         // The file may be larger than this member's quota. Its rows need no map while they are written, but the other buckets do.
-        try self.init(bolt, .file(try NewStore(path, mapBytes: max(mapBytes, 2 * Self.size(bolt)), pace, omitsLongRows: omitsLongRows)))
+        let store = try NewStore(path, mapBytes: max(mapBytes, 2 * Self.size(bolt)), pace, closingBy: closer, omitsLongRows: omitsLongRows)
+        try self.init(bolt, .file(store))
         self.decodesRows = decodesRows
         if isGoMembers { buckets.removeAll { Bucket(name: $0.name) == .v2 } }
     }

@@ -31,14 +31,16 @@ package final class BoltRowStream: @unchecked Sendable {
     }
 
     /// Nil: the file does not say where its rows are. Requires that its first page is there.
-    package static func open(_ bolt: String, to path: String) throws(BackendError) -> BoltRowStream? {
+    package static func open(_ bolt: String, to path: String, closingBy closer: @escaping FileCloser = closeFile) throws(BackendError)
+        -> BoltRowStream?
+    {
         let descriptor = unsafe Glibc.open(bolt, O_RDWR | O_CLOEXEC)
         guard descriptor >= 0 else { throw LMDBFile.failure(bolt, "opening") }
         do throws(BackendError) {
             let note = try read(noteBytes, at: noteOffset, descriptor, bolt)
             let (first, end) = (note.span.loadLittleEndian64(at: 8), note.span.loadLittleEndian64(at: 16))
             if note.span.loadLittleEndian64(at: 0) == magic, first >= 3, first < end, end < 1 << 48 {
-                return BoltRowStream(try NewStore(path, mapBytes: 0, .steady), bolt, descriptor, first..<end)
+                return BoltRowStream(try NewStore(path, mapBytes: 0, .steady, closingBy: closer), bolt, descriptor, first..<end)
             }
         } catch {
             close(descriptor)

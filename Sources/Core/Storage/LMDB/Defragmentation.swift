@@ -32,10 +32,7 @@ package final class Defragmentation {
 
         deinit {
             rows = nil
-            // To free a long file at one go would hold up the commits.
-            let descriptor = unsafe open(path, O_WRONLY | O_CLOEXEC)
-            LMDBEnvironment.remove(path)
-            if descriptor >= 0 { closer(descriptor) }
+            LMDBEnvironment.remove(path, closingBy: closer)
         }
 
         var byteCount: Int { rows?.byteCount ?? 0 }

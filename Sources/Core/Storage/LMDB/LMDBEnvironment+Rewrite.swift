@@ -47,6 +47,13 @@ extension LMDBEnvironment {
         _ = unsafe unlink(path + "-lock")
     }
 
+    /// To free a long file at one go would hold up the syncs of others. `closer` may take its time.
+    static func remove(_ path: String, closingBy closer: FileCloser) {
+        let descriptor = unsafe open(path, O_WRONLY | O_CLOEXEC)
+        remove(path)
+        if descriptor >= 0 { closer(descriptor) }
+    }
+
     /// LMDB would call a write for which there is no space an input/output error, like that of a broken disk.
     static func checkSpace(for bytes: Int64, beside path: String) throws(BackendError) {
         let free = unsafe csystem_free_bytes(path)

@@ -46,8 +46,8 @@ final class LMDBEnvironment: Sendable {
     /// The check of the file has left its long rows unread.
     let hasUnverifiedRows: Bool
     private let verifiedBytesMax: Int
-    /// Above zero while long rows have lately come from the disk, and not from the system's cache.
-    let diskReadCredit = Atomic(0)
+    /// When a long row last came from the disk, and not from the system's cache, in nanoseconds. 0: not lately.
+    let diskReadAt = Atomic<Int64>(0)
     /// Bytes of rows that scans have loaded into this process's memory since it was last trimmed.
     private let scannedBytes = Atomic(0)
     static let scannedBytesMax = 64 << 20

@@ -147,15 +147,21 @@ extension LMDBReader {
 extension LMDBReader {
     /// A page that takes longer has come from the disk.
     private static let diskNanosecondsMin: Int64 = 40_000
-    /// After such a page, so many rows are asked for before they are read. For a row in the system's cache that is a system call for nothing.
-    private static let creditOfDiskRead = 512
+    /// For so long after such a page, rows are asked for before they are read. For a row in the system's cache that is a system call for nothing.
+    private static let diskPeriodNanoseconds: Int64 = 250_000_000
     /// How far a scan has the system load ahead.
     private static let (aheadBytes, aheadRowsMax) = (8 << 20, 4096)
 
     private var start: UInt { environment.mapStart.load(ordering: .relaxed) }
 
     /// Rows that are about to be read should be announced with `expectRow`, so that the disk reads them side by side.
-    var isReadingFromDisk: Bool { environment.diskReadCredit.load(ordering: .relaxed) > 0 }
+    var isReadingFromDisk: Bool {
+        let last = environment.diskReadAt.load(ordering: .relaxed)
+        guard last != 0 else { return false }
+        if csystem_nanoseconds() - last < Self.diskPeriodNanoseconds { return true }
+        environment.diskReadAt.store(0, ordering: .relaxed)
+        return false
+    }
 
     /// Has the system load the row, and does not wait. Returns the bytes that it has asked for.
     func expectRow(at revision: Revision) -> Int {
@@ -169,13 +175,13 @@ extension LMDBReader {
     /// The map loads one page at a time, and waits for each.
     @_lifetime(borrow self)
     private func read(_ long: LongRow, of revision: Revision) -> RawSpan? {
-        let credit = environment.diskReadCredit.load(ordering: .relaxed)
-        if credit > 0 { LMDBMap.expect(long.pages, inMapAt: start) }
-        if unsafe csystem_time_touch(UnsafeRawPointer(bitPattern: start + UInt(long.offset))) > Self.diskNanosecondsMin {
-            if credit == 0 { LMDBMap.expect(long.pages, inMapAt: start) }
-            environment.diskReadCredit.store(Self.creditOfDiskRead, ordering: .relaxed)
-        } else if credit > 0 {
-            environment.diskReadCredit.store(credit - 1, ordering: .relaxed)
+        let isExpected = isReadingFromDisk
+        if isExpected { LMDBMap.expect(long.pages, inMapAt: start) }
+        let before = csystem_nanoseconds()
+        unsafe csystem_touch(UnsafeRawPointer(bitPattern: start + UInt(long.offset)))
+        if case let now = csystem_nanoseconds(), now - before > Self.diskNanosecondsMin {
+            if !isExpected { LMDBMap.expect(long.pages, inMapAt: start) }
+            environment.diskReadAt.store(now, ordering: .relaxed)
         }
         var key = RevisionKey(revision)
         return key.withSpan { isIntact(long, $0) } ? bytes(of: long) : nil

@@ -57,8 +57,10 @@ extension LMDBWriter {
         let room = environment.mapBytes / LMDBFormat.pageBytes - first - 1
         guard count <= room else { throw .full(path: path, mapBytes: environment.mapBytes) }
         let end = first + max(count, min(first / 64, Self.growthPagesMax, room / 2))
+        // A commit that was cut short may have left leaves there, which a salvage would take for the store's.
+        let hasRest = lseek(descriptor, 0, SEEK_END) > first * LMDBFormat.pageBytes
         // Only pages of LMDB's free list may lie behind the file's end.
-        if lseek(descriptor, 0, SEEK_END) < end * LMDBFormat.pageBytes, ftruncate(descriptor, end * LMDBFormat.pageBytes) != 0 {
+        for pages in hasRest ? [first, end] : [end] where ftruncate(descriptor, pages * LMDBFormat.pageBytes) != 0 {
             throw LMDBFile.failure(path, "writing")
         }
         unsafe clmdb_skip_pages(transaction, end - first)

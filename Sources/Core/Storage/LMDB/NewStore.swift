@@ -14,13 +14,16 @@ final class NewStore {
     private var rows: LMDBRowWriter?
     private var rowBytes = 0
     private let pace: WritingPace
+    private let closer: FileCloser
     private let early: EarlySync
     private var environment: LMDBEnvironment?
 
-    init(_ path: String, mapBytes: Int, _ pace: WritingPace, omitsLongRows: Bool = false) throws(BackendError) {
+    init(_ path: String, mapBytes: Int, _ pace: WritingPace, closingBy closer: @escaping FileCloser, omitsLongRows: Bool = false) throws(BackendError)
+    {
         self.path = path
         self.mapBytes = mapBytes
         self.pace = pace
+        self.closer = closer
         temporary = path + ".importing"
         LMDBEnvironment.remove(temporary)
         rows = try LMDBRowWriter(temporary, pace)
@@ -28,7 +31,11 @@ final class NewStore {
         rows?.omitsLongRows = omitsLongRows
     }
 
-    deinit { LMDBEnvironment.remove(temporary) }
+    deinit {
+        rows = nil
+        environment = nil
+        LMDBEnvironment.remove(temporary, closingBy: closer)
+    }
 
     /// Requires a revision above all earlier ones.
     func append(_ revision: Revision, tombstone: Bool, _ row: RawSpan) throws(BackendError) {

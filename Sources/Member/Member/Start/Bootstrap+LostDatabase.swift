@@ -38,7 +38,7 @@ extension Bootstrap {
         if let bytes = Files.stamp(received)?.bytes {
             logger.warn("the database is lost; the one that the leader has sent takes its place", fields)
             try putAside(directory)
-            try makeRoom(for: bytes, directory)
+            if !Engine.isStore(at: received) { try makeRoom(for: bytes, directory) }
             do { return try resume(directory, walDirectory, now: now) } catch {
                 guard let another = LostDatabase(error) else { throw error }
                 logger.warn("the database that the leader has sent is damaged too, and is removed", ["reason": .string(another.reason)])

@@ -1,3 +1,4 @@
+import DataFiles
 import EtcdBase
 import EtcdPlatform
 import MVCC
@@ -52,11 +53,13 @@ struct DatabaseInstall: ~Copyable {
 final class InstallJob {
     private var install: DatabaseInstall
     private let loader: DatabaseLoader
+    private let directory: String
 
     init(
         _ file: SnapshotFile, _ loader: DatabaseLoader, directory: String, mapBytes: Int, logger: Logger
     ) throws(BackendError) {
         self.loader = loader
+        self.directory = directory
         let snapshot = loader.snapshot.record
         let received = ReceivedDatabase.path(in: directory, index: snapshot.index)
         install = try DatabaseInstall(received, of: snapshot, directory: directory, mapBytes: mapBytes)
@@ -65,6 +68,8 @@ final class InstallJob {
 
     func step() throws(BackendError) -> JobResult? {
         if let engine = try install.step() {
+            // Those that a newer one has overtaken before their installation. The next start removes what stays.
+            _ = try? SnapFiles(directory).removeReceived(through: loader.snapshot.index)
             do throws(RecoveryError) { return .installed(try loader.load(engine)) } catch { return .failed(error.description) }
         }
         return nil
@@ -89,7 +94,7 @@ enum ReceivedDatabase {
         }
     }
 
-    /// One at a time, since each takes half of the disk's time.
+    /// One check at a time, since it may have to import the whole file.
     private static let checking = Mutex(())
 
     /// Imports the file and decodes everything in it, before this member gives up what it has. Nil if the database can take the present one's
@@ -106,7 +111,8 @@ enum ReceivedDatabase {
                 let rows = transfer.rows.withLock { $0.take() }
                 var work =
                     if let rows { try BoltImport(transfer.path, after: rows, mapBytes: mapBytes) } else {
-                        try BoltImport(transfer.path, to: transfer.store, mapBytes: mapBytes, pace: .steady, decodesRows: true)
+                        try BoltImport(
+                            transfer.path, to: transfer.store, mapBytes: mapBytes, pace: .steady, closingBy: SpaceReturn.close, decodesRows: true)
                     }
                 repeat {
                     if let obstacle = transfer.obstacle(toWriting: work.bytesLeft) { return obstacle }

@@ -37,7 +37,6 @@ extension HTTPServer {
         guard let connection = stream.connection else { return false }
         if stream.reservation == .made {
             connection.reservationUsedAt = loop.now
-            if stream.head.isGRPC { stream.pending.reserve(stream.awaitedBytes) }
             countAwaited(-min(bytes.byteCount, stream.awaitedBytes), of: stream, on: connection)
         } else {
             guard unfinishedBytes + bytes.byteCount <= limits.receiveBufferBytesMax else {

@@ -31,10 +31,10 @@ package enum SpaceReturn {
         do throws(SystemError) { try Thread.start(name: "space-return") { run() }.detach() } catch { run(pause: 0) }
     }
 
-    /// 0 for a file that has a name, and must stay as it is.
+    /// 0 for a file that has a name, and must stay as it is, and for one that is nearly all holes.
     private static func removedBytes(_ descriptor: Int32) -> off_t {
         var status = stat()
-        guard unsafe fstat(descriptor, &status) == 0, status.st_nlink == 0 else { return 0 }
+        guard unsafe fstat(descriptor, &status) == 0, status.st_nlink == 0, status.st_blocks * 512 > stepBytes else { return 0 }
         return status.st_size
     }
 

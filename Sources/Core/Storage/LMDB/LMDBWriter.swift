@@ -25,9 +25,13 @@ struct LMDBWriter: ~Copyable {
             unsafe mdb_txn_abort(transaction)
             throw environment.failure(code, "opening a cursor")
         }
+        unsafe self.init(environment, transaction, cursor)
+    }
+
+    private init(_ environment: LMDBEnvironment, _ transaction: OpaquePointer?, _ rows: OpaquePointer) {
         self.environment = environment
         unsafe self.transaction = transaction
-        unsafe rows = cursor
+        unsafe self.rows = rows
     }
 
     deinit {

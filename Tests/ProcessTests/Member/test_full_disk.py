@@ -299,3 +299,16 @@ def test_the_quota_raises_an_alarm_and_freed_space_allows_writes_again(stopped):
         client.call("Put", key=b"after/%d" % number, value=b"x" * 10_000)
     assert http(stopped.endpoint + "/health")[0] == 200
     client.close()
+
+
+def test_writes_are_refused_before_the_disk_of_the_database_is_full_while_the_log_has_another(stopped):
+    with small_disk(stopped.directory / "disk", 60):
+        stopped.data = stopped.directory / "disk/data"
+        stopped.flags = ["--wal-dir", str(stopped.directory / "log-disk")]
+        with contextlib.closing(Client(stopped.start().address)) as client:
+            acknowledged, error = write_until_refused(stopped, client)
+            assert error.code() == grpc.StatusCode.RESOURCE_EXHAUSTED and len(acknowledged) > 100, error
+            assert client.call("Range", key=max(acknowledged)).kvs[0].value == acknowledged[max(acknowledged)]
+        warning = next(entry for entry in stopped.log_entries() if entry["msg"].startswith("the disk is nearly full"))
+        assert warning["data-dir"] == str(stopped.data / "member/snap")
+        assert stopped.stop() == 0

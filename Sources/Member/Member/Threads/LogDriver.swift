@@ -252,14 +252,14 @@ struct LogDriver: ~Copyable {
         try? LostDatabaseFiles.giveWay(to: needed + Int64(WALLimits().segmentBytes), in: snapshots.directory, for: "what is written", logger)
         let change = space.look(for: needed)
         // Nor may it be a snapshot that a client reads slowly.
-        if space.isLow, space.isOfData { SnapshotTransfer.Content.giveUpSlowest() }
+        if space.isDataLow { SnapshotTransfer.Content.giveUpSlowest() }
         guard let isLow = change else { return }
         hand(.input(.diskSpace(isLow: isLow)))
         if isLow {
             logger.warn(
                 "the disk is nearly full: writes are refused until there is space again, unless a quorum of other voters has room. Then this "
                     + "member ends when its disk is full",
-                ["data-dir": .string(walDirectory)])
+                ["data-dir": .string(space.lowDirectory ?? walDirectory)])
         } else {
             logger.info("the disk has room again", ["data-dir": .string(walDirectory)])
         }

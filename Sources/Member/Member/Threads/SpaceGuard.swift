@@ -1,8 +1,8 @@
 import EtcdBase
 import EtcdPlatform
 
-/// Watches the room on the file system of the log, so that writes are refused, with the space alarm, before the log or the
-/// database fails for want of it (ARCHITECTURE §6). Log thread.
+/// Watches the room on the file systems of the log and the database, so that writes are refused, with the space alarm, before
+/// either fails for want of it (ARCHITECTURE §6). Log thread.
 struct SpaceGuard {
     /// Always kept free, for what must go on when writes are refused: deletions, compactions, the log of both.
     static let reserveBytes: Int64 = 8 << 20
@@ -13,15 +13,19 @@ struct SpaceGuard {
     private let directory: String
     private var writtenBytes: Int64 = 0
     private var lastCheck = Instant(nanoseconds: 0)
-    private(set) var isLow = false
+    /// Of the databases and snapshots, if it is on another file system.
+    private let data: String?
+    /// Where the room is lacking.
+    private(set) var lowDirectory: String?
+    var isLow: Bool { lowDirectory != nil }
 
-    /// Whether databases and snapshots that are removed leave their space here.
-    let isOfData: Bool
+    /// Databases and snapshots that are removed would make room.
+    var isDataLow: Bool { lowDirectory == data ?? directory }
 
     /// `data`: the directory of the databases and snapshots, if it is another one.
     init(_ directory: String, data: String? = nil) {
         self.directory = directory
-        isOfData = data.map { Files.areOnOneFileSystem(directory, $0) } ?? true
+        self.data = data.flatMap { Files.areOnOneFileSystem(directory, $0) ? nil : $0 }
     }
 
     /// Whether so much may be reserved ahead without taking what writes need next.
@@ -43,11 +47,14 @@ struct SpaceGuard {
 
     /// Looks whether so much is free. The new state when it has changed.
     mutating func look(for needed: Int64) -> Bool? {
-        guard let free = try? Files.freeBytes(directory) else { return nil }
-        // Removed files return their space little by little. While they do, half is enough until the next look.
-        let low = free < (isLow ? 2 * needed : isOfData && SpaceReturn.isRunning ? needed / 2 : needed)
-        guard low != isLow else { return nil }
-        isLow = low
-        return low
+        let wasLow = isLow
+        let found = [directory, data].compactMap { $0 }.first { place in
+            guard let free = try? Files.freeBytes(place) else { return place == lowDirectory }
+            // Removed files return their space little by little. While they do, half is enough until the next look.
+            let isReturning = place == (data ?? directory) && SpaceReturn.isRunning
+            return free < (wasLow ? 2 * needed : isReturning ? needed / 2 : needed)
+        }
+        lowDirectory = found
+        return isLow == wasLow ? nil : isLow
     }
 }

@@ -44,6 +44,6 @@ package final class DatabaseTransfer: Sendable {
         // Their space returns slowly. If this transfer does not get it in time, the leader's next one does.
         _ = try? LostDatabaseFiles.giveWay(to: needed, in: directory)
         guard let free = try? Files.freeBytes(directory), free < needed else { return nil }
-        return "only \(free) bytes are free on the disk of \(path), and it may need \(bytes) more"
+        return "only \(free) bytes are free on the disk of \(path), and it may need \(bytes) more beside a reserve of \(reserveBytes)"
     }
 }

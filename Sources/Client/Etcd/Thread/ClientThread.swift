@@ -39,8 +39,16 @@ final class ClientThread: Sendable {
 
     func close() async {
         var queues: [JobQueue?] = [leases.retire(), queue]
-        // The caller's own lease is revoked only after its body has returned.
-        if LeaseThread.holders.contains(where: { $0 === leases }) { queues.removeFirst()?.post { $0.close {} } }
+        // The caller's own lease is revoked only after its body has returned. So this waits only until the lease counts as lost.
+        if LeaseThread.holders.contains(where: { $0 === leases }), let own: JobQueue = queues.removeFirst() {
+            await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+                let isPosted: Bool = own.post { engine in
+                    engine.close {}
+                    continuation.resume()
+                }
+                if !isPosted { continuation.resume() }
+            }
+        }
         await withDiscardingTaskGroup { group in
             for case let queue? in queues {
                 group.addTask {

@@ -83,7 +83,7 @@ def test_the_quota_and_the_level_of_the_log_change_while_clients_write(stopped, 
     settings(quota_backend_bytes=300_000_000, log_level="warn", snapshot_count=77)
     read_again(stopped)
     assert 'quota-backend-bytes"' in stopped.log()
-    assert '"flags":["snapshot-count"]' in stopped.log() and "need a restart" in stopped.log()
+    until(lambda: '"flags":["snapshot-count"]' in stopped.log() and "need a restart" in stopped.log(), stopped.log_tail)
     for alarm in client.call("Alarm").alarms:
         client.call("Alarm", action=2, alarm=alarm.alarm, memberID=alarm.memberID)
     client.call("Put", key=b"more", value=bytes(100_000))
@@ -136,7 +136,8 @@ def test_an_environment_file_is_read_again(stopped):
     stopped.start()
     path.write_text("ETCD_LOG_LEVEL=debug\nETCD_MAX_TXN_OPS=6\n")
     read_again(stopped)
-    assert '"changed":["log-level"]' in stopped.log() and '"flags":["max-txn-ops"]' in stopped.log()
+    assert '"changed":["log-level"]' in stopped.log()
+    until(lambda: '"flags":["max-txn-ops"]' in stopped.log(), stopped.log_tail)
 
 
 def test_other_certificates_are_named_while_clients_write(stopped, settings, tmp_path):

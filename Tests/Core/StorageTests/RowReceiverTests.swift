@@ -58,6 +58,13 @@ import Testing
         return pages.count { $0 & 1 == 1 } * 100 / pages.count
     }
 
+    /// Linux refuses advice that it does not know. qemu-user accepts any, and passes on none about reading ahead.
+    private var ignoresAdvice: Bool {
+        let page = unsafe mmap(nil, 4096, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+        defer { unsafe munmap(page, 4096) }
+        return unsafe madvise(page, 4096, -1) == 0
+    }
+
     @Test(arguments: [4, 50, 9000] as [Int64]) func `the check of a file hands over each row once`(count: Int64) throws {
         let fixture = try BackendFixture(.lmdb)
         let all = try makeStore(fixture, rows: count, longEvery: 10)
@@ -90,6 +97,7 @@ import Testing
         #expect(rows.sorted == all)
         // A file system in memory keeps everything.
         guard cached < 10 else { return print("not checked: the file system of \(fixture.directory.path) has no disk") }
+        guard !ignoresAdvice else { return print("not checked: an emulator ignores madvise, so that each branch page loads its neighbours") }
         #expect(try cachedPercent(fixture.path) < 75)
     }
 }

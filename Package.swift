@@ -115,7 +115,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore",
             "MemberFlags",
             "MVCC", "Auth", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
-            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console", "Exports",
+            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console", "Exports", "Cluster",
         ]
     ),
     (
@@ -251,7 +251,8 @@ let isFuzzing = Context.environment["LIBFUZZER"] != nil
 
 // These modules spend their time waiting for a server or a file, or run only at a start. So the size of their code matters more than its speed.
 let mostlyWaiting: Set<String> = [
-    "EtcdctlCommands", "EtcdutlCommands", "Confd", "BackupService", "Doctor", "MemberFlags", "Discovery", "DiscoveryService",
+    "EtcdctlCommands", "EtcdutlCommands", "Confd", "BackupService", "Doctor", "MemberFlags", "Discovery", "DiscoveryService", "CommandLine",
+    "Console", "ConfdTemplates", "Cluster",
 ]
 let small: SwiftSetting = .unsafeFlags(["-Osize"], .when(configuration: .release))
 

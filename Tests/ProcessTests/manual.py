@@ -20,7 +20,7 @@ from etcdtest import paths
 from etcdtest.waiting import PATIENCE, is_readable, until
 
 DOCS = paths.ROOT / "docs"
-ADDRESSES = {"m1": "10.0.0.1", "m2": "10.0.0.2", "m3": "10.0.0.3", "m4": "10.0.0.4", "ops": "10.0.0.9"}
+ADDRESSES = {"m1": "10.0.0.1", "m2": "10.0.0.2", "m3": "10.0.0.3", "m4": "10.0.0.4", "m5": "10.0.0.5", "m6": "10.0.0.6", "ops": "10.0.0.9"}
 PROGRAMS = ["etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy", "etcd-confd", "etcd-metad"]
 PROMPT = r"(?:m\d|ops)(?:,(?:m\d|ops))*"
 # These ask a cluster or a service that may not be ready yet, and an operator would try them again.

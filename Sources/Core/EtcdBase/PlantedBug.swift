@@ -116,6 +116,18 @@
         /// A new password for one user ends the logins of all.
         case otherLoginsEnd
 
+        // Sites
+        /// A member of the old site goes on after it has heard of a takeover.
+        case oldSiteServes
+        /// A member forgets at its next start that it is shut out.
+        case shutOutForgotten
+        /// A takeover goes on with the next revision.
+        case revisionGivenTwice
+        /// A member that is shut out leaves the last entries of its log out of the export.
+        case lastWritesNotSaved
+        /// A move demotes the old voters before it has promoted the new ones.
+        case moveDemotesFirst
+
         package static let active = Atomic<UInt8>(0)
 
         @inline(__always)

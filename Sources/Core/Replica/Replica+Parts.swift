@@ -12,7 +12,7 @@ import Storage
 /// do the same, but cost every turn a jump for each part.
 private struct EveryPart {
     // What has come, and what this member learns from it.
-    let clock, leaderWatch, logins, consensus, disk, peers, quotas, earlyRequests: Void
+    let clock, leaderWatch, logins, consensus, disk, sites, peers, quotas, earlyRequests: Void
     // What is due without a request.
     let soleVoter, fences, leaseLeadership, newTransfers, leaseExpiry, v2Expiry, autoCompaction, space, cluster: Void
     // Clients that wait.
@@ -36,6 +36,7 @@ extension Replica {
             logins: proposeLogins(into: &effects),
             consensus: try exchangeWithRaft(into: &effects),
             disk: watchDisks(into: &effects),
+            sites: tendSites(into: &effects),
             peers: weighPeers(into: &effects),
             quotas: tendQuotas(into: &effects),
             earlyRequests: admitEarlyRequests(into: &effects),
@@ -66,7 +67,9 @@ extension Replica {
     mutating func tickParts(into effects: inout Effects) {
         _ = EveryPart(
             clock: raft.tick(),
-            leaderWatch: (), logins: (), consensus: (), disk: (), peers: (), quotas: (),
+            leaderWatch: (), logins: (), consensus: (), disk: (),
+            sites: tickSites(into: &effects),
+            peers: (), quotas: (),
             earlyRequests: noteSnapshotWait(),
             soleVoter: (),
             fences: fences.age(now: now, requestTimeout: configuration.requestTimeout),
@@ -96,7 +99,9 @@ extension Replica {
             leaderWatch: consider(leaderWatch.nextDeadline),
             logins: consider(passwords.nextDeadline),
             consensus: consider(raft.hasEntriesToApply ? now : nil),
-            disk: (), peers: (),
+            disk: (),
+            sites: consider(sites.nextDeadline),
+            peers: (),
             quotas: consider(quotas.nextDeadline(now: now)),
             earlyRequests: consider(early.nextDeadline),
             soleVoter: (), fences: (),

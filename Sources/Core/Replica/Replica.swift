@@ -76,6 +76,8 @@ package struct Replica: ~Copyable {
     var origins: OriginMonitor
     /// The peers that say that this member must not go on.
     var accusers = Accusers()
+    /// Takeovers, the calls about sites, and the leader's standby.
+    var sites: SiteTracking
     /// What the driver was last told about the cluster.
     var published = PublishedCluster()
     var counted = ReplicaCounters()
@@ -116,6 +118,7 @@ package struct Replica: ~Copyable {
         snapshots = SnapshotTracking(index: self.state.applied)
         leadership = Leadership(now: now)
         origins = OriginMonitor(own: configuration.origin)
+        sites = SiteTracking(configuration)
         commitNews = CommitNews(wait: configuration.commitNewsWait)
         meter = RequestMeter(clock: configuration.stopwatch)
         usage = UsageTracking(sliceEffort: configuration.scanSliceEffort, now: now)

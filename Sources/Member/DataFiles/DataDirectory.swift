@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdPlatform
+import EtcdWire
 import Storage
 
 /// A member's data directory: checked, created where missing, and locked for as long as this value lives.
@@ -158,7 +159,8 @@ package struct DataDirectory: Sendable {
     private func checkContent() throws(DataDirectoryError) {
         let hasLog: Bool
         do { hasLog = try WALReader.exists(log) } catch { throw .log(error) }
-        guard !hasLog else { return }
+        // A member that rejoins may have ended between putting its log aside and the rest.
+        guard !hasLog, (try? readSiteMemory())?.rejoinSeconds ?? 0 == 0 else { return }
         let names = try inDirectory { () throws(FileError) in try snapshots.names() }
         if let name = names.last { throw .logMissing(log, snapshot: "\(snap)/\(name)") }
     }

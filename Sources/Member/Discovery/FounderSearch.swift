@@ -94,11 +94,3 @@ package struct FounderSearch {
         } catch { throw DiscoveryError("\(error)") }
     }
 }
-
-extension EventLoop {
-    /// Lets this time pass, and deals with what happens meanwhile.
-    package func pause(_ interval: Interval) {
-        let end = Clock.now + interval
-        while Clock.now < end { turn(until: end) }
-    }
-}

@@ -45,6 +45,8 @@ package final class Member {
     /// The member stops in order, but not with success.
     private var hasLostFile = false
     var isStopping = false
+    /// The member has stopped in order to start again, which puts its data aside.
+    private(set) var startsAgain: Bool = false
     private var drainedCount = 0
 
     let service = ServiceManager(environment: ProcessEnvironment.all, processID: getpid())
@@ -66,6 +68,7 @@ package final class Member {
     enum Control: Sendable {
         case ready
         case removed
+        case rejoins
         case failed(String)
         /// A file that the member writes is no longer in its data directory.
         case lostFile(String)
@@ -265,6 +268,7 @@ package final class Member {
                             peers: peerWork, passwords: passwords, audit: audit, loops: answers, status: status, metrics: metrics, logger: logger,
                             memberID: memberID, departure: Departure(electionTimeout: flags.electionTimeout, heartbeat: flags.heartbeatInterval),
                             onReady: { control.post(.ready) }, onRemoved: { control.post(.removed) },
+                            onSiteMemory: { Member.keep($0, in: directory, control, logger) },
                             onFatal: { control.post(.failed($0)) })
                     }
                 })
@@ -272,6 +276,14 @@ package final class Member {
             throw StartError("\(error)")
         }
         return peers
+    }
+
+    /// A member that cannot store that it is shut out is told again at its next contact.
+    private static func keep(_ memory: Sitepb.Memory, in directory: DataDirectory, _ control: Mailbox<Control>, _ logger: Logger) {
+        do throws(FileError) { try directory.write(memory) } catch {
+            logger.error("what this member knows of a takeover cannot be saved", ["error": .error(error)])
+        }
+        if memory.rejoinSeconds != 0 { control.post(.rejoins) }
     }
 
     private func startTracing(_ settings: EtcdConfiguration.Tracing) throws(StartError) {
@@ -301,6 +313,7 @@ package final class Member {
                 if number == SIGHUP, !terminal.isGone { return readSettingsAgain() }
                 let name = number == SIGINT ? "interrupt" : number == SIGHUP ? "hangup" : "terminated"
                 logger.info("received signal; shutting down", ["signal": .string(name)])
+                startsAgain = false
                 stop()
             }
             loop.run()
@@ -338,6 +351,7 @@ package final class Member {
                 switch message {
                 case .ready: member.becameReady()
                 case .removed: member.removed()
+                case .rejoins: member.rejoin()
                 case .failed(let reason): member.failed(reason)
                 case .lostFile(let what): member.lost(what)
                 case .drained: member.drained()
@@ -377,6 +391,12 @@ package final class Member {
         stop()
     }
 
+    private func rejoin() {
+        guard !isStopping else { return }
+        startsAgain = true
+        stop()
+    }
+
     private func failed(_ reason: String) {
         guard failure == nil else { return }
         failure = reason
@@ -401,7 +421,8 @@ package final class Member {
     private func stop() {
         guard !isStopping else { return close() }
         isStopping = true
-        service.tell(.stopping)
+        // systemd would wait for the process to end.
+        if !startsAgain { service.tell(.stopping) }
         replicaInbox.post(.handOver)
         for client in clients { client.commands.post(.drain(until: loop.now + .seconds(5))) }
     }

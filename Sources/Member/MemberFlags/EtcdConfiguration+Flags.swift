@@ -102,7 +102,12 @@ extension EtcdConfiguration {
     }
 
     private mutating func setFailover(_ flags: FlagSettings) throws(UsageError) {
-        servesAsLearner = flags.bool("learner-serves-clients")
+        (site, neverLeads) = (flags.text("site"), flags.bool("never-lead"))
+        guard site.utf8.count <= 63, site.first != "-", site.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }) else {
+            throw UsageError("\(flags.describe("site")): use up to 63 letters, digits, dots, underscores and hyphens, such as east or dc-2")
+        }
+        // The clients of a voter must not fail when a move makes it a learner.
+        servesAsLearner = flags.isSet("learner-serves-clients") ? flags.bool("learner-serves-clients") : !site.isEmpty
         handsOverWhenSlow = flags.bool("slow-leader-handover")
         leaderPriority = UInt64(clamping: flags.uint("leader-priority"))
         guard leaderPriority <= 1000 else { throw UsageError("\(flags.describe("leader-priority")): must be from 0 to 1000") }

@@ -68,6 +68,9 @@ package struct EtcdConfiguration: Sendable {
     /// Nil: learners are promoted only on request.
     package var learnerAutoPromotion: Interval?
     package var servesAsLearner = false
+    /// Empty: the cluster has no sites.
+    package var site: String = ""
+    package var neverLeads: Bool = false
     /// Zero: the member is no spare.
     package var spareAfter = Interval.zero
     package var leaderPriority: UInt64 = 0

@@ -32,7 +32,7 @@ package struct HealthPages {
             return answerHealth(reply, failure: "ALARM \(alarm)")
         }
         // The replica's refusal says why there is none.
-        if !isSerializable, status.leader == .zero, !status.isOutvoted { return answerHealth(reply, failure: "RAFT NO LEADER") }
+        if !isSerializable, status.leader == .zero, !status.isOutvoted, !status.isShutOut { return answerHealth(reply, failure: "RAFT NO LEADER") }
         replica.ask(ReplicaQuestion(isSerializable ? .probeSerializable : .probeLinearizable), for: reply) { answer in
             if case .failure(_, let text) = answer { answerHealth(reply, failure: "RANGE ERROR:\(text)") } else { answerHealth(reply) }
         }

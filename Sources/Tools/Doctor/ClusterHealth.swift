@@ -14,6 +14,8 @@ package struct ClusterAnswers {
     package var lists: [UInt64: Set<UInt64>] = [:]
     /// Why a member has given no status.
     package var failures: [UInt64: String] = [:]
+    /// Those that have said that another site has taken over.
+    package var shutOut: Set<UInt64> = []
     /// The commit index in the first answer of a leader. Under load, a later one would make the others look behind.
     package var committed: UInt64?
 
@@ -25,6 +27,16 @@ package struct ClusterAnswers {
     /// Nil unless two clusters answer under one id, as after `--force-new-cluster` while the others still ran. Each has confirmed a read under a leader of
     /// its own, and one does not list the other.
     package var split: (sides: [UInt64], text: String)? {
+        let leaders: [Etcdserverpb.StatusResponse] = confirmed.sorted().compactMap { statuses[$0] }.filter { $0.leader != 0 }
+        // Only a takeover puts so many terms between two members.
+        if let old = leaders.min(by: { $0.raftTerm < $1.raftTerm }), let new = leaders.max(by: { $0.raftTerm < $1.raftTerm }),
+            new.raftTerm - old.raftTerm >= 100_000_000, members.contains(where: { !$0.site.isEmpty })
+        {
+            let text: String =
+                "the site of member \(GoText.hex(new.leader)) has taken over, and that of member \(GoText.hex(old.leader)) has not heard of it: both "
+                + "accept writes"
+            return ([old.leader, new.leader], text)
+        }
         for (one, listed) in lists.sorted(by: { $0.key < $1.key }) {
             guard let leader = statuses[one]?.leader, leader != 0 else { continue }
             for other in lists.keys.sorted() where !listed.contains(other) {
@@ -38,7 +50,12 @@ package struct ClusterAnswers {
         return nil
     }
 
-    package static let cureForSplit: String =
+    package var cureForSplit: String {
+        guard members.contains(where: { !$0.site.isEmpty }) else { return Self.cureForForcedSplit }
+        return "Keep clients away from the old site, and mend the link between the sites, which shuts it out. See docs/sites.md, \"The old site is shut out\"."
+    }
+
+    private static let cureForForcedSplit: String =
         "One was started with --force-new-cluster while the other still ran. Stop one of them now, and keep its data: each has writes that the other "
         + "lacks. See docs/recovery.md, \"Force a new cluster\"."
 }
@@ -53,6 +70,7 @@ package struct ClusterHealth {
     package struct Member {
         package let id: UInt64
         package let name: String
+        package let site: String
         package let role: Role
         package let isReachable: Bool
         /// Nil: not known.
@@ -76,14 +94,32 @@ package struct ClusterHealth {
     package let members: [Member]
     /// A quorum has confirmed a read. That can be known although most members are out of reach.
     package let hasQuorum: Bool
+    private let listed: [Etcdserverpb.Member]
+    private let leaderStatus: Etcdserverpb.StatusResponse?
 
     package init(_ answers: ClusterAnswers) {
         clusterID = answers.clusterID
         hasQuorum = !answers.confirmed.isEmpty
         let witnesses = answers.statuses.filter { answers.confirmed.contains($0.key) }.values
         let leader = witnesses.filter { $0.leader != 0 }.max { $0.raftTerm < $1.raftTerm }?.leader
+        var (answers, status): (ClusterAnswers, Etcdserverpb.StatusResponse?) = (answers, leader.flatMap { answers.statuses[$0] })
+        for (position, standby) in (status?.standbys ?? []).enumerated() {
+            if standby.shutOut { answers.shutOut.insert(standby.id) } else if answers.shutOut.contains(standby.id) { status?.standbys[position].shutOut = true }
+        }
+        (listed, leaderStatus) = (answers.members, status)
         members = answers.members.map { Self.judge($0, leads: $0.id == leader, answers) }
     }
+
+    /// `stopped`: as if that member did not work.
+    package func sites(without stopped: UInt64 = 0) -> SiteHealth {
+        var status: Etcdserverpb.StatusResponse? = leaderStatus
+        status?.standbys.removeAll { $0.id == stopped }
+        // Without a quorum nobody is healthy.
+        let failed: [Member] = members.filter { $0.id == stopped || (hasQuorum ? $0.health != .healthy : !$0.isReachable || $0.problems == [Self.shutOut]) }
+        return SiteHealth(listed, failed: Set(failed.map(\.id)), hasQuorum: hasQuorum, leader: status)
+    }
+
+    private static let shutOut: String = "shut out"
 
     package var voters: [Member] { members.filter(\.votes) }
     package var quorum: Int { Self.quorum(of: voters.map(\.name), serves: hasQuorum) }
@@ -117,7 +153,11 @@ package struct ClusterHealth {
 
     private static func judge(_ listed: Etcdserverpb.Member, leads: Bool, _ answers: ClusterAnswers) -> Member {
         let role: Role = listed.isLearner ? .learner : leads ? .leader : .voter
-        var member = Member(id: listed.id, name: listed.name, role: role, isReachable: answers.reached.contains(listed.id))
+        var member = Member(id: listed.id, name: listed.name, site: listed.site, role: role, isReachable: answers.reached.contains(listed.id))
+        guard !answers.shutOut.contains(listed.id) else {
+            (member.health, member.problems) = (.unhealthy, [shutOut])
+            return member
+        }
         guard let status = answers.statuses[listed.id] else {
             let hasStarted = member.isReachable || !listed.name.isEmpty || !listed.clientURLs.isEmpty
             member.health = hasStarted ? .unknown : .unhealthy

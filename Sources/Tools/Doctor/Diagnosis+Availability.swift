@@ -8,7 +8,8 @@ extension Diagnosis {
     private static let lagSecondsMax = 2.0
 
     mutating func checkAvailability() {
-        let silent = facts.members.filter { member in !answering.contains { $0.id == member.id } }
+        guard !facts.members.allSatisfy(isShutOut) else { return }
+        let silent = facts.members.filter { member in !answering.contains { $0.id == member.id } && !isShutOut(member) }
         if let failure = facts.listFailure {
             omit(.availability, for: nil, "without the member list, members are known by their ids, and all count as voters: " + failure)
         }
@@ -16,7 +17,7 @@ extension Diagnosis {
         guard hasQuorum else { return reportNoQuorum(silent) }
         var down: [Member] = []
         for member in silent where judgeSilent(member) { down.append(member) }
-        for member in answering { checkProgress(member) }
+        for member in answering where !isShutOut(member) { checkProgress(member) }
         failed.formUnion(down.map(\.id))
         let working = voters.count { !failed.contains($0.id) }
         let quorum = ClusterHealth.quorum(of: voters.map(\.listed.name), serves: true)
@@ -29,7 +30,7 @@ extension Diagnosis {
     /// A forced cluster of one answers like a healthy one.
     private mutating func checkForcedCluster() {
         if let split = facts.answers.split {
-            return suspect(Finding(.splitCluster, .critical, split.sides, split.text, cure: ClusterAnswers.cureForSplit))
+            return suspect(Finding(.splitCluster, .critical, split.sides, split.text, cure: facts.answers.cureForSplit))
         }
         guard voters.count == 1, let only = voters.first, only.metrics?[.forcedNewCluster] == 1 else { return }
         let evidence = "it was started with --force-new-cluster and the cluster has 1 voter, whose failure stops it"
@@ -40,7 +41,7 @@ extension Diagnosis {
     }
 
     /// A linearizable read proves it. If the caller may not read, the members' word has to do.
-    private var hasQuorum: Bool {
+    var hasQuorum: Bool {
         facts.members.contains { member in
             guard member.status?.leader != 0 else { return false }
             if let read = member.reads.last { return read.at >= facts.seconds - 2 * Self.silenceSeconds }
@@ -63,7 +64,9 @@ extension Diagnosis {
             missing.isEmpty
             ? "The voters run but do not agree. Check the peer ports between them, their peer certificates, and whether their disks answer."
             : "Start the missing members with their data; if they run, check their peer ports and certificates. No acknowledged write is lost "
-                + "that way. Force a new cluster only if a majority can never come back."
+                + "that way. "
+                + (sites.standbys.isEmpty
+                    ? "Force a new cluster only if a majority can never come back." : "If their site is lost, take over at the standby (docs/sites.md).")
         let evidence = effect + missing.map { "; \($0.label): \(silence(of: $0))" }.joined()
         let commands = missing.flatMap(self.commands(toStart:)) + ["etcdctl cluster status"]
         findings.append(

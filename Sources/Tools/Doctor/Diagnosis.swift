@@ -40,7 +40,9 @@ package struct Diagnosis {
         guard !facts.members.isEmpty else { return }
         checkDisks()
         checkLinks()
+        checkShutOut()
         checkAvailability()
+        checkStandbys()
         checkHashes()
         checkSpace()
         checkWatchers()

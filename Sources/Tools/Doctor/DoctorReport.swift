@@ -18,6 +18,7 @@ package struct DoctorReport {
         }
         let lines = omissions.map { Self.wrapped("  ", "\($0.checks.map(\.rawValue).joined(separator: ", "))\(suffix($0.members)): \($0.reason)") }
         if !lines.isEmpty { blocks.append("Not checked:\n" + lines.joined()) }
+        if case let sites = diagnosis.sites.lines, !sites.isEmpty { blocks.append("Sites:\n" + sites.map { Self.wrapped("  ", $0) }.joined()) }
         return (blocks + [summary + "\n"]).joined(separator: "\n")
     }
 
@@ -45,6 +46,7 @@ package struct DoctorReport {
             json.field("cure", always: finding.cure)
             json.list("commands", texts: finding.commands)
         }
+        diagnosis.sites.writeFields(&json)
         json.list("not_checked", omissions) { omission, json in
             json.list("checks", texts: omission.checks.map(\.rawValue))
             write(omission.members, &json)

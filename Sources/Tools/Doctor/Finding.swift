@@ -6,6 +6,7 @@ package struct Finding {
         case noTolerance = "no-tolerance"
         case splitCluster = "split-cluster"
         case forcedCluster = "forced-cluster"
+        case shutOut = "shut-out"
         case memberDown = "member-down"
         case memberCutOff = "member-cut-off"
         case memberLagging = "member-lagging"

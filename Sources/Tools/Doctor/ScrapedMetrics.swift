@@ -44,6 +44,10 @@ package struct ScrapedMetrics {
         case forcedNewCluster = "etcd_swift_forced_new_cluster"
         case databaseLost = "etcd_swift_database_lost"
         case otherOrigins = "etcd_swift_members_of_other_origin"
+        case shutOut = "etcd_swift_shut_out"
+        case standbyConnected = "etcd_swift_standby_connected"
+        case standbyRevisions = "etcd_swift_standby_lag_revisions"
+        case standbySeconds = "etcd_swift_standby_lag_seconds"
         case clientWatches = "etcd_swift_client_watches"
         case certificateExpiry = "etcd_swift_tls_certificate_expiry_seconds"
     }
@@ -137,6 +141,18 @@ package struct ScrapedMetrics {
         (status.raftIndex, status.raftAppliedIndex) = (UInt64(number(.committed)), UInt64(number(.applied)))
         (status.dbSize, status.dbSizeInUse) = (number(.size), number(.sizeInUse))
         status.errors = labels(.alarms, "alarm_type").map { "alarm:" + $0 }
+        if number(.shutOut) == 1 { status.errors.append(Etcdserverpb.StatusResponse.shutOut) }
         return status
+    }
+
+    /// What a leader's status says of these members.
+    package func standbys(among ids: [UInt64]) -> [Etcdserverpb.Standby] {
+        ids.compactMap { id in
+            guard let connected = self[.standbyConnected, "To", id] else { return nil }
+            var standby: Etcdserverpb.Standby = .with { ($0.id, $0.silent) = (id, connected == 0) }
+            guard let revisions = self[.standbyRevisions, "To", id], let seconds = self[.standbySeconds, "To", id] else { return standby }
+            (standby.known, standby.revisions, standby.milliseconds) = (true, Int64(min(max(0, revisions), 1e18)), Int64(min(max(0, seconds), 1e12) * 1000))
+            return standby
+        }
     }
 }

@@ -55,7 +55,7 @@ package enum EtcdctlProgram {
     private static var additions: [Command] {
         [
             DoctorCommand.command, DuCommand.command, ExportCommand.command, FindCommand.command, ImportCommand.command, QuotaCommand.command,
-            TimelineCommand.command, TopCommand.command, UICommand.command, UndoCommand.command,
+            SiteCommand.command, TimelineCommand.command, TopCommand.command, UICommand.command, UndoCommand.command,
         ]
     }
 

@@ -9,6 +9,14 @@ enum Terminal {
     static func warn(_ text: String) { error("Warning: \(text)\(text.last == "?" ? "" : ".")\n") }
     static func error(_ text: String) { StandardStreams.error(text) }
 
+    /// Throws unless the answer is yes. `action`: what `--yes` would do.
+    static func confirm(_ question: String, otherwise action: String) throws(ExitError) {
+        guard StandardStreams.isTerminal(0) else { throw .arguments("nothing was changed: there is no terminal to ask on; add --yes to \(action)") }
+        error("\(question) [y/N] ")
+        let answer: String = String(decoding: readLine() ?? [], as: UTF8.self).lowercased().filter { !$0.isWhitespace }
+        guard answer == "y" || answer == "yes" else { throw ExitError(ExitError.Status.error, "not confirmed; nothing was changed") }
+    }
+
     /// Columns of the terminal on standard output; nil if it is not a terminal.
     static var columns: Int? {
         var size = winsize()

@@ -273,7 +273,9 @@ package struct SnapshotRestore {
     private func bumpRevision(_ backend: inout Backend) throws(ToolError) {
         guard revisionBump > 0 || marksCompacted else { return }
         guard revisionBump > 0 else { throw ToolError("--mark-compacted required if --bump-revision is set") }
-        var latest: Int64 = 1
+        // No row has the revision from which a takeover has gone on.
+        let compacted: [UInt8] = backend.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) ?? []
+        var latest: Int64 = max(1, compacted.prefix(8).reduce(0) { $0 << 8 | Int64($1) })
         backend.scanOutlines { revision, _, _, _ in
             latest = max(latest, revision.main)
             return true

@@ -38,7 +38,7 @@ struct WorldTests {
             (Profile.Kind.network, [FaultKind.messageDropped, .messageDelayed, .partition, .isolation]),
             (.crashes, [.kill, .powerLoss, .crashAtSite]), (.disks, [.slowDisk, .failedSync, .powerLoss]),
             (.clocks, [.pause, .clockDrift, .clockJump]), (.membership, [.memberAdded, .leaderMoved]),
-            (.intruder, [.intrusion]),
+            (.intruder, [.intrusion]), (.sites, [.siteMoved, .sitesCut]), (.takeover, [.siteLost, .takeover, .rejoin]),
         ])
     func profiles(_ profile: Profile.Kind, _ wanted: [FaultKind]) {
         var coverage = Coverage()

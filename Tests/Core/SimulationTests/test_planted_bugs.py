@@ -65,6 +65,11 @@ BUGS = {
     "watchRangeUnchecked": "network",
     "revocationUnchecked": "network",
     "otherLoginsEnd": "network",
+    "oldSiteServes": "takeover",
+    "shutOutForgotten": "takeover",
+    "revisionGivenTwice": "takeover",
+    "lastWritesNotSaved": "takeover",
+    "moveDemotesFirst": "sites",
 }
 
 # The seeds that have exposed a bug, by profile.

@@ -52,6 +52,10 @@ SCENARIOS = {
         crash("m2"), "m2$ truncate --size 10000 /var/lib/etcd/m2/member/snap/lmdb", "recovery.md#the-database-file-is-damaged", ALL_HAVE_THE_KEY,
         crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member", voters(3), ALL_HAVE_THE_KEY,
     ],
+    "two sites": [
+        *CLUSTER, "sites.md#name-the-sites", "sites.md#add-the-standby", "sites.md#move-to-the-other-site", crash("m1,m2,m3"), "sites.md#take-over",
+        "sites.md#the-old-site-is-shut-out", "sites.md#the-way-back", "ops$ etcdctl get hello\nhello\nwest",
+    ],
     "looking inside": [
         *CLUSTER, ALL_HAVE_THE_KEY, "backups.md#save-a-snapshot", "inspect.md#summary", "inspect.md#keys-and-values", "inspect.md#space",
         "inspect.md#leases-users-and-members", "inspect.md#compare-two-copies", "inspect.md#read-the-log", "inspect.md#find-the-newest-member",

@@ -254,7 +254,8 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
 
     /// Without a leader every new stream ends soon: after a while the watches fail.
     private func isLeaderlessTooLong(_ status: GRPCStatus) -> Bool {
-        guard [GRPCError.noLeader.text, GRPCError.notSupportedForLearner.text].contains(status.message) else { return false }
+        let refusals: [String] = [GRPCError.noLeader.text, GRPCError.notSupportedForLearner.text, Etcdserverpb.StatusResponse.shutOut]
+        guard refusals.contains(status.message) else { return false }
         let since = leaderlessSince ?? channel.loop.now
         leaderlessSince = since
         return channel.loop.now - since >= Interval(seconds: channel.configuration.leaderPatience)

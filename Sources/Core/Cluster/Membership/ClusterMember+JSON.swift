@@ -4,8 +4,8 @@ import EtcdWire
 /// The JSON forms of a member: configuration-change contexts, rows of the bucket `members`, v2 attributes (formats.md §2.7,
 /// §4.2, §8). Each founding member writes these bytes by itself, and they must be equal: the order of the fields is part of the format.
 extension ClusterMember {
-    /// `{"id":N,"peerURLs":[…],"isLearner":true?,"name":"…"?,"clientURLs":[…]?,"endsOnV2":true?,"replaces":N?,"isNewcomer":true?}`;
-    /// etcd does not know the last three.
+    /// `{"id":N,"peerURLs":[…],"isLearner":true?,"name":"…"?,"clientURLs":[…]?,"endsOnV2":true?,"replaces":N?,"isNewcomer":true?,
+    /// "site":"…"?,"neverLeads":true?}`; etcd does not know the last five.
     package var json: String {
         Self.object { json in
             json.field("id", always: id.rawValue)
@@ -16,6 +16,8 @@ extension ClusterMember {
             json.field("endsOnV2", bool: endsOnV2)
             if let replaces { json.field("replaces", always: replaces.rawValue) }
             json.field("isNewcomer", bool: isNewcomer)
+            json.field("site", string: site)
+            json.field("neverLeads", bool: neverLeads)
         }
     }
 
@@ -54,6 +56,12 @@ package struct MemberDescription: Sendable, Equatable {
     package var endsOnV2 = false
     package var replaces: UInt64?
     package var isNewcomer: Bool = false
+    package var site: String = ""
+    package var neverLeads: Bool = false
+    /// Set in a configuration change that makes a voter a learner: `Membership.votersSum` as its proposer saw it.
+    package var demotesFrom: UInt64?
+    /// Set in a configuration change that adds a learner to a cluster with sites.
+    package var isBesideStandby: Bool = false
 
     package init() {}
 
@@ -67,7 +75,8 @@ package struct MemberDescription: Sendable, Equatable {
     package init(reading reader: inout JSONReader) throws(JSONError) {
         try reader.open()
         var seen: UInt64 = 0
-        while let field = try reader.next("id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces,isNewcomer", &seen) {
+        let names: StaticString = "id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces,isNewcomer,site,neverLeads,demotesFrom,besideStandby"
+        while let field = try reader.next(names, &seen) {
             switch field {
             case 0: if let value = try reader.uint64() { id = value }
             case 1: try reader.read(list: &peerURLs)
@@ -77,7 +86,11 @@ package struct MemberDescription: Sendable, Equatable {
             case 5: if let value = try reader.bool() { isPromotion = value }
             case 6: if let value = try reader.bool() { endsOnV2 = value }
             case 7: replaces = try reader.uint64()
-            default: if let value = try reader.bool() { isNewcomer = value }
+            case 8: if let value = try reader.bool() { isNewcomer = value }
+            case 9: if let value = try reader.string() { site = value }
+            case 10: if let value = try reader.bool() { neverLeads = value }
+            case 11: demotesFrom = try reader.uint64()
+            default: if let value = try reader.bool() { isBesideStandby = value }
             }
         }
     }
@@ -91,6 +104,7 @@ extension ClusterMember {
         endsOnV2 = description.endsOnV2
         replaces = description.replaces.map { MemberID($0) }
         isNewcomer = description.isNewcomer
+        (site, neverLeads) = (description.site, description.neverLeads)
     }
 
     /// The member whose v2 attributes have this path (`/0/members/hex(id)/attributes`); nil for any other path.

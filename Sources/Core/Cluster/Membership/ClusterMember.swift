@@ -15,6 +15,9 @@ package struct ClusterMember: Equatable, Sendable {
     package var replaces: MemberID?
     /// It was added to a single voter, and has not started since.
     package var isNewcomer: Bool = false
+    /// `--site` and `--never-lead`, as the member has announced them.
+    package var site: String = ""
+    package var neverLeads: Bool = false
 
     package init(id: MemberID, name: String, peerURLs: [String], clientURLs: [String] = [], isLearner: Bool = false) {
         self.id = id
@@ -26,4 +29,7 @@ package struct ClusterMember: Equatable, Sendable {
 
     /// Whether the member has announced itself since it was added.
     package var isStarted: Bool { !name.isEmpty }
+
+    /// For messages.
+    package var label: String { name.isEmpty ? id.hex : name }
 }

@@ -13,12 +13,12 @@ package enum LeaderChoice {
         let voters = others.filter(\.isVoter)
         let faster = voters.filter { $0.isHealthy() && isMuchSlower(leader, than: $0) }
         guard faster.count * 2 > voters.count + 1 else { return nil }
-        return faster.max { ($0.priority, $1.syncTime) < ($1.priority, $0.syncTime) }?.member.id
+        return faster.filter { !$0.member.neverLeads }.max { ($0.priority, $1.syncTime) < ($1.priority, $0.syncTime) }?.member.id
     }
 
     /// `steadyTime`: for so long the successor must have been healthy.
     package static func forPriority(_ leader: MemberHealth, others: [MemberHealth], steadyTime: Interval) -> MemberID? {
         let able = others.filter { $0.isVoter && $0.priority > leader.priority && $0.isHealthy(for: steadyTime) && !isMuchSlower($0, than: leader) }
-        return able.max { $0.priority < $1.priority }?.member.id
+        return able.filter { !$0.member.neverLeads }.max { $0.priority < $1.priority }?.member.id
     }
 }

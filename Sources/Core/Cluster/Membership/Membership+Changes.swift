@@ -15,10 +15,11 @@ extension Membership {
         case .addVoter(let id, let description), .addLearner(let id, let description):
             guard description.id == id.rawValue else { return .malformed }
             if description.isPromotion { return refusal(ofPromoting: id) }
+            if let sum = description.demotesFrom { return refusal(ofDemoting: id, from: sum) }
             if members[id] != nil { return .idExists }
             if isTaken(description.peerURLs, except: nil) { return .peerURLExists }
             guard case .addLearner = change, description.isLearner else { return nil }
-            return learners.count + 1 > maxLearners ? .tooManyLearners : nil
+            return learners.count + 1 - (description.isBesideStandby ? Self.standbysMax : 0) > maxLearners ? .tooManyLearners : nil
         case .remove(let id):
             return members[id] == nil ? .idNotFound : nil
         case .update(let id, let description):
@@ -31,6 +32,12 @@ extension Membership {
     private func refusal(ofPromoting id: MemberID) -> MembershipError? {
         guard let member = members[id] else { return .idNotFound }
         return member.isLearner ? nil : .memberNotLearner
+    }
+
+    /// Two demotions that are each safe alone must not both have effect.
+    private func refusal(ofDemoting id: MemberID, from sum: UInt64) -> MembershipError? {
+        guard members[id]?.isLearner == false else { return .idNotFound }
+        return sum == votersSum && voters.count > 1 ? nil : .unhealthy
     }
 
     private func isTaken(_ urls: [String], except id: MemberID?) -> Bool {
@@ -51,6 +58,8 @@ extension Membership {
         case .addVoter(let id, let description), .addLearner(let id, let description):
             if description.isPromotion {
                 promote(id)
+            } else if description.demotesFrom != nil {
+                demote(id)
             } else {
                 var member = ClusterMember(description)
                 member.name = description.name

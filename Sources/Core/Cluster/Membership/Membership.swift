@@ -39,6 +39,13 @@ package struct Membership: Sendable, Equatable {
 
     package mutating func promote(_ id: MemberID) { members[id]?.isLearner = false }
 
+    mutating func demote(_ id: MemberID) { members[id]?.isLearner = true }
+
+    package mutating func setSite(of id: MemberID, _ site: String, neverLeads: Bool) {
+        members[id]?.site = site
+        members[id]?.neverLeads = neverLeads
+    }
+
     package mutating func setReplaced(_ voter: MemberID?, by spare: MemberID) { members[spare]?.replaces = voter }
 
     /// The second voter, if it was added to a single one and has not started. The first is a quorum without it.

@@ -6,7 +6,11 @@ import EtcdWire
 /// It provides the context of the configuration entry, which is equal to etcd's JSON byte by byte.
 package enum MembershipChange: Sendable, Equatable {
     case add(ClusterMember)
+    /// Adds a learner to a cluster with sites, which has room for a standby besides `--max-learners`.
+    case addBesideStandby(ClusterMember)
     case promote(MemberID)
+    /// Makes a voter a learner, unless `Membership.votersSum` has changed. Only our members know this change.
+    case demote(MemberID, votersSum: UInt64)
     case remove(MemberID)
     /// A removal that names the spare which takes the place. etcd ignores the context of a removal.
     case replace(MemberID, by: MemberID)
@@ -15,8 +19,8 @@ package enum MembershipChange: Sendable, Equatable {
 
     package var member: MemberID {
         switch self {
-        case .add(let member): member.id
-        case .promote(let id), .remove(let id), .replace(let id, _), .update(let id, _, _): id
+        case .add(let member), .addBesideStandby(let member): member.id
+        case .promote(let id), .demote(let id, _), .remove(let id), .replace(let id, _), .update(let id, _, _): id
         }
     }
 
@@ -25,6 +29,8 @@ package enum MembershipChange: Sendable, Equatable {
         switch self {
         case .add(let member): return member.json
         case .promote(let id): return "{\"id\":\(id),\"peerURLs\":null,\"isPromote\":true}"
+        case .addBesideStandby(let member): return member.json.dropLast() + ",\"besideStandby\":true}"
+        case .demote(let id, let sum): return "{\"id\":\(id),\"peerURLs\":null,\"isLearner\":true,\"demotesFrom\":\(sum)}"
         case .remove: return nil
         case .replace(let id, let spare): return "{\"id\":\(spare),\"replaces\":\(id)}"
         case .update(let id, let peerURLs, let isLearner):

@@ -20,6 +20,9 @@ package enum Mvccpb {}
 /// The messages of proto package `raftpb`.
 @usableFromInline
 package enum Raftpb {}
+/// The messages of proto package `sitepb`.
+@usableFromInline
+package enum Sitepb {}
 /// The messages of proto package `snappb`.
 @usableFromInline
 package enum Snappb {}

@@ -8,6 +8,8 @@ extension Etcdserverpb {
         package var peerURLs: [String] = []
         package var clientURLs: [String] = []
         package var isLearner: Bool = false
+        package var site: String = ""
+        package var neverLeads: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -18,6 +20,8 @@ extension Etcdserverpb {
                 case 3: self.peerURLs.append(try cursor.string(span, tag))
                 case 4: self.clientURLs.append(try cursor.string(span, tag))
                 case 5: self.isLearner = try cursor.bool(span, tag)
+                case 1001: self.site = try cursor.string(span, tag)
+                case 1002: self.neverLeads = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -29,6 +33,8 @@ extension Etcdserverpb {
             for value in self.peerURLs { size &+= FieldSize.of(0x1a, always: value) }
             for value in self.clientURLs { size &+= FieldSize.of(0x22, always: value) }
             size &+= FieldSize.of(0x28, bool: self.isLearner)
+            size &+= FieldSize.of(0x1f4a, string: self.site)
+            size &+= FieldSize.of(0x1f50, bool: self.neverLeads)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -37,8 +43,10 @@ extension Etcdserverpb {
             for value in self.peerURLs { buffer.field(0x1a, always: value) }
             for value in self.clientURLs { buffer.field(0x22, always: value) }
             buffer.field(0x28, bool: self.isLearner)
+            buffer.field(0x1f4a, string: self.site)
+            buffer.field(0x1f50, bool: self.neverLeads)
         }
-        package static var jsonNames: StaticString { "ID,name,peerURLs,clientURLs,isLearner" }
+        package static var jsonNames: StaticString { "ID,name,peerURLs,clientURLs,isLearner,site,neverLeads" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("ID", uint64: self.id)
@@ -46,6 +54,8 @@ extension Etcdserverpb {
             json.field("peerURLs", list: self.peerURLs)
             json.field("clientURLs", list: self.clientURLs)
             json.field("isLearner", bool: self.isLearner)
+            json.field("site", string: self.site)
+            json.field("neverLeads", bool: self.neverLeads)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -58,6 +68,8 @@ extension Etcdserverpb {
                 case 2: try json.read(list: &self.peerURLs)
                 case 3: try json.read(list: &self.clientURLs)
                 case 4: if let value = try json.bool() { self.isLearner = value }
+                case 5: if let value = try json.string() { self.site = value }
+                case 6: if let value = try json.bool() { self.neverLeads = value }
                 default: break
                 }
             }

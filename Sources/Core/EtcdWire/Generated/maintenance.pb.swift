@@ -213,6 +213,7 @@ extension Etcdserverpb {
         package var storageVersion: String = ""
         package var dbSizeQuota: Int64 = 0
         package var downgradeInfo: Etcdserverpb.DowngradeInfo?
+        package var standbys: [Etcdserverpb.Standby] = []
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -231,6 +232,7 @@ extension Etcdserverpb {
                 case 11: self.storageVersion = try cursor.string(span, tag)
                 case 12: self.dbSizeQuota = try cursor.int64(span, tag)
                 case 13: try cursor.message(span, tag, into: &self.downgradeInfo)
+                case 1001: try cursor.message(span, tag, appendingTo: &self.standbys)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -250,6 +252,7 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x5a, string: self.storageVersion)
             size &+= FieldSize.of(0x60, int64: self.dbSizeQuota)
             size &+= FieldSize.of(0x6a, message: self.downgradeInfo)
+            for value in self.standbys { size &+= FieldSize.of(0x1f4a, always: value) }
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -266,8 +269,9 @@ extension Etcdserverpb {
             buffer.field(0x5a, string: self.storageVersion)
             buffer.field(0x60, int64: self.dbSizeQuota)
             buffer.field(0x6a, message: self.downgradeInfo)
+            for value in self.standbys { buffer.field(0x1f4a, always: value) }
         }
-        package static var jsonNames: StaticString { "header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo" }
+        package static var jsonNames: StaticString { "header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo,standbys" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("header", message: self.header)
@@ -283,6 +287,7 @@ extension Etcdserverpb {
             json.field("storageVersion", string: self.storageVersion)
             json.field("dbSizeQuota", int64: self.dbSizeQuota)
             json.field("downgradeInfo", message: self.downgradeInfo)
+            json.field("standbys", list: self.standbys)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -303,6 +308,77 @@ extension Etcdserverpb {
                 case 10: if let value = try json.string() { self.storageVersion = value }
                 case 11: if let value = try json.int64() { self.dbSizeQuota = value }
                 case 12: if let value: Etcdserverpb.DowngradeInfo = try json.message() { self.downgradeInfo = value }
+                case 13: try json.read(list: &self.standbys)
+                default: break
+                }
+            }
+        }
+    }
+}
+
+extension Etcdserverpb {
+    package struct Standby: WireMessage {
+        package var id: UInt64 = 0
+        package var known: Bool = false
+        package var revisions: Int64 = 0
+        package var milliseconds: Int64 = 0
+        package var silent: Bool = false
+        package var shutOut: Bool = false
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: self.id = try cursor.uint64(span, tag)
+                case 2: self.known = try cursor.bool(span, tag)
+                case 3: self.revisions = try cursor.int64(span, tag)
+                case 4: self.milliseconds = try cursor.int64(span, tag)
+                case 5: self.silent = try cursor.bool(span, tag)
+                case 6: self.shutOut = try cursor.bool(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0x8, uint64: self.id)
+            size &+= FieldSize.of(0x10, bool: self.known)
+            size &+= FieldSize.of(0x18, int64: self.revisions)
+            size &+= FieldSize.of(0x20, int64: self.milliseconds)
+            size &+= FieldSize.of(0x28, bool: self.silent)
+            size &+= FieldSize.of(0x30, bool: self.shutOut)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0x8, uint64: self.id)
+            buffer.field(0x10, bool: self.known)
+            buffer.field(0x18, int64: self.revisions)
+            buffer.field(0x20, int64: self.milliseconds)
+            buffer.field(0x28, bool: self.silent)
+            buffer.field(0x30, bool: self.shutOut)
+        }
+        package static var jsonNames: StaticString { "ID,known,revisions,milliseconds,silent,shutOut" }
+        package func writeJSON(_ json: inout JSONWriter) {
+            json.open()
+            json.field("ID", uint64: self.id)
+            json.field("known", bool: self.known)
+            json.field("revisions", int64: self.revisions)
+            json.field("milliseconds", int64: self.milliseconds)
+            json.field("silent", bool: self.silent)
+            json.field("shutOut", bool: self.shutOut)
+            json.close()
+        }
+        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
+            try json.open()
+            var seen: UInt64 = 0
+            while let field = try json.next(Self.jsonNames, &seen) {
+                switch field {
+                case 0: if let value = try json.uint64() { self.id = value }
+                case 1: if let value = try json.bool() { self.known = value }
+                case 2: if let value = try json.int64() { self.revisions = value }
+                case 3: if let value = try json.int64() { self.milliseconds = value }
+                case 4: if let value = try json.bool() { self.silent = value }
+                case 5: if let value = try json.bool() { self.shutOut = value }
                 default: break
                 }
             }

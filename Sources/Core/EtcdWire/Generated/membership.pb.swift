@@ -52,6 +52,8 @@ extension Membershippb {
         package var memberID: UInt64 = 0
         package var memberAttributes: Membershippb.Attributes?
         package var hasV2: Bool = false
+        package var site: String = ""
+        package var neverLeads: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -60,6 +62,8 @@ extension Membershippb {
                 case 1: self.memberID = try cursor.uint64(span, tag)
                 case 2: try cursor.message(span, tag, into: &self.memberAttributes)
                 case 100: self.hasV2 = try cursor.bool(span, tag)
+                case 101: self.site = try cursor.string(span, tag)
+                case 102: self.neverLeads = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -69,19 +73,25 @@ extension Membershippb {
             size &+= FieldSize.of(0x8, uint64: self.memberID)
             size &+= FieldSize.of(0x12, message: self.memberAttributes)
             size &+= FieldSize.of(0x320, bool: self.hasV2)
+            size &+= FieldSize.of(0x32a, string: self.site)
+            size &+= FieldSize.of(0x330, bool: self.neverLeads)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.memberID)
             buffer.field(0x12, message: self.memberAttributes)
             buffer.field(0x320, bool: self.hasV2)
+            buffer.field(0x32a, string: self.site)
+            buffer.field(0x330, bool: self.neverLeads)
         }
-        package static var jsonNames: StaticString { "member_ID|memberID,member_attributes|memberAttributes,has_v2|hasV2" }
+        package static var jsonNames: StaticString { "member_ID|memberID,member_attributes|memberAttributes,has_v2|hasV2,site,never_leads|neverLeads" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("member_ID", uint64: self.memberID)
             json.field("member_attributes", message: self.memberAttributes)
             json.field("has_v2", bool: self.hasV2)
+            json.field("site", string: self.site)
+            json.field("never_leads", bool: self.neverLeads)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -92,6 +102,8 @@ extension Membershippb {
                 case 0: if let value = try json.uint64() { self.memberID = value }
                 case 1: if let value: Membershippb.Attributes = try json.message() { self.memberAttributes = value }
                 case 2: if let value = try json.bool() { self.hasV2 = value }
+                case 3: if let value = try json.string() { self.site = value }
+                case 4: if let value = try json.bool() { self.neverLeads = value }
                 default: break
                 }
             }

@@ -13,6 +13,7 @@ extension GRPCMethod {
         case lock = "v3lockpb.Lock"
         case election = "v3electionpb.Election"
         case usage = "usagepb.Usage"
+        case sites = "sitepb.Sites"
     }
 
     /// Who may send more than one message. Each stream has a name, because servers keep a different state for each.

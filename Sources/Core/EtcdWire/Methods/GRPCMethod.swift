@@ -13,6 +13,7 @@ package enum GRPCMethod: UInt8, CaseIterable, Sendable {
     case lock, unlock
     case campaign, proclaim, leader, resign, observe
     case children, search, top
+    case siteState, siteMove, siteTakeOver, siteLost, siteRejoin
 
     /// Makes a row anew. `GRPCMethod+Row.swift` explains the columns, and keeps the rows.
     func makeRow() -> Row {
@@ -239,6 +240,16 @@ package enum GRPCMethod: UInt8, CaseIterable, Sendable {
             Row(
                 .usage, "Top", .unary, .reads, keys: (.namedRequest, nil), json: ["usage/top"],
                 messages: (Usagepb.TopRequest.self, Usagepb.TopResponse.self))
+        case .siteState: Self.siteRow("State", .reads)
+        case .siteMove: Self.siteRow("Move", .writes(isTrackable: false))
+        case .siteTakeOver: Self.siteRow("TakeOver", .writes(isTrackable: false))
+        case .siteLost: Self.siteRow("Lost", .reads)
+        case .siteRejoin: Self.siteRow("Rejoin", .writes(isTrackable: false))
         }
+    }
+
+    /// No JSON route: these calls are for `etcdctl site`, and a web page must not reach them.
+    private static func siteRow(_ name: String, _ effect: Effect) -> Row {
+        Row(.sites, name, .unary, effect, keys: (nil, nil), json: [], messages: (Sitepb.SiteRequest.self, Sitepb.SiteResponse.self))
     }
 }

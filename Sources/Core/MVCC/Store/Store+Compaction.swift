@@ -19,6 +19,14 @@ extension Store {
         backend.scheduleCompaction(to: revision)
     }
 
+    /// Goes on from a later revision, and compacts all before it. The compaction's row is what keeps the revision over a restart.
+    package mutating func skip(to revision: Int64) {
+        precondition(revision > currentRevision, "a revision never goes back")
+        currentRevision = revision
+        startCompaction(to: revision, remembersHash: false)
+        backend.scheduleCompaction(to: revision)
+    }
+
     mutating func startCompaction(to revision: Int64, remembersHash: Bool) {
         defer { compactRevision = revision }
         guard let present = compaction else {

@@ -86,6 +86,13 @@ struct ProgressTracker: Sendable {
         assert(isJoint || !members.contains { $0.isLearnerNext })
     }
 
+    /// Takes a configuration that is not joint and has all present members, whose progress is kept.
+    mutating func adopt(_ confState: ConfState, lastIndex: LogIndex) {
+        uncounted = .zero
+        for id in confState.voters { update(id, next: lastIndex) { ($0.isVoter, $0.isLearner) = (true, false) } }
+        for id in confState.learners { update(id, next: lastIndex) { ($0.isVoter, $0.isLearner) = (false, true) } }
+    }
+
     private mutating func enterJoint(autoLeave: Bool) throws(RaftError) {
         guard !isJoint else { throw .configurationIsJoint }
         guard members.contains(where: \.isVoter) else { throw .invalidConfigurationChange("a configuration without voters cannot become joint") }

@@ -7,6 +7,8 @@ extension RaftNode {
         case election
         /// The leader requested it: there is no pre-vote, and members vote although they still hear from that leader.
         case transfer
+        /// `RaftNode+Takeover.swift`
+        case takeover
     }
 
     /// The context of a vote request that a leadership transfer causes; etcd's spelling.
@@ -24,14 +26,18 @@ extension RaftNode {
     }
 
     /// Votes are counted in the applied configuration, so every committed change must be applied first (thesis §4).
-    var mayCampaign: Bool { role != .leader && isPromotable && !log.hasConfigurationChange(after: log.applied, through: log.committed) }
+    var mayCampaign: Bool {
+        guard role != .leader, isPromotable, !mayNotLead, !isTakingOver else { return false }
+        guard log.hasConfigurationChange(after: log.applied, through: log.lastIndex) else { return true }
+        return !log.hasConfigurationChange(after: log.applied, through: log.committed) && !holdsTakeover
+    }
 
     mutating func startElection(_ campaign: Campaign) {
         guard mayCampaign else { return }
         campaignedByTransfer = campaign == .transfer
         switch campaign {
         case .preElection: becomePreCandidate()
-        case .election, .transfer: becomeCandidate()
+        case .election, .transfer, .takeover: becomeCandidate()
         }
         reviewNewcomer()
         membership.recordBallot(of: id, granted: true)
@@ -45,11 +51,12 @@ extension RaftNode {
     mutating func requestVotes(_ campaign: Campaign) {
         let isPre = campaign == .preElection
         let last = log.last
+        let context: Bytes = campaign == .transfer ? RaftNode.transferContext : campaign == .takeover ? RaftNode.takeoverContext : Bytes()
         for position in membership.members.indices where membership[position].isElectable && membership[position].ballot == .missing {
             send(
                 Message(
                     isPre ? .preVote : .vote, to: membership[position].id, term: isPre ? term.next : term, logTerm: last.term,
-                    index: last.index, context: campaign == .transfer ? RaftNode.transferContext : Bytes()))
+                    index: last.index, context: context))
         }
     }
 

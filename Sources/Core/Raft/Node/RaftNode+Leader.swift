@@ -95,10 +95,22 @@ extension RaftNode {
         for position in membership.members.indices {
             while sendAppend(position, &shared) {}
         }
+        sendsDeferred = false
     }
 
+    /// Whether `sendDeferredAppends` would send anything.
+    package var hasDeferredAppends: Bool { role == .leader && membership.members.indices.contains { isDeferred($0) && lacksAppend($0) } }
+
+    package mutating func sendDeferredAppends() { sendsDeferred = hasDeferredAppends }
+
+    func isDeferred(_ position: Int) -> Bool {
+        membership[position].isLearner && membership[position].state == .replicate && deferredLearners.contains(membership[position].id)
+    }
+
+    func isAppendDue(_ position: Int) -> Bool { lacksAppend(position) && (sendsDeferred || !isDeferred(position)) }
+
     /// Whether the member may get an append, and lacks something.
-    func isAppendDue(_ position: Int) -> Bool {
+    private func lacksAppend(_ position: Int) -> Bool {
         guard membership[position].id != id, !membership[position].isPaused else { return false }
         return membership[position].next <= log.lastIndex || membership[position].needsAppend || membership[position].commitSent < log.committed
     }
@@ -146,7 +158,7 @@ extension RaftNode {
     private mutating func sendSnapshot(_ position: Int) {
         // A snapshot is expensive, so a member that doesn't answer gets none.
         guard membership[position].isRecentlyActive, let appliedTerm = log.term(at: log.applied) else { return }
-        let metadata = SnapshotMetadata(index: log.applied, term: appliedTerm, confState: membership.confState)
+        let metadata = SnapshotMetadata(index: log.applied, term: appliedTerm, confState: confState)
         membership[position].needsAppend = false
         membership[position].becomeSnapshot(log.applied)
         send(Message(.snapshot, to: membership[position].id, term: term, snapshot: Snapshot(metadata: metadata)))

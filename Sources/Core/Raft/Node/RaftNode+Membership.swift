@@ -5,6 +5,8 @@ extension RaftNode {
     /// Puts a committed membership change into effect. Must be called when its entry is applied, in log order. Returns the new
     /// configuration. An error (the change contradicts the configuration) is the same on every member, and changes nothing.
     package mutating func applyConfigurationChange(_ change: ConfigurationChange) throws(RaftError) -> ConfState {
+        // The takeover was planned for other members.
+        if isTakingOver { becomeFollower(term: term, leader: .zero) }
         try membership.apply(change, lastIndex: log.lastIndex)
         (heldByAll, membership.uncounted) = (.zero, .zero)
         switch role {

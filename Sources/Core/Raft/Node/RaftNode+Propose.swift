@@ -63,6 +63,7 @@ extension RaftNode {
         precondition(role == .leader)
         guard membership.position(of: id) != nil else { throw .notMember }
         guard transferee == .zero else { throw .leadershipTransferInProgress(to: transferee) }
+        guard !isTakingOver else { throw .leadershipTransferInProgress(to: id) }
         // Entries without data always pass: a new leader's first entry and the entry that leaves a joint configuration must not
         // be blocked.
         let total = log.uncommittedBytes + bytes
@@ -73,6 +74,7 @@ extension RaftNode {
 
     private func checkConfigurationChange(_ change: ConfigurationChange) throws(RaftError) {
         guard pendingChange <= log.applied else { throw .configurationChangePending(at: pendingChange) }
+        guard !change.isTakeover else { throw .invalidConfigurationChange("a takeover cannot be proposed") }
         let isJoint = membership.isJoint
         if isJoint && !change.changes.isEmpty { throw .configurationIsJoint }
         if !isJoint && change.changes.isEmpty { throw .configurationIsNotJoint }
@@ -128,7 +130,7 @@ extension RaftNode {
     mutating func releaseHeld() {
         guard !held.isEmpty else { return }
         switch role {
-        case .leader: if transferee != .zero { return }
+        case .leader: if transferee != .zero || isTakingOver { return }
         case .follower: if leader == .zero { return }
         case .preCandidate, .candidate: return
         }

@@ -67,7 +67,9 @@ extension RaftNode {
         case .leader:
             guard log.committed == log.lastIndex, transferee == .zero else { return true }
             return membership.members.contains {
-                $0.id != id && ($0.state != .replicate || $0.inflight.isFull || $0.next <= log.lastIndex)
+                // A standby that is out of reach must not cost a turn for each answer of the voters.
+                guard $0.id != id, !$0.isLearner || !deferredLearners.contains($0.id) else { return false }
+                return $0.state != .replicate || $0.inflight.isFull || $0.next <= log.lastIndex
             }
         }
     }

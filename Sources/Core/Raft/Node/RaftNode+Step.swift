@@ -8,7 +8,7 @@ extension RaftNode {
     /// this member may have sent it under the sender's name. Then terms and indexes must be plausible, and no message can end this member.
     package mutating func step(_ message: borrowing Message, isConfirmed: Bool = true) {
         isStepConfirmed = isConfirmed
-        guard isAddressed(message) else { return }
+        guard isAddressed(message), !isTakingOver || membership.position(of: message.from) != nil else { return }
         switch message.kind {
         case .proposal, .readIndex: break
         case .append, .appendResponse, .vote, .voteResponse, .snapshot, .heartbeat, .heartbeatResponse, .transferLeader, .timeoutNow,
@@ -89,9 +89,9 @@ extension RaftNode {
         switch message.kind {
         case .vote, .preVote:
             // Thesis §6.4.1 (last part) and §4.2.3: a member that hears from a leader ignores candidates, unless the leader
-            // requested the election.
+            // requested the election, or a person a takeover.
             let inLease = configuration.checkQuorum && leader != .zero && electionElapsed < configuration.electionTicks
-            if inLease && message.context != RaftNode.transferContext { return false }
+            if inLease, message.context != RaftNode.transferContext, message.context != RaftNode.takeoverContext { return false }
             if message.kind == .vote { becomeFollower(term: message.term, leader: .zero) }
         case .preVoteResponse:
             // A grant names the term of the coming election, in which no member is yet.

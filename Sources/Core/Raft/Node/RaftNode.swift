@@ -46,6 +46,15 @@ package struct RaftNode: ~Copyable {
     /// The second voter, until it has started (`RaftNode+Newcomer.swift`).
     package internal(set) var newcomer = MemberID.zero
 
+    var takeover: PendingTakeover? { didSet { isTakingOver = takeover != nil } }
+    private(set) var isTakingOver: Bool = false
+    /// This member starts no election.
+    package var mayNotLead: Bool = false
+
+    /// Learners that get new entries only after `sendDeferredAppends`, and so many in one message.
+    package var deferredLearners: [MemberID] = []
+    var sendsDeferred: Bool = false
+
     /// Leader: its last entry without data.
     var lastFence = LogIndex.zero
     /// The last term whose leader, another member, has said that it keeps fences.
@@ -120,7 +129,7 @@ package struct RaftNode: ~Copyable {
     package var needsSnapshot: Bool { retained != nil }
     /// No other member has a vote that counts.
     package var isOnlyVoter: Bool { membership.isAlone(id) }
-    package var confState: ConfState { membership.confState }
+    package var confState: ConfState { takeover?.applied ?? membership.confState }
     package var hardState: HardState { HardState(term: term, vote: vote, commit: log.committed) }
     var softState: SoftState { SoftState(leader: leader, role: role, term: term) }
 
@@ -152,6 +161,7 @@ package struct RaftNode: ~Copyable {
         case .follower, .preCandidate, .candidate:
             guard isPromotable, electionElapsed >= electionTimeout else { return }
             electionElapsed = 0
+            if isTakingOver { return becomeFollower(term: term, leader: .zero) }
             startElection(configuration.preVote ? .preElection : .election)
         }
     }
@@ -205,6 +215,7 @@ package struct RaftNode: ~Copyable {
     }
 
     mutating func becomeFollower(term newTerm: Term, leader newLeader: MemberID) {
+        if isTakingOver { endTakeover() }
         reset(term: newTerm)
         role = .follower
         leader = newLeader
@@ -235,12 +246,13 @@ package struct RaftNode: ~Copyable {
         role = .leader
         leader = id
         succession = nil
+        let requests: [Bytes] = isTakingOver ? cutForTakeover() : []
         for position in membership.members.indices { membership[position].reset(next: log.lastIndex.next) }
         // One of the entries not yet applied may be a membership change; searching for it is not worth the cost.
         pendingChange = log.lastIndex
         noteOwnProgress()
         // Raft §8: a new leader learns what is committed by committing an entry of its own term.
-        append(kind: .normal, data: Bytes())
+        if isTakingOver { appendTakeover(before: requests) } else { append(kind: .normal, data: Bytes()) }
         // The followers learn that this leader keeps fences before they forward anything.
         broadcastHeartbeat()
     }

@@ -63,18 +63,23 @@ extension Replica {
     var standing: Standing {
         let voters = (state.membership.sorted + published.joined).filter { !$0.isLearner }.map(\.id)
         let hasHadLeader = isWithoutDatabase || raft.term(at: raft.lastIndex).map { $0 > Term(1) } == true
-        let isEmpty = early.hasCaughtUp && state.store.currentRevision <= 1 && !state.v2.isStored && !state.auth.isEnabled
+        // An entry that is not applied yet may be a write that another member has acknowledged.
+        let isCurrent: Bool = early.hasCaughtUp && state.applied == raft.lastIndex
+        let isEmpty = isCurrent && state.store.currentRevision <= 1 && !state.v2.isStored && !state.auth.isEnabled
         return Standing(voters: Set(voters), leader: raft.leader, isLeaderless: isLeaderless, isBlank: !hasHadLeader || isEmpty)
     }
 
     /// The sender's log and this member's cannot both be right.
     mutating func noteContradiction(_ refusal: Refusal) {
+        sites.doubt(refusal.from)
         accusers.note(Accusation(by: refusal.from, .otherData(refusal.description), hasQuorum: false), term: raft.term, now: now)
     }
 
     /// Part of every turn.
     mutating func weighAccusations(into effects: inout Effects) {
         guard !accusers.isEmpty, leadership.stopsAt != .distantFuture else { return }
+        // Its data has yet to be exported.
+        guard !sites.isShutOut else { return accusers = Accusers() }
         accusers.age(removed: state.membership.removed, term: raft.term, now: now)
         let (standing, peers, accusations) = (standing, accusers.peers, accusers.accusations)
         if let believed = accusations.first(where: { standing.believes($0, accusers: peers) }) { return end(for: believed, into: &effects) }

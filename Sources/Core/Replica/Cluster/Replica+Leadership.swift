@@ -102,6 +102,7 @@ extension Replica {
         guard raft.isLeader else { throw .notLeader }
         let target = MemberID(message.targetID)
         guard let member = state.membership[target], !member.isLearner else { throw .badLeaderTransferee }
+        guard !member.neverLeads else { throw .site("etcdserver: member \(target.hex) runs with --never-lead; choose another", mayPass: false) }
         leadership.transfers.append((client(of: request, batch.loop), target, hasBegun: target == configuration.memberID))
     }
 
@@ -143,10 +144,15 @@ extension Replica {
     package mutating func handOver() -> Bool {
         guard raft.isLeader else { return false }
         let candidates = raft.memberStatuses.filter { $0.id != configuration.memberID && !$0.isLearner && $0.isRecentlyActive }
-        guard let best = candidates.max(by: { ($0.match, $0.report.priority) < ($1.match, $1.report.priority) }) else { return false }
-        do throws(RaftError) { try raft.transferLeadership(to: best.id) } catch { return false }
+        guard let best = successor(among: candidates) ?? candidates.first?.id else { return false }
+        do throws(RaftError) { try raft.transferLeadership(to: best) } catch { return false }
         leadership.expected = (disk.isStalled ? .stalledDisk : .stop, now)
         return true
+    }
+
+    /// Nil if all run with `--never-lead`.
+    func successor(among voters: [MemberStatus]) -> MemberID? {
+        voters.filter { state.membership[$0.id]?.neverLeads != true }.max { ($0.match, $0.report.priority) < ($1.match, $1.report.priority) }?.id
     }
 
     /// A removed member continues for a moment, as with etcd. A leader must still tell the others that the removal is committed.

@@ -16,6 +16,7 @@ extension Replica {
         do throws(RaftError) { change = try ConfigurationChange(decoding: entry.data, kind: entry.kind) } catch {
             return applyNothing(id: 0, entry, into: &effects)
         }
+        if let takeover = change.takeover { return apply(takeover, entry, into: &effects) }
         // A change of several steps does not describe each member. No etcd makes one, or any other that leads to a joint configuration.
         let isSingle = change.changes.count == 1 && !change.isJoint
         let logged = isSingle ? LoggedChange(change.changes[0], context: change.context) : nil
@@ -70,7 +71,8 @@ extension Replica {
             state.membership[configuration.memberID] != nil, state.applied >= state.consistentIndex
         else { return }
         leadership.nextAnnouncement = now + configuration.electionTimeout.scaled(by: 2)
-        guard ClusterVersions.usesInternalRequests(state.membership.version) else {
+        // Only the newer form has a place for these two settings.
+        guard ClusterVersions.usesInternalRequests(state.membership.version) || !configuration.site.isEmpty || configuration.neverLeads else {
             var me = ClusterMember(id: configuration.memberID, name: configuration.name, peerURLs: [])
             me.clientURLs = configuration.clientURLs
             return proposeBare(path: "/0/members/\(me.id.hex)/attributes", value: me.attributesJSON)
@@ -82,6 +84,7 @@ extension Replica {
         request.memberID = configuration.memberID.rawValue
         request.memberAttributes = attributes
         request.hasV2 = true
+        (request.site, request.neverLeads) = (configuration.site, configuration.neverLeads)
         proposeInternally(request, field: RequestField.clusterMemberAttrSet, .memberList)
     }
 

@@ -15,7 +15,8 @@ extension Replica {
             try mayAdd(isLearner: message.isLearner)
             // The same addresses within the same second give the same member.
             let id = Identity.member(peerURLs: urls, addedAtUnixSeconds: monitors.unixSeconds(now))
-            return MembershipChange.add(ClusterMember(id: id, name: "", peerURLs: urls, isLearner: message.isLearner))
+            let member: ClusterMember = ClusterMember(id: id, name: "", peerURLs: urls, isLearner: message.isLearner)
+            return member.isLearner && state.membership.hasSites ? MembershipChange.addBesideStandby(member) : .add(member)
         }
         try propose(change, request, batch.loop)
     }
@@ -122,6 +123,7 @@ extension MembershipChange {
     var single: ConfigurationChange.Single {
         switch self {
         case .add(let member): .init(member.isLearner ? .addLearner : .addVoter, member.id)
+        case .addBesideStandby, .demote: .init(.addLearner, member)
         case .promote(let id): .init(.addVoter, id)
         case .remove(let id), .replace(let id, _): .init(.removeMember, id)
         case .update(let id, _, _): .init(.updateMember, id)
@@ -137,6 +139,7 @@ extension ClusterMember {
         message.peerURLs = peerURLs
         message.clientURLs = clientURLs
         message.isLearner = isLearner
+        (message.site, message.neverLeads) = (site, neverLeads)
         return message
     }
 }
@@ -151,7 +154,8 @@ extension ResponseBuilder {
 extension RequestMethod {
     var isFromPeer: Bool {
         switch self {
-        case .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV, .peerDowngradeEnabled, .peerVersion: true
+        case .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV, .peerDowngradeEnabled, .peerVersion, .peerState:
+            true
         default: false
         }
     }

@@ -20,6 +20,8 @@ enum PeerCallPurpose {
     case promotion(UInt64)
     /// The number of a `CorruptionMonitor.Comparison`.
     case hash(comparison: UInt64)
+    /// The number of a `MemberSurvey`.
+    case state(survey: UInt64)
 }
 
 /// Questions to other members that are not answered yet.
@@ -57,6 +59,7 @@ extension Replica {
         case .version(let round): versionAnswered(round, from: member, answer)
         case .promotion(let promotion): promotionAnswered(promotion, answer, into: &effects)
         case .hash(let comparison): hashAnswered(comparison, from: member, answer)
+        case .state(let survey): stateAnswered(survey, from: member, answer, into: &effects)
         }
     }
 }

@@ -15,6 +15,7 @@ extension Replica {
     mutating func receive(_ messages: [Message], isConfirmed: Bool, into effects: inout Effects) {
         let removed = state.membership.removed
         for message in messages where removed.isEmpty || !removed.contains(message.from) {
+            if sites.isInUse, !admitsBySite(message, isConfirmed: isConfirmed, into: &effects) { continue }
             if !accusers.isEmpty, accusers.ignores(message, stepDownTime: configuration.patience, now: now) { continue }
             if isConfirmed || message.kind != .proposal {
                 raft.step(message, isConfirmed: isConfirmed)
@@ -70,7 +71,8 @@ extension Replica {
                 // Go members end when they apply a change that describes another one.
                 guard description.id == id.rawValue else { throw .malformed }
                 // Only the leader knows whether a learner is ready, and proposes this itself.
-                if description.isPromotion { throw .learnerNotReady }
+                if description.isPromotion || description.demotesFrom != nil { throw .learnerNotReady }
+                guard !description.isBesideStandby || state.membership.hasSites else { throw .tooManyLearners }
                 _ = try MembershipChange.checkedURLs(description.peerURLs)
                 try mayAdd(isLearner: description.isLearner)
             case .update(let id, let description):

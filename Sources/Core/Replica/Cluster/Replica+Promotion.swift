@@ -120,6 +120,7 @@ extension Replica {
         }
         let learners = state.membership.learners.compactMap { member -> AutoPromotion.Sighting? in
             guard let status = raft.memberStatus(of: member.id), status.report.spareAfter == .zero else { return nil }
+            guard !raft.deferredLearners.contains(member.id) else { return nil }
             // Raft resets its notion of activity with every check of the quorum.
             let isActive = monitors.connectedSince[member.id] != nil || status.isRecentlyActive
             return .init(

@@ -35,6 +35,7 @@ struct StatusSources: Equatable {
     var isRestricted: Bool
     var membersOfOtherOrigin: Int
     var isOutvoted: Bool
+    var siteVersion: UInt64
     var isInitialCheckDue: Bool
     var awaitsAuthentication: Bool
     var membershipVersion: UInt64
@@ -47,8 +48,11 @@ extension Replica {
         published.membershipVersion = state.membershipVersion
         published.members = state.membership.sorted
         let isJoining = state.membership[configuration.memberID] == nil
-        if !isJoining { published.joined = [] }
-        let others = (published.members + published.joined).filter { $0.id != configuration.memberID }
+        // A member that rejoins is named by old entries, which may not name its leader.
+        if !isJoining, !sites.isBehind { published.joined = [] }
+        let joined: [ClusterMember] = published.joined
+        let logged: [ClusterMember] = published.members.filter { member in !sites.isBehind || !joined.contains { $0.id == member.id } }
+        let others = (logged + joined).filter { $0.id != configuration.memberID }
         let list = PeerList(
             members: others.map { PeerList.Peer(id: $0.id, peerURLs: $0.peerURLs) }, removed: state.membership.removed,
             isJoining: isJoining)
@@ -62,7 +66,7 @@ extension Replica {
             leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isElecting: isElecting, isLeaderless: isLeaderless,
             isDiskStalled: disk.isStalled || disk.isDatabaseStalled, isDiskLow: raft.report.isDiskLow, isLeftBehind: isLeftBehind,
             hasCaughtUp: early.hasCaughtUp, isRestricted: isRestricted,
-            membersOfOtherOrigin: origins.strangers.count + accusers.count, isOutvoted: origins.isOutvoted,
+            membersOfOtherOrigin: origins.strangers.count + accusers.count, isOutvoted: origins.isOutvoted, siteVersion: sites.version,
             isInitialCheckDue: monitors.corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
             membershipVersion: state.membershipVersion, alarms: state.alarms)
         guard sources != published.sources else { return }
@@ -76,6 +80,7 @@ extension Replica {
         (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
         (current.membersOfOtherOrigin, current.isOutvoted) = (sources.membersOfOtherOrigin, sources.isOutvoted)
         (current.isDiskLow, current.isRestricted) = (sources.isDiskLow, sources.isRestricted)
+        (current.isShutOut, current.takeover) = (sites.isShutOut, sites.known.last(where: \.confirmed))
         current.clusterVersion = state.membership.version
         current.maxClusterVersion = configuration.maxClusterVersion
         current.storageVersion = state.reportedStorageVersion

@@ -84,6 +84,7 @@ extension Replica {
         downgrade.targetVersion = state.membership.downgradeTarget?.description ?? ""
         response.downgradeInfo = downgrade
         response.storageVersion = state.reportedStorageVersion?.description ?? ""
+        response.standbys = standbys
         response.errors = state.alarms.all().map { alarm in
             (alarm.member == .zero ? "" : "memberID:\(alarm.member) ") + "alarm:\(alarm.name ?? String(alarm.kind)) "
         }

@@ -7,6 +7,7 @@ extension Replica {
     mutating func applyFence(_ entry: Entry) {
         if entry.term > state.appliedTerm { leaseLeadership.noteEnd(of: state.appliedTerm, now: now) }
         fences.applied(entry, after: state.appliedTerm)
+        if !state.isReplayed(entry.index) { state.confirmTakeovers() }
     }
 
     /// To be called after entries were applied among which was a fence. Tells the parts that wait for one.

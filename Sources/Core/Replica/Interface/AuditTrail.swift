@@ -51,7 +51,7 @@ extension RequestMethod {
     var isAudited: Bool {
         switch self {
         case .leaseKeepAlive, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV,
-            .peerDowngradeEnabled,
+            .peerDowngradeEnabled, .peerState,
             .probeLinearizable, .probeSerializable, .watchClients, .probeRoot, .v2Statistics, .v2PasswordHash:
             false
         default: true

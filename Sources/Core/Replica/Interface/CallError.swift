@@ -33,6 +33,10 @@ package enum CallError: Error, Equatable, Sendable {
     case diskStalled
     /// This member began with other data than its cluster.
     case otherOrigin
+    /// Another site has taken over.
+    case shutOut
+    /// A call about sites is refused. `mayPass`: it is worth repeating.
+    case site(String, mayPass: Bool)
     /// This member's hash differs from a peer's, and no majority has said which is right.
     case dataContested
     /// This member has a root password, and the cluster has yet to enable authentication.
@@ -91,7 +95,8 @@ package enum CallError: Error, Equatable, Sendable {
         case .malformed, .nameIsNoText: 13
         case .tooLargeToSend, .transactionTooCostly, .answerTooLarge: 8
         case .deadlineExceeded: 4
-        case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .dataContested, .authenticationPending: GRPCError.stopped.code
+        case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .dataContested, .authenticationPending, .shutOut: GRPCError.stopped.code
+        case .site(_, let mayPass): mayPass ? 10 : 9
         case .notRun: TrackedCall.refusalCode
         case .quotaExceeded: 9
         case .invalid: 3
@@ -115,12 +120,13 @@ package enum CallError: Error, Equatable, Sendable {
         case .notCaughtUp: "etcdserver: this member has not caught up with its cluster yet; ask another member"
         case .diskStalled: Etcdserverpb.StatusResponse.diskStalled
         case .otherOrigin: "etcdserver: this member began with other data than the other members; its log says what to do"
+        case .shutOut: Etcdserverpb.StatusResponse.shutOut
         case .dataContested: "etcdserver: this member's data differs from that of another, and no majority is there to decide; its log says more"
         case .authenticationPending: "etcdserver: this member has a root password and waits until authentication is enabled; try again"
         case .earlyToken: GRPCError.invalidAuthToken.text
         case .notRun(let index): TrackedCall.refusalText(after: index)
         case .quotaExceeded(let text): "etcdserver: prefix quota exceeded: \(text)"
-        case .invalid(let text), .unsupported(let text), .other(let text): text
+        case .invalid(let text), .unsupported(let text), .other(let text), .site(let text, _): text
         }
     }
 }

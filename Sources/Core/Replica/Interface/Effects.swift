@@ -34,6 +34,10 @@ package struct Effects: ~Copyable {
     package var lateHeartbeat: Interval?
     /// The members to connect to: set at the start, and whenever they have changed.
     package var peers: PeerList?
+    /// Has to be durable before the other effects are carried out. With `rejoinSeconds`, the member then starts again.
+    package var siteMemory: Sitepb.Memory? { didSet { hasSiteMemory = siteMemory != nil } }
+    /// Each turn asks, and to compare the value with nil would copy it.
+    package private(set) var hasSiteMemory: Bool = false
     /// This member was removed from its cluster, and the others need nothing more from it. The process ends with status 0.
     package var stopped = false
     /// Set when the status has changed.
@@ -48,7 +52,7 @@ package struct Effects: ~Copyable {
 
     package var isEmpty: Bool {
         log.isEmpty && background.isEmpty && messages.isEmpty && snapshots.isEmpty && calls.isEmpty && passwords.isEmpty
-            && peers == nil && !stopped && status == nil && fatal == nil && responses.allSatisfy(\.isEmpty)
+            && peers == nil && !stopped && status == nil && fatal == nil && !hasSiteMemory && responses.allSatisfy(\.isEmpty)
     }
 }
 
@@ -141,6 +145,10 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var membersOfOtherOrigin = 0
     /// They are so many that this member serves no clients.
     package var isOutvoted = false
+    /// Another site has taken over. All streams are to be ended.
+    package var isShutOut: Bool = false
+    /// The last one that this member knows of.
+    package var takeover: Sitepb.Takeover?
     /// It answers not even serializable reads.
     package var isRestricted: Bool = false
     package var isLearner = false

@@ -88,6 +88,12 @@ package struct ReplicaConfiguration: Sendable {
     package var spareAfter = Interval.zero
     /// A leader hands over to a healthy voter with a higher one (`--leader-priority`).
     package var leaderPriority: UInt64 = 0
+    /// Where this member stands (`--site`); empty if the cluster has no sites.
+    package var site: String = ""
+    /// As the leader, this member hands over at once (`--never-lead`).
+    package var neverLeads: Bool = false
+    /// What earlier processes have stored (`Effects.siteMemory`).
+    package var siteMemory: Sitepb.Memory = Sitepb.Memory()
     /// As the leader, this member hands over when its disk is much slower than the others' (`--slow-leader-handover`).
     package var handsOverWhenSlow = false
     /// Memory for the outcomes of the proxies' calls.

@@ -60,6 +60,7 @@ package struct ReplicaCounters: Sendable {
     package var pendingEvents = 0
     package var authRevision: UInt64 = 1
     package var quotas: [QuotaReport] = []
+    package var standbys: [Etcdserverpb.Standby] = []
     /// Of the v2 API.
     package var v2 = V2Activity()
     package var v2Watchers = 0
@@ -100,6 +101,7 @@ extension Replica {
         counters.openReaders = state.store.backend.openReaders
         counters.authRevision = state.auth.revision
         counters.quotas = quotas.reports
+        counters.standbys = standbys
         counters.v2 = state.v2.activity
         counters.v2Watchers = state.v2.watcherCount
         return counters

@@ -29,6 +29,8 @@ package enum RequestMethod: UInt8, Sendable, CaseIterable {
     case roleAdd, roleGet, roleList, roleDelete, roleGrantPermission, roleRevokePermission
     // usagepb.Usage
     case children, search, top
+    // sitepb.Sites
+    case siteState, siteMove, siteTakeOver, siteLost, siteRejoin
     // What members ask each other over HTTP; the answer's bytes are the response's body, a failure's code is an HTTP status.
     /// Nothing, answered with JSON by the peer transport: the question never reaches a replica.
     case peerVersion
@@ -44,6 +46,8 @@ package enum RequestMethod: UInt8, Sendable, CaseIterable {
     case peerHashKV
     /// Nothing, answered with `true` or `false`
     case peerDowngradeEnabled
+    /// Nothing, answered with a sitepb.MemberState
+    case peerState
     /// `/health` and `/readyz`: a read through the log (linearizable) or without it, answered with an empty message.
     case probeLinearizable, probeSerializable
     /// `/debug/watches`: who has watches open, answered with JSON.

@@ -30,15 +30,17 @@ struct EarlyRequests {
 /// When a member serves no clients, or only some of their requests. It says so at once, so that they can ask another member.
 extension Replica {
     /// Whether `mayServe` has to be asked.
-    var isRestricted: Bool { !early.hasCaughtUp || isWithoutDatabase || origins.isOutvoted || monitors.corruption.isContested }
+    var isRestricted: Bool { !early.hasCaughtUp || isWithoutDatabase || origins.isOutvoted || monitors.corruption.isContested || sites.isRestricted }
 
     /// False: the request waits, and is admitted again.
     mutating func mayServe(_ request: Request, _ batch: RequestBatch) throws(CallError) -> Bool {
         switch request.method {
         // These say nothing about the data. Whoever keeps the process alive asks whether it reads, and must not end it while it waits.
         case .probeSerializable, .watchClients, .probeRoot, .v2Statistics: return true
+        case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .peerState: return true
         default: break
         }
+        if sites.isRestricted { throw refusing(request, sites.isShutOut ? .shutOut : .notCaughtUp) }
         if isWithoutDatabase { throw refusing(request, .databaseLost) }
         if origins.isOutvoted { throw refusing(request, .otherOrigin) }
         guard !request.method.isFromPeer else { return true }
@@ -59,6 +61,7 @@ extension Replica {
     /// Most members catch up within moments. Nil as long as that may be expected.
     private var earlyRefusal: CallError? {
         if origins.isOutvoted { return .otherOrigin }
+        if sites.isShutOut { return .shutOut }
         // A member that applies its own log needs no leader for that.
         guard state.applied >= committedAtStart else { return nil }
         if isLeaderless { return .noLeader }
@@ -82,7 +85,7 @@ extension Replica {
     mutating func admitEarlyRequests(into effects: inout Effects) {
         guard !early.hasCaughtUp else { return }
         let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore && accusers.isEmpty
-        early.hasCaughtUp = isCurrent && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase
+        early.hasCaughtUp = isCurrent && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.awaitsPeers
         #if PLANTED_BUGS
             if PlantedBug.isActive(.newMemberAnswers) { early.hasCaughtUp = true }
             if PlantedBug.isActive(.restartedMemberAnswers), hasRunBefore, state.applied >= committedAtStart { early.hasCaughtUp = true }

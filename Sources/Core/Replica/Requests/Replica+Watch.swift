@@ -180,6 +180,7 @@ extension Replica {
         watches.hub.stamp = stamp
         // Before any event: the turn may have applied a write after the change of users.
         if watches.logins.isBehind(isEnabled: state.auth.isEnabled, revision: state.auth.revision) { revokeWatches(into: &effects) }
+        if sites.isInUse, withholdsEvents() { state.forgetChanges() }
         if !state.changes.isEmpty {
             watches.hub.publish(state.changes, store: state.store, into: &watches.outputs)
             state.forgetChanges()

@@ -48,6 +48,8 @@ struct AppliedRequest {
         /// The cluster knows this member's name and client URLs.
         static let announced = Notices(rawValue: 4)
         static let clusterVersionSet = Notices(rawValue: 8)
+        /// Another member has named a site for the first time. It may have run an earlier release, which did not store this member's.
+        static let siteLearnt: Notices = Notices(rawValue: 16)
     }
 
     var result: Result

@@ -26,8 +26,9 @@ extension FoundLog {
             membership = Membership(clusterID: clusterID, v2Files: tree.files(below: "/0"))
         }
         for entry in entries where entry.kind != .normal {
-            guard let change = try? ConfigurationChange(decoding: entry.data, kind: EntryKind(entry.kind)), change.changes.count == 1,
-                let logged = LoggedChange(change.changes[0], context: change.context),
+            guard let change = try? ConfigurationChange(decoding: entry.data, kind: EntryKind(entry.kind)) else { continue }
+            while let part = change.takeover.flatMap(membership.nextChange) { membership.apply(part) }
+            guard change.changes.count == 1, let logged = LoggedChange(change.changes[0], context: change.context),
                 membership.refusal(of: logged, maxLearners: .max) == nil
             else { continue }
             membership.apply(logged)

@@ -63,7 +63,7 @@ package struct LogReplay: ~Copyable {
     }
 
     private mutating func applyRequest(_ entry: Entry) {
-        guard !entry.data.isEmpty else { return }
+        guard !entry.data.isEmpty else { return state.isReplayed(entry.index) ? () : state.confirmTakeovers() }
         let data = entry.data.span
         guard !state.isReplayed(entry.index) else {
             if state.replaysV2 { state.replayV2(data, unixTime: 0) }
@@ -81,7 +81,12 @@ package struct LogReplay: ~Copyable {
     }
 
     private mutating func applyConfigurationChange(_ entry: Entry) {
-        guard let change = try? ConfigurationChange(decoding: entry.data, kind: entry.kind), change.changes.count == 1, !change.isJoint,
+        guard let change = try? ConfigurationChange(decoding: entry.data, kind: entry.kind) else { return }
+        if let takeover = change.takeover {
+            if state.apply(takeover, entry) { storeConfiguration() }
+            return
+        }
+        guard change.changes.count == 1, !change.isJoint,
             let logged = LoggedChange(change.changes[0], context: change.context), state.refusal(of: logged, at: entry.index) == nil
         else { return }
         guard !state.isReplayed(entry.index) else { return state.apply(logged, at: entry.index) }
@@ -89,6 +94,10 @@ package struct LogReplay: ~Copyable {
         if case .remove(let id) = logged, state.membership.voters.map(\.id) == [id] { return }
         state.apply(logged, at: entry.index)
         state.noteSpares(after: logged, context: change.context)
+        storeConfiguration()
+    }
+
+    private mutating func storeConfiguration() {
         let members = state.membership.sorted
         state.storeConfiguration(ConfState(voters: members.filter { !$0.isLearner }.map(\.id), learners: members.filter(\.isLearner).map(\.id)))
     }

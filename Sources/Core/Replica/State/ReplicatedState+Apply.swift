@@ -269,6 +269,7 @@ extension ReplicatedState {
     private mutating func setAttributes(_ body: RawSpan) throws(CallError) {
         let request = try decoded(Membershippb.ClusterMemberAttrSetRequest.self, body)
         guard let attributes = request.memberAttributes else { return }
+        setSite(of: MemberID(request.memberID), request.site, neverLeads: request.neverLeads)
         setAttributes(of: MemberID(request.memberID), name: attributes.name, clientURLs: attributes.clientURLs, endsOnV2: !request.hasV2)
     }
 

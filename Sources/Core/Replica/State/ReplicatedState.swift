@@ -40,6 +40,9 @@ struct ReplicatedState: ~Copyable {
     /// Rises with every change of `membership`, so that its readers need not compare.
     private(set) var membershipVersion: UInt64 = 0
 
+    /// Oldest first.
+    private(set) var takeovers: [Sitepb.Takeover] = []
+
     /// The last entry applied, and its term.
     private(set) var applied: LogIndex
     private(set) var appliedTerm: Term
@@ -80,9 +83,11 @@ struct ReplicatedState: ~Copyable {
         let auth = try explained { () throws(DamagedRow) in try AuthStore(from: backend) }
         let membership = try explained { () throws(DamagedRow) in try Membership(clusterID: configuration.clusterID, from: backend) }
         let v2 = try explained { () throws(DamagedRow) in try V2Store(from: backend) }
+        let takeovers = try explained { () throws(DamagedRow) in try Self.takeovers(in: backend) }
         let store = try Self.load(backend, &lessor, hashSeed, loadsKeys)
         if let fault = store.backend.fault { throw RecoveryError(fault) }
         self.init(configuration, store, lessor, alarms, auth, v2, membership, after: snapshot, consistentIndex: found)
+        self.takeovers = takeovers
         completeRows()
     }
 
@@ -272,8 +277,27 @@ struct ReplicatedState: ~Copyable {
         keepV2()
         membershipVersion += 1
         storeMember(id)
-        guard id == configuration.memberID, name == configuration.name, clientURLs == configuration.clientURLs else { return }
+        guard id == configuration.memberID, name == configuration.name, clientURLs == configuration.clientURLs,
+            membership[id]?.site == configuration.site, membership[id]?.neverLeads == configuration.neverLeads
+        else { return }
         notices.insert(.announced)
+    }
+
+    /// To be called before `setAttributes`, which stores the member.
+    mutating func setSite(of id: MemberID, _ site: String, neverLeads: Bool) {
+        if id != configuration.memberID, !site.isEmpty, let member = membership[id], member.isStarted, member.site.isEmpty { notices.insert(.siteLearnt) }
+        membership.setSite(of: id, site, neverLeads: neverLeads)
+    }
+
+    mutating func setTakeovers(_ all: [Sitepb.Takeover]) {
+        takeovers = all
+        membershipVersion += 1
+        store.backend.put(.cluster, key: Bytes(Self.takeoversKey).span, value: Sitepb.Takeovers.with { $0.takeovers = all }.encoded().span)
+    }
+
+    /// The next of the changes of which a takeover consists, against the membership as it was at that entry.
+    func nextChange(for takeover: Sitepb.Takeover, at index: LogIndex) -> LoggedChange? {
+        (isReplayed(index) ? replayedMembership : membership)?.nextChange(for: takeover)
     }
 
     /// A version that this member's release cannot serve has no effect. No leader sets one, since it asks all members for theirs; an entry that does so all

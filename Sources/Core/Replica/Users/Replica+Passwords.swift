@@ -57,7 +57,7 @@ struct PasswordQueue {
 }
 
 extension Replica {
-    private func job(_ request: WaitingRequest) -> PasswordQueue.Job {
+    func job(_ request: WaitingRequest) -> PasswordQueue.Job {
         PasswordQueue.Job(request: request, authRevision: state.auth.revision, deadline: now + configuration.requestTimeout)
     }
 
@@ -66,6 +66,7 @@ extension Replica {
         let responses = effects.responses[Int(job.request.loop)]
         do throws(CallError) {
             if job.request.request.method.isV2 { return try continueV2(job, result, into: &effects) }
+            if job.request.request.method.served?.service == .sites, case .matches = result { return try serveSiteCall(job.request, into: &effects) }
             switch result {
             case .hashed(let hash): try propose(hash, for: job.request)
             case .matches(let prefix): passwords.passed(job, prefix: prefix)

@@ -32,7 +32,8 @@ extension Replica {
         // These tell no data, come from other members, or check their client themselves.
         case .authenticate, .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines,
             .peerPromote,
-            .peerHashKV, .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
+            .peerHashKV, .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash, .siteState, .siteMove, .siteTakeOver, .siteLost,
+            .siteRejoin, .peerState:
             return
         case .status where Self.isFromProxy(status: request, batch): return
         // A watch is refused by a message of its stream.

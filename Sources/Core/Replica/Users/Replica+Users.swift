@@ -42,6 +42,8 @@ extension Replica {
             .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash:
             return
         case .children, .search, .top, .authStatus: return
+        // `admitSiteCall` checks these, whose request may have a password.
+        case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .peerState: return
         case .status where Self.isFromProxy(status: request, batch): return
         case .leaseGrant, .leaseRevoke, .leaseTimeToLive, .status:
             try state.requireUser(try user(of: request, batch))

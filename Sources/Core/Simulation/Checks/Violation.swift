@@ -22,6 +22,8 @@ package struct Violation: Error, Sendable, Equatable, CustomStringConvertible {
         case liveness
         /// A member stops or does not start, and no injected fault explains it.
         case refusal
+        /// A member serves after it has heard of another site's takeover, or a revision stands for two writes.
+        case takeover
     }
 
     package var rule: Rule

@@ -6,6 +6,7 @@ package enum FaultKind: Int, CaseIterable, Sendable {
     case slowDisk, stalledDisk, fullDisk, lowDisk, failedSync, bitFlip
     case memberAdded, memberPromoted, memberRemoved, memberReplaced, leaderMoved
     case intrusion, mismatchedRestore, portClosed, spareUsed, secondVoterMissing
+    case sitesCut, siteLost, siteMoved, takeover, rejoin
 
     package var name: String { "\(self)" }
 }

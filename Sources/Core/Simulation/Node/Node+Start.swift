@@ -1,5 +1,6 @@
 import Cluster
 import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
@@ -10,6 +11,7 @@ extension Node {
         guard condition == .down else { return }
         epoch += 1
         condition = .up
+        if configuration.siteMemory.rejoinSeconds != 0 { putDataAside() }
         let found: FoundLog
         do throws(Stop) {
             found = try findLog()
@@ -24,6 +26,21 @@ extension Node {
         reportedApplied = found.base.index
         if disk.isFull { post(.diskSpace(isLow: true)) }
         turn()
+    }
+
+    /// As a member's driver does.
+    func keep(_ memory: Sitepb.Memory) {
+        configuration.siteMemory = memory
+        note(memory.rejoinSeconds != 0 ? "rejoins" : memory.shutOut ? "is shut out" : "follows a takeover")
+        guard memory.rejoinSeconds != 0 else { return }
+        let process: UInt32 = epoch
+        world.at(.milliseconds(5)) { [unowned self] in if epoch == process { end(power: false) } }
+    }
+
+    private func putDataAside() {
+        (disk, database, durable, durableState, unsynced) = (VirtualDisk(), VirtualDatabase(), DurableLog(), HardState(), [])
+        (founders, remotes, shutOutAt) = (nil, configuration.siteMemory.members.map(ClusterMember.init), nil)
+        configuration.siteMemory = configuration.siteMemory.rejoined
     }
 
     private func findLog() throws(Stop) -> FoundLog {

@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 import Storage
@@ -84,6 +85,8 @@ extension Node {
             replica?.noteSyncTime(time)
             nextSyncReport = world.now + .seconds(1)
         }
+        if exchange(&isToldOfTakeover, with: false), shutOutAt == nil { shutOutAt = world.now }
+        if let memory = effects.siteMemory.take() { keep(memory) }
         world.applied(self)
         world.checkCommitment(self)
         do throws(Stop) { try carryOut() } catch { return handle(error) }

@@ -23,8 +23,8 @@ final class Node {
     let slot: Int
     let name: String
     unowned let world: World
-    let disk = VirtualDisk()
-    let database = VirtualDatabase()
+    var disk = VirtualDisk()
+    var database = VirtualDatabase()
     var clock: VirtualClock
     var jumped = Interval.zero
     var dice: Dice
@@ -47,6 +47,10 @@ final class Node {
     var origins = Origins()
     /// An operator has restored it from another snapshot than the other founders.
     var isMismatched = false
+
+    /// Since when it has known that it is shut out. `isToldOfTakeover`: the message that says so waits for its next turn.
+    var shutOutAt: Instant?
+    var isToldOfTakeover: Bool = false
 
     // The process.
     var condition = Condition.down
@@ -148,7 +152,7 @@ final class Node {
         epoch += 1
         replica = nil
         effects = Effects(loops: 2)
-        isPaused = false
+        (isPaused, isToldOfTakeover) = (false, false)
         inbox = []
         arrived = []
         requests = [[], []]

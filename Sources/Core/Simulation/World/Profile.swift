@@ -23,6 +23,12 @@ package struct Profile: Sendable {
         case intruder
         /// Learners serve clients and are spares, and leaders hand over by themselves, while processes, links and disks fail.
         case spares
+        /// The cluster moves between two sites, while processes and links fail.
+        case sites
+        /// Sites are lost and cut off, take over and rejoin. Histories fork, so `TakeoverLoad` has the clients and the checks.
+        case takeover
+
+        var hasSites: Bool { self == .sites || self == .takeover }
     }
 
     package var kind: Kind
@@ -81,6 +87,15 @@ package struct Profile: Sendable {
             add(.memberAdded, every: 5...20, &dice)
             add(.slowDisk, every: 20...100, &dice)
             add(.leaderMoved, every: 5...60, &dice)
+        case .sites, .takeover:
+            if dice.happens(2, in: 3) { addCrashes(&dice) }
+            if dice.happens(1, in: 2) { addNetwork(&dice) }
+            add(.sitesCut, every: 10...60, &dice)
+            add(.siteMoved, every: 5...40, &dice)
+            guard kind == .takeover else { break }
+            add(.siteLost, every: 15...60, &dice)
+            add(.takeover, every: 1...10, &dice)
+            add(.rejoin, every: 1...20, &dice)
         case .intruder:
             addNetwork(&dice)
             addCrashes(&dice)
@@ -190,6 +205,11 @@ struct RunLimits: Sendable {
         replica.answerPartBytes = dice.skewed(20...2000)
         replica.tokenLifetime = .seconds(dice.pick([5, 30, 300]))
         replica.outcomeBytesMax = dice.pick([32, 3200, 8 << 20])
+    }
+
+    mutating func addSites(_ dice: inout Dice) {
+        founders = dice.pick([1, 3, 3, 3, 3])
+        replica.servesAsLearner = true
     }
 
     mutating func addSpares(_ dice: inout Dice) {

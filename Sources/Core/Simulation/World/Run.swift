@@ -33,6 +33,7 @@ package struct Run: Sendable {
             witness.v2 = keys
             world.load = JointLoad([load, V2Clients(keys, seed: v2Seed)])
         }
+        if world.profile.kind == .takeover { (world.observer, world.load) = (nil, TakeoverLoad(world, seed: v2Seed)) }
         world.isBroken = { !witness.violations.isEmpty }
         world.run()
         // The load and the world refer to each other.

@@ -54,6 +54,7 @@ extension World {
             return true
         case .memberAdded, .memberPromoted, .memberRemoved, .memberReplaced, .leaderMoved: return operate(kind)
         case .intrusion: return intrude()
+        case .sitesCut, .siteLost, .siteMoved, .takeover, .rejoin: return inflict(onSites: kind)
         case .messageDropped, .messageDuplicated, .messageDelayed, .snapshotTransferFailed, .callFailed, .crashAtSite, .mismatchedRestore,
             .portClosed, .spareUsed, .secondVoterMissing:
             return false
@@ -120,17 +121,21 @@ extension World {
             }
         }
         guard !pairs.isEmpty else { return false }
+        cut(pairs)
+        return true
+    }
+
+    func cut(_ pairs: [(Int, Int)], longFor times: Int = 1) {
         note("cuts \(pairs.map { "\(nodes[$0.0].name)→\(nodes[$0.1].name)" }.joined(separator: " "))")
         if faultDice.happens(1, in: 3) { rejectPackets(pairs) }
         for (a, b) in pairs { links[a, b].cuts += 1 }
         refreshLinks()
-        let longest = limits.replica.electionTimeout.scaled(by: faultDice.happens(1, in: 4) ? 60 : 6)
+        let longest = limits.replica.electionTimeout.scaled(by: faultDice.happens(times, in: 4) ? 60 : 6)
         at(faultDice.interval(.milliseconds(100)...longest)) { [unowned self] in
             for (a, b) in pairs { links[a, b].cuts -= 1 }
             refreshLinks()
             note("mends \(pairs.map { "\(nodes[$0.0].name)→\(nodes[$0.1].name)" }.joined(separator: " "))")
         }
-        return true
     }
 
     // MARK: Clocks

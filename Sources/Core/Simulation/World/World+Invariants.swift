@@ -60,6 +60,7 @@ extension World {
         coverage.applied += 1
         let hash = CommittedLog.hash(entry)
         trace.mix(entry.index.rawValue ^ entry.term.rawValue << 40 ^ hash)
+        guard profile.kind != .takeover else { return checkForked(entry, hash, node) }
         if entry.kind != .normal { committed.lastChange = max(committed.lastChange, entry.index) }
         if let known = committed[entry.index] {
             if known.term != entry.term || known.hash != hash {

@@ -56,7 +56,7 @@ extension World {
     }
 
     private func deliver(_ message: Message, from: Int, to: Int) {
-        var arrival = now + networkDice.interval(profile.latency)
+        var arrival = now + networkDice.interval(profile.latency) + distance(from, to)
         if loses(profile.delayed) {
             coverage.count(.messageDelayed)
             arrival = arrival + networkDice.interval(.milliseconds(10) ... .seconds(5))
@@ -92,6 +92,7 @@ extension World {
         trace.mix(UInt64(message.kind.rawValue) ^ message.term.rawValue << 8 ^ message.subject.rawValue << 32)
         node.knownPeers.insert(message.from)
         noteBallot(message, node)
+        if profile.kind == .takeover { noteContact(message, node) }
         node.post(message)
     }
 

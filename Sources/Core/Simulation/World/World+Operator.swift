@@ -19,6 +19,7 @@ extension World {
     func membersChanged(_ members: [ClusterMember], at index: LogIndex) {
         guard !members.isEmpty, index >= operations.membership.index else { return }
         if profile.kind == .spares { checkSpares(from: operations.membership.members, to: members) }
+        if profile.kind == .sites { checkMove(to: members) }
         if awaitsSecondVoter { committed.lastChange = max(committed.lastChange, index) }
         operations.membership = (index, members)
     }
@@ -97,11 +98,13 @@ extension World {
 
     // MARK: Each change
 
-    private func add(asking slot: Int) {
+    /// `site`: that of a standby.
+    func add(asking slot: Int, site: String = "") {
         operations.isBusy = true
         let node = addNode()
         node.condition = .removed
-        let isLearner = operatorDice.happens(voters.count == 1 ? 1 : 2, in: 3) || profile.kind == .spares
+        node.configuration.site = site
+        let isLearner = operatorDice.happens(voters.count == 1 ? 1 : 2, in: 3) || profile.kind == .spares || !site.isEmpty
         let request = Etcdserverpb.MemberAddRequest.with {
             $0.peerURLs = [node.peerURL]
             $0.isLearner = isLearner

@@ -82,6 +82,7 @@ package final class World {
     var clients = ClientState()
     var committed = CommittedLog()
     var operations = OperatorState()
+    var sites: SiteState = SiteState()
     private var finalChecks: [(World) -> Void] = []
 
     package init(_ options: Options) {
@@ -98,10 +99,13 @@ package final class World {
         // Its own dice decide about the intruder, so that the other runs do not depend on it.
         if intruder.dice.happens(1, in: 12) { drawn = Profile(.intruder, &intruder.dice) }
         if intruder.dice.happens(1, in: 12) { drawn = Profile(.spares, &intruder.dice) }
+        var placement: Dice = Dice(seed: ~options.seed)
+        if placement.happens(1, in: 6) { drawn = Profile(placement.pick([.sites, .takeover]), &placement) }
         if let kind = options.profile { drawn = Profile(kind, &setup) }
         profile = drawn
         var limits = RunLimits(&setup)
         if profile.kind == .spares { limits.addSpares(&setup) }
+        if profile.kind.hasSites { limits.addSites(&setup) }
         if let founders = options.founders { limits.founders = founders }
         if let count = options.snapshotEvery {
             limits.replica.snapshotCount = count
@@ -159,6 +163,7 @@ package final class World {
     /// Runs from the founding of the cluster to the end, or to the first violation.
     package func run() {
         foundCluster()
+        if profile.kind.hasSites { placeSites() }
         planFaults()
         wakeLoad()
         at(faultsEnd - now) { [unowned self] in heal() }

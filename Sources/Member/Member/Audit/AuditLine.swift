@@ -63,6 +63,11 @@ enum AuditLine {
             json.field("member", always: MemberID(request.id).hex)
             json.field("peer_urls", list: request.peerURLs)
         case .memberPromote: json.field("member", always: MemberID(try Etcdserverpb.MemberPromoteRequest(decoding: span).id).hex)
+        case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin:
+            let request: Sitepb.SiteRequest = try Sitepb.SiteRequest(decoding: span)
+            json.field("login", string: request.user)
+            json.field("site", string: request.site)
+            json.field("dry_run", bool: request.dryRun)
         case .v2, .v2Watch: try keysV2(record, &json)
         case .moveLeader: json.field("member", always: MemberID(try Etcdserverpb.MoveLeaderRequest(decoding: span).targetID).hex)
         default: try usersAndRoles(record.method, span, &json)

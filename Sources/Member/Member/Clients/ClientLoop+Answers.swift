@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
+import EtcdWire
 import Replica
 
 /// The replica's answers on their way to clients.
@@ -38,6 +39,7 @@ extension ClientLoop {
         guard !partedAnswers.forget(stream) else { return server.breakOff(stream) }
         // The replica would keep the stream's watchers otherwise: what is forgotten here is not reported when it closes.
         if case .watch = calls.streams[stream] { link.signal(stream, .watchClosed) }
+        if code == GRPCCode.unavailable, calls.streams[stream] == nil, message == Etcdserverpb.StatusResponse.shutOut { return refuseAsShutOut(stream) }
         calls.finish(stream, code: message == LearnerRefusal.text ? LearnerRefusal.code(for: stream, of: server) : code, message)
     }
 

@@ -29,14 +29,24 @@ extension ClientLoop: GRPCService {
                 return server.respond(stream, message: answer)
             } catch { return server.fail(stream, code: error.code, message: error.message) }
         }
+        if shared.isShutOut { return refuseAsShutOut(stream) }
         if shared.isMereLearner { return server.fail(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text) }
         if metadata.hasLeader, !shared.expectsLeader { return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
         coordinated.begin(stream, method, message, token: Bytes(copying: metadata.tokenBytes))
     }
 
+    /// etcd's Go client repeats a write at another endpoint only after a learner's refusal. To the new site, this member is a learner.
+    func refuseAsShutOut(_ stream: StreamHandle) {
+        guard server.field("user-agent", of: stream)?.contains("grpc-go/") == true else {
+            return calls.finish(stream, code: GRPCCode.unavailable, Etcdserverpb.StatusResponse.shutOut)
+        }
+        calls.finish(stream, code: LearnerRefusal.code(for: stream, of: server), LearnerRefusal.text)
+    }
+
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
         let method = GRPCMethod(rawValue: method)!
         guard method != .healthWatch else { return calls.streams[stream] = .healthWatch }
+        if shared.isShutOut { return server.finish(stream, code: GRPCCode.unavailable, message: Etcdserverpb.StatusResponse.shutOut) }
         if shared.isMereLearner, method != .snapshot {
             return server.finish(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text)
         }

@@ -100,6 +100,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
     func turn(now: Instant) {
         if shared.isLeaderless, !calls.leaderBound.isEmpty { endLeaderBound() }
         if shared.isLeftBehind { endWatches() }
+        if shared.isShutOut { endStreamsOfShutOutMember() }
         if commands.hasItems { takeCommands() }
         if answers.hasItems { takeAnswers() }
     }
@@ -152,6 +153,16 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
             abandon(stream, state)
             calls.finish(stream, code: GRPCCode.unavailable, Etcdserverpb.StatusResponse.diskStalled)
         }
+        link.send()
+    }
+
+    private func endStreamsOfShutOutMember() {
+        for stream in Set(calls.streams.keys).union(coordinated.streams) {
+            abandon(stream, calls.streams[stream])
+            calls.finish(stream, code: GRPCCode.unavailable, Etcdserverpb.StatusResponse.shutOut)
+            coordinated.abandon(stream)
+        }
+        pageQuestions.endFollowers()
         link.send()
     }
 

@@ -35,6 +35,7 @@ final class ReplicaMetrics: Sendable {
             ("etcd_server_is_learner", "1 if this member is a learner, 0 if not.", { $0.isLearner }),
             ("etcd_swift_disk_stalled", "1 while the disk of the log or the database does not answer, 0 otherwise.", { $0.isDiskStalled }),
             ("etcd_swift_disk_nearly_full", "1 while the disk of the log is nearly full, 0 otherwise.", { $0.isDiskLow }),
+            ("etcd_swift_shut_out", "1 while this member serves nothing because another site has taken over, 0 otherwise.", { $0.isShutOut }),
         ]
         registry.sampled("etcd_swift_members_of_other_origin", help: "Members that began with other data than this one, or contradict it.") {
             [self] in
@@ -45,6 +46,7 @@ final class ReplicaMetrics: Sendable {
         registerWatchers(registry)
         registerV2(registry)
         registerQuotas(registry)
+        registerStandbys(registry)
         registry.collected("etcd_debugging_server_alarms", help: "1 for each alarm that is raised.", .gauge) { [self] lines in
             for alarm in latest.withLock({ $0.status.alarms }) {
                 lines.add(MetricsRegistry.text([("alarm_type", alarm.name ?? "UNKNOWN"), ("server_id", alarm.member.hex)]), 1)

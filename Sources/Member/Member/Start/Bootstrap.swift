@@ -45,6 +45,8 @@ struct Bootstrap<Peers: RemotePeers> {
         warnOfNetworkFileSystems(directory)
         let walDirectory = flags.walDirectory ?? directory.log
         do {
+            let memory: Sitepb.Memory = try siteMemory(directory)
+            if memory.rejoinSeconds != 0 { return try rejoin(memory, directory, walDirectory, now: now) }
             if try WALReader.exists(walDirectory) { return try restart(directory, walDirectory, now: now) }
             return try begin(directory, walDirectory, now: now)
         } catch let error as StartError {
@@ -94,6 +96,7 @@ struct Bootstrap<Peers: RemotePeers> {
             throw StartError(
                 "--force-new-cluster: --data-dir \(directory.path) holds no data to make a cluster of; check the path, or leave the flag out")
         }
+        if try Files.kind(directory.siteMemoryFile) != nil { try Files.remove(directory.siteMemoryFile) }
         if case .cluster(let running) = flags.discovery { return try enter(running, directory, walDirectory, now: now) }
         if flags.discovery != nil {
             var known = self
@@ -221,6 +224,8 @@ struct Bootstrap<Peers: RemotePeers> {
         try directory.snapshots.remove(recovered.unconfirmed)
         var wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
         if flags.forceNewCluster {
+            // The new cluster owes nothing to another site.
+            if try Files.kind(directory.siteMemoryFile) != nil { try Files.remove(directory.siteMemoryFile) }
             let database = try Backend(engine)
             try found.checkCovers(databaseAt: database.appliedIndex, .init(database: directory.snap, log: walDirectory))
             // This reads all of the database. What is forced stays in the log, so that it has to be readable before.
@@ -314,6 +319,7 @@ struct Bootstrap<Peers: RemotePeers> {
     ) throws -> Bootstrapped {
         var configuration = replicaConfiguration
         configuration.origin = origin
+        configuration.siteMemory = try siteMemory(directory)
         configuration.takesOverFromEtcd = try Files.kind(directory.goDatabase) == .file
         let recovered = try Replica.recover(
             configuration, from: found, engine: engine,

@@ -95,7 +95,8 @@ package enum EtcdProgram {
                 guard case .serve(let flags, _) = try read(arguments) else { return flags }
                 return flags
             }
-            return member.run()
+            let status: Int32 = member.run()
+            return status == 0 && member.startsAgain ? startAgain(logger) : status
         } catch {
             if flags.fallsBackToProxy, !error.peerURLs.isEmpty {
                 logger.warn("discovery cluster is full, falling back to proxy", ["reason": .string(error.description)])
@@ -104,6 +105,22 @@ package enum EtcdProgram {
             logger.error("the member cannot start", ["error": .string(error.description)])
             return 1
         }
+    }
+
+    /// Runs the program anew in this process, so that no supervisor is needed. Returns only if that fails.
+    private static func startAgain(_ logger: Logger) -> Int32 {
+        logger.flush()
+        let path: String = (try? Files.kind(ownPath)) == .file ? ownPath : "/proc/self/exe"
+        _ = unsafe execv(path, Swift.CommandLine.unsafeArgv)
+        logger.error("the member cannot start again by itself; start it, and it rejoins", ["error": .error(SystemError.last("exec"))])
+        return 1
+    }
+
+    /// With it the process keeps its name in the process list.
+    private static var ownPath: String {
+        var bytes: [CChar] = [CChar](repeating: 0, count: 4096)
+        let count: Int = unsafe readlink("/proc/self/exe", &bytes, bytes.count)
+        return String(decoding: bytes.prefix(max(0, count)).map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
     }
 
     /// `peerURLs`: nil if the members have yet to be found.

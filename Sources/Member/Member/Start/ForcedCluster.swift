@@ -1,6 +1,8 @@
 import Cluster
 import EtcdBase
+import EtcdWire
 import Raft
+import Replica
 import Service
 import Storage
 
@@ -30,6 +32,10 @@ struct ForcedCluster: Equatable {
                 change = try ConfigurationChange(decoding: entry.data, kind: EntryKind(rawValue: entry.kind.rawValue)!)
             } catch {
                 throw StartError("log entry \(entry.index) holds a configuration change that cannot be read: \(error)")
+            }
+            if let chosen = change.takeover?.voters.map({ MemberID($0) }), !voters.union(learners).isDisjoint(with: chosen) {
+                let all: Set<MemberID> = voters.union(learners)
+                (voters, learners) = (all.intersection(chosen), all.subtracting(chosen))
             }
             for single in change.changes where single.member != .zero && single.kind != .updateMember {
                 // The removal of the last voter has no effect.

@@ -162,7 +162,7 @@ struct JoinDecision<Peers: RemotePeers> {
 
     private func checkLearners(_ cluster: RemoteCluster) throws(StartError) {
         let learners = cluster.members.filter(\.isLearner).count
-        guard learners <= flags.maxLearners else {
+        guard learners - (cluster.members.contains { !$0.site.isEmpty } ? Membership.standbysMax : 0) <= flags.maxLearners else {
             throw StartError("cannot join: \(learners) learners are in the cluster, more than --max-learners=\(flags.maxLearners)")
         }
     }

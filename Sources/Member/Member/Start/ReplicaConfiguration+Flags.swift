@@ -53,6 +53,7 @@ extension ReplicaConfiguration {
         maxClusterVersion = flags.maxClusterVersion.flatMap { Version($0 + ".0") }
         autoPromotionDelay = flags.learnerAutoPromotion
         servesAsLearner = flags.servesAsLearner
+        (site, neverLeads) = (flags.site, flags.neverLeads)
         spareAfter = flags.spareAfter
         leaderPriority = flags.leaderPriority
         handsOverWhenSlow = flags.handsOverWhenSlow

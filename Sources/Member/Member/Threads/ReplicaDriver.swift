@@ -30,6 +30,8 @@ struct ReplicaDriver: ~Copyable {
     let onReady: @Sendable () -> Void
     /// Called when this member was removed from the cluster.
     let onRemoved: @Sendable () -> Void
+    /// Makes it durable.
+    let onSiteMemory: @Sendable (Sitepb.Memory) -> Void
     /// Called once, when the member must stop because of an error.
     let onFatal: @Sendable (String) -> Void
 
@@ -60,7 +62,7 @@ struct ReplicaDriver: ~Copyable {
         peers: Mailbox<PeerWork>, passwords: PasswordService, audit: AuditLog?, loops: [Mailbox<ResponseBatch>], status: SharedStatus,
         metrics: MemberMetrics, logger: Logger,
         memberID: MemberID, departure: Departure, onReady: @escaping @Sendable () -> Void, onRemoved: @escaping @Sendable () -> Void,
-        onFatal: @escaping @Sendable (String) -> Void
+        onSiteMemory: @escaping @Sendable (Sitepb.Memory) -> Void, onFatal: @escaping @Sendable (String) -> Void
     ) {
         self.replica = replica
         self.log = log
@@ -78,6 +80,7 @@ struct ReplicaDriver: ~Copyable {
         slowLog = SlowLog(logger, metrics)
         self.onReady = onReady
         self.onRemoved = onRemoved
+        self.onSiteMemory = onSiteMemory
         self.onFatal = onFatal
     }
 
@@ -182,6 +185,7 @@ struct ReplicaDriver: ~Copyable {
         if defersHandOver, !replica.isInheritingLeases { handOver(now: now) }
         replica.flush(now: now, into: &effects)
         if let fatal = effects.fatal { return fail(fatal) }
+        if effects.hasSiteMemory, let memory = effects.siteMemory.take() { onSiteMemory(memory) }
         if let status = effects.status.take() { publish(status) }
         noteSlowness(now: now)
         carryOut(backlog)
@@ -228,11 +232,15 @@ struct ReplicaDriver: ~Copyable {
         for event in StatusNews.events(between: old, status, me: memberID, hasBeenReady: isReady) { metrics.timeline.note(event) }
         self.status.update(status)
         // A script that looks for the leader in the metrics must not find the one before.
-        if old.leader != status.leader || old.isDiskStalled != status.isDiskStalled || old.isDiskLow != status.isDiskLow {
+        if old.leader != status.leader || old.isDiskStalled != status.isDiskStalled || old.isDiskLow != status.isDiskLow
+            || old.isShutOut != status.isShutOut
+        {
             metrics.update(replica.counters, status)
         }
         // Who has streams that need a leader has to look.
-        if status.isLeaderless && !wasLeaderless || status.isLeftBehind && !old.isLeftBehind { for loop in loops { loop.waker.wake() } }
+        if status.isLeaderless && !wasLeaderless || status.isLeftBehind && !old.isLeftBehind || status.isShutOut != old.isShutOut {
+            for loop in loops { loop.waker.wake() }
+        }
         if status.isReady, !isReady {
             isReady = true
             onReady()

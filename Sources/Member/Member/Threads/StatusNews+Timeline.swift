@@ -19,6 +19,11 @@ extension StatusNews {
         note(\.isLeaderless, .quorum, begins: "\(own) has no leader, and refuses reads and writes", ends: "\(own) has a leader again")
         note(\.isDiskStalled, .disk, begins: "the disk of \(own) stalled", ends: "the disk of \(own) answers again")
         note(\.isDiskLow, .disk, begins: "the disk of \(own) is nearly full", ends: "the disk of \(own) has room again")
+        note(\.isShutOut, .member, begins: "\(own) is shut out, because another site has taken over", ends: "")
+        if hasBeenReady, let takeover = new.takeover, takeover != old.takeover {
+            let detail: String = "site \(takeover.site), after revision \(takeover.sharedRevision)"
+            events.append(TimelineEvent(.member, .critical, "a site took over, and went on from revision \(takeover.revision)", detail: detail))
+        }
         return hasBeenReady ? events + memberEvents(old.members, new.members) + alarmEvents(old.alarms, new.alarms) : events
     }
 
@@ -39,7 +44,7 @@ extension StatusNews {
             guard let before = old.first(where: { $0.id == member.id }) else {
                 return event(member, .info, member.isLearner ? "was added as a learner" : "was added as a voter")
             }
-            return before.isLearner && !member.isLearner ? event(member, .info, "was promoted to a voter") : nil
+            return before.isLearner == member.isLearner ? nil : event(member, .info, member.isLearner ? "became a learner" : "was promoted to a voter")
         }
         return changed + old.filter { member in !new.contains { $0.id == member.id } }.map { event($0, .warning, "was removed") }
     }

@@ -20,6 +20,7 @@ struct PeerRoute {
         PeerRoute(question: .peerLeaseDeadlines, verb: "POST", path: "/leases/deadlines", contentType: "application/octet-stream"),
         PeerRoute(question: .peerPromote, verb: "POST", path: "/members/promote/", contentType: "application/json"),
         PeerRoute(question: .peerHashKV, verb: "GET", path: "/members/hashkv", contentType: "application/json"),
+        PeerRoute(question: .peerState, verb: "GET", path: "/members/state", contentType: "application/protobuf"),
         PeerRoute(question: .peerDowngradeEnabled, verb: "GET", path: "/downgrade/enabled", contentType: "text/plain"),
     ]
 

@@ -72,12 +72,20 @@ extension PeerTransport {
             [weak self] result in
             let answer: PeerAnswer =
                 switch result {
+                // A member of another cluster may have the address and the id, and must not shut this one out.
+                case .success(let response) where call.question == .peerState && response.status == 200 && self?.isOfCluster(response, call.to) != true:
+                    .unreachable("the member at this address has other data")
                 case .success(let response) where response.status == 200: .body(response.body)
                 case .success(let response): .status(response.status, PeerTransport.line(response.body))
                 case .failure(let failure): .unreachable(failure.reason)
                 }
             self?.delegate.answered(call.id, answer)
         }
+    }
+
+    private func isOfCluster(_ response: PooledHTTPClient.Response, _ id: MemberID) -> Bool {
+        response.header("x-etcd-cluster-id") == identity.clusterID.hex
+            && objection(toAnswerOf: id, status: response.status, header: { response.header($0) }, text: "") == nil
     }
 
     private static func line(_ body: Bytes) -> String {

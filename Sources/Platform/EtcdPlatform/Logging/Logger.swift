@@ -34,6 +34,9 @@ package struct Logger: Sendable {
         LastLine.format.withLock { $0 = { logger.lastLine($0) } }
     }
 
+    /// Waits a short time for the outputs to take what is queued.
+    package func flush() { queues.flush() }
+
     package var level: LogLevel {
         get { threshold.level }
         nonmutating set { threshold.level = newValue }

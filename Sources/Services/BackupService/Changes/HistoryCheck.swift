@@ -16,7 +16,7 @@ enum HistoryCheck {
         // Behind a proxy, the status may be of a member that lags.
         guard status.header?.revision ?? 0 >= header.revision else { return nil }
         let idleEntriesMax = saturatingDifference(Int64(clamping: max(status.raftIndex, status.raftAppliedIndex)), header.revision)
-        return idleEntriesMax < recorded.idleEntries ? "the cluster's log has begun anew: it was restored" : nil
+        return idleEntriesMax < recorded.idleEntries ? "the cluster was restored, or another site has taken over" : nil
     }
 
     /// Why a `new` snapshot is no later state of what the last one has; nil if nothing says so. `earlier` is nil if that one cannot be read.
@@ -42,7 +42,7 @@ enum HistoryCheck {
         return hasNewLog(new, since: end.last, idleEntries: end.idleEntries) ? newLog : nil
     }
 
-    private static let newLog = "the cluster's log has begun anew, as after a restore"
+    private static let newLog = "the cluster's log no longer fits its revision, as after a restore or a takeover"
 
     private static func otherKeys(at revision: Int64) -> String { "the keys at revision \(revision) are others now" }
 

@@ -69,6 +69,8 @@ extension ClusterObserver {
             var status = reading.status
             if caller.isAdmitted, reading.isOfficial, status.errors.isEmpty { status.errors = address.alarms }
             if status.leader != 0, leader != 0 { status.leader = leader }
+            if let metrics = reading.metrics { status.standbys = metrics.standbys(among: answers.members.map(\.id)) }
+            if reading.metrics?[.shutOut] == 1 { answers.shutOut.insert(member.id) }
             (readings[member.id], answers.statuses[member.id]) = (reading, status)
             answers.reached.insert(member.id)
             if status.leader != 0, address.isConfirmed != false { answers.confirmed.insert(member.id) }
@@ -99,6 +101,7 @@ extension ClusterObserver {
             json.field("unknown_voters", count: health.voters(.unknown))
             json.field("quorum", count: health.quorum)
             json.field("may_fail", count: health.mayFail)
+            if caller.isAdmitted { json.field("site_notes", list: health.sites().lines) }
             let errors = Set(answers.statuses.values.flatMap(\.errors)).sorted()
             json.list("alarms", errors.compactMap(ClusterHealth.alarm)) { alarm, json in
                 json.field("member", always: alarm.member ?? 0)
@@ -128,6 +131,7 @@ extension ClusterObserver {
         let showsNames = caller.isAdmitted
         json.field("id", always: member.id)
         json.field("name", always: showsNames ? member.name : "")
+        json.field("site", string: showsNames ? member.site : "")
         json.list("peer_urls", texts: showsNames ? member.peerURLs : [])
         json.list("client_urls", texts: showsNames ? member.clientURLs : [])
         json.field("role", always: judged.role == .voter ? "follower" : judged.role.rawValue)

@@ -19,7 +19,7 @@ enum ClusterStatus {
             let context = CommandContext(invocation)
             let health = try ClusterSurvey.health(context)
             if context.output.format == .simple || context.output.format == .table {
-                Terminal.print(table(health).text + summary(health) + "\n")
+                Terminal.print(table(health).text + ([summary(health)] + health.sites().lines).joined(separator: "\n") + "\n")
             } else {
                 try context.output.print(simple: { "" }, fields: { fields(health) }, table: { table(health) }, json: { json(health) })
             }
@@ -38,13 +38,13 @@ enum ClusterStatus {
 
     private static func table(_ health: ClusterHealth) -> TextTable {
         func word(_ answer: Bool?) -> String { answer.map { $0 ? "yes" : "no" } ?? "unknown" }
-        let rows = health.members.map {
-            [
-                GoText.hex($0.id), $0.name, $0.role.rawValue, $0.health.rawValue, word($0.isReachable), word($0.isCaughtUp),
-                $0.problems.joined(separator: ", "),
-            ]
+        let hasSites: Bool = health.members.contains { !$0.site.isEmpty }
+        let members: [ClusterHealth.Member] = hasSites ? health.members.sorted { ($0.site, $0.name) < ($1.site, $1.name) } : health.members
+        let rows: [[String]] = members.map { member in
+            let state: [String] = [member.role.rawValue, member.health.rawValue, word(member.isReachable), word(member.isCaughtUp)]
+            return [GoText.hex(member.id), member.name] + (hasSites ? [member.site] : []) + state + [member.problems.joined(separator: ", ")]
         }
-        return Output.table(["ID", "name", "role", "health", "reachable", "caught up", "problems"], rows)
+        return Output.table(["ID", "name"] + (hasSites ? ["site"] : []) + ["role", "health", "reachable", "caught up", "problems"], rows)
     }
 
     private static func fields(_ health: ClusterHealth) -> String {
@@ -83,6 +83,7 @@ enum ClusterStatus {
             json.field("healthy_voters", always: Int64(health.voters(.healthy)))
             json.field("unknown_voters", always: Int64(health.voters(.unknown)))
             json.field("may_fail", always: Int64(health.mayFail))
+            health.sites().writeFields(&json)
             json.name("members")
             json.openList()
             for member in health.members { write(member, &json) }
@@ -95,6 +96,7 @@ enum ClusterStatus {
         json.open()
         json.field("id", always: member.id)
         json.field("name", always: member.name)
+        json.field("site", string: member.site)
         json.field("role", always: member.role.rawValue)
         json.field("health", always: member.health.rawValue)
         json.field("reachable", always: member.isReachable)

@@ -22,7 +22,7 @@ enum MemberCanStop {
             }
             let member = try member(context.arguments[0], health)
             let verdict = health.verdict(onStopping: member)
-            try print(verdict, member, context.output)
+            try print(verdict, member, verdict.canStop ? health.sites(without: member.id).losses : [], context.output)
             if !verdict.canStop { throw .status(ExitError.Status.error) }
         }
     }
@@ -39,9 +39,11 @@ enum MemberCanStop {
 
     private static func title(_ member: ClusterHealth.Member) -> String { GoText.hex(member.id) + (member.name.isEmpty ? "" : " (\(member.name))") }
 
-    private static func print(_ verdict: ClusterHealth.Verdict, _ member: ClusterHealth.Member, _ output: Output) throws(ExitError) {
+    /// `losses`: what the loss of each site means while the member is stopped.
+    private static func print(_ verdict: ClusterHealth.Verdict, _ member: ClusterHealth.Member, _ losses: [String], _ output: Output) throws(ExitError) {
+        let meanwhile: String = losses.isEmpty ? "" : "While it is stopped:\n" + losses.map { "  \(DoctorReport.printable($0))\n" }.joined()
         try output.print(
-            simple: { "Member \(title(member)) \(verdict.canStop ? "can" : "must not") be stopped now: \(verdict.reason)\n" },
+            simple: { "Member \(title(member)) \(verdict.canStop ? "can" : "must not") be stopped now: \(verdict.reason)\n" + meanwhile },
             fields: {
                 """
                 "ID" : \(member.id)
@@ -61,6 +63,7 @@ enum MemberCanStop {
                     json.field("name", always: member.name)
                     json.field("can_stop", always: verdict.canStop)
                     json.field("reason", always: verdict.reason)
+                    json.field("sites", list: losses)
                     json.close()
                 }
             })

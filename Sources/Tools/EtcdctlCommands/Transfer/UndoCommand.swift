@@ -47,7 +47,7 @@ enum UndoCommand {
             context: context, plan: plan, source: source,
             deletionNote: "The keys to delete did not exist then; --keep-new keeps them.", undoArguments: selection.words)
         if !invocation.isGiven("from") { report.remainder = UndoRemainder(plan: plan, revision: context.int("to")) }
-        try report.carryOut { () throws(ExitError) in if !context.bool("yes") { try confirm() } }
+        try report.carryOut { () throws(ExitError) in if !context.bool("yes") { try Terminal.confirm("Write these changes?", otherwise: "write") } }
     }
 
     private static func check(_ invocation: Invocation) throws(ExitError) {
@@ -78,13 +78,6 @@ enum UndoCommand {
                 Terminal.error("The member has not confirmed that this list is complete; if it is slow, raise --command-timeout.\n")
             }
         } catch { throw PatientClient.explain(error, then: "Nothing was changed.") }
-    }
-
-    private static func confirm() throws(ExitError) {
-        guard StandardStreams.isTerminal(0) else { throw .arguments("nothing was changed: there is no terminal to ask on; add --yes to write") }
-        Terminal.error("Write these changes? [y/N] ")
-        let answer = String(decoding: Terminal.readLine() ?? [], as: UTF8.self).lowercased().filter { !$0.isWhitespace }
-        guard answer == "y" || answer == "yes" else { throw ExitError(ExitError.Status.error, "not confirmed; nothing was changed") }
     }
 
     // MARK: The earlier state

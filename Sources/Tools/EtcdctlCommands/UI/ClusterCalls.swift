@@ -25,7 +25,7 @@ final class ClusterCalls: GRPCService {
     private static func isOffered(_ service: GRPCMethod.Service) -> Bool {
         switch service {
         case .kv, .watch, .lease, .maintenance, .cluster, .auth, .usage: true
-        case .health, .lock, .election: false
+        case .health, .lock, .election, .sites: false
         }
     }
 

@@ -16,7 +16,7 @@ import { interpret, isCutOff, slowLeader } from "./model.js";
 import { Plots } from "./plots.js";
 import { Rights } from "./rights.js";
 import { Timeline } from "./timeline.js";
-import { alarmNotices, recoveryCard, slowLeaderNotice, verdict } from "./verdict.js";
+import { alarmNotices, recoveryCard, sitesCard, slowLeaderNotice, verdict } from "./verdict.js";
 
 /**
  * What the parts of the page need in order to change the cluster.
@@ -109,6 +109,7 @@ class ClusterPage {
       cluster.needs_login && this.#loginNotice(),
       alarmNotices(cluster),
       !this.#error && slowLeaderNotice(this),
+      sitesCard(cluster),
       cluster.has_quorum ? learnerCards(this) : recoveryCard(cluster),
       membersCard(this),
       this.#doctor.hasFindings ? [doctor, past] : [past, doctor]);

@@ -8,7 +8,7 @@ import { store, stored } from "../../lib/storage.js";
 import { escapeBytes, shellWord } from "../../lib/visible.js";
 import { card, commands, field, meter, notice } from "../../lib/widgets.js";
 import { changeMembers, promote } from "./changes.js";
-import { givenNames, isHealthy, isVoter, nameOf, processManager } from "./model.js";
+import { givenNames, isHealthy, isStandby, isVoter, nameOf, processManager } from "./model.js";
 
 /** @typedef {import("./cluster.js").Context} Context */
 /** @typedef {import("./model.js").Cluster} Cluster */
@@ -53,7 +53,8 @@ export async function addLearner(context) {
 
 /** A learner that is meant to stay one, such as a spare, gets no card once it has caught up. @param {Context} context @returns {HTMLElement[]} */
 export function learnerCards(context) {
-  const learners = context.cluster.needs_login ? [] : context.cluster.members.filter((member) => !isVoter(member));
+  const { cluster } = context;
+  const learners = cluster.needs_login ? [] : cluster.members.filter((member) => !isVoter(member) && !isStandby(cluster, member));
   for (const member of learners) {
     // The cluster learns the name only when the member starts.
     const name = stored(`learner-${member.id}`);

@@ -7,7 +7,7 @@ import { icon } from "../../lib/icons.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { badge, card, meter, table } from "../../lib/widgets.js";
 import { moveLeader, promote, remove } from "./changes.js";
-import { fullness, isHealthy, isVoter, nameByID, nameOf, SLOW_SYNC_SECONDS, toneOf, usedBytes } from "./model.js";
+import { fullness, isHealthy, isStandby, isVoter, nameByID, nameOf, SLOW_SYNC_SECONDS, toneOf, usedBytes } from "./model.js";
 
 /** @typedef {import("./model.js").Member} Member */
 /** @typedef {import("../../lib/dom.js").Child} Child */
@@ -21,7 +21,8 @@ export function membersCard(context) {
   const learners = cluster.members.length - cluster.members.filter(isVoter).length;
   const columns = [
     { title: "Member", cell: (member) => identity(cluster, member) },
-    { title: "Role", cell: role },
+    cluster.members.some((member) => member.site) && { title: "Site", cell: (member) => visible(member.site || UNKNOWN) },
+    { title: "Role", cell: (member) => (isStandby(cluster, member) ? badge("neutral", "Standby") : role(member)) },
     { title: "Version", class: "wide-only", cell: (member) => visible(member.version || UNKNOWN) },
     { title: "Lag", class: "number", cell: (member) => (member.lag == null ? UNKNOWN : count(member.lag)) },
     { title: "Disk sync", class: "number", cell: (member) => time(member.sync_seconds, SLOW_SYNC_SECONDS) },
@@ -83,7 +84,8 @@ function actions(context, member) {
   const isLastVoter = isVoter(member) && context.cluster.voters === 1;
   return [
     member.role === "follower" && isHealthy(member) && button("button.small", `Make leader: ${name}`, moveLeader, "Make leader"),
-    member.role === "learner" && member.started && button("button.small", `Promote ${name}`, promote, "Promote"),
+    member.role === "learner" && member.started && !isStandby(context.cluster, member) &&
+      button("button.small", `Promote ${name}`, promote, "Promote"),
     !isLastVoter && button("button.small.quiet.danger", `Remove ${name}`, remove, icon("trash")),
   ];
 }

@@ -7,6 +7,7 @@ import { hexID } from "../../lib/format.js";
  * @typedef {object} Member
  * @property {string} id
  * @property {string} [name]
+ * @property {string} [site]
  * @property {string[]} [peer_urls]
  * @property {string[]} [client_urls]
  * @property {"leader" | "follower" | "learner"} role
@@ -46,6 +47,7 @@ import { hexID } from "../../lib/format.js";
  * @property {number} may_fail
  * @property {boolean} needs_login then members have no names and URLs
  * @property {{member: string, alarm: string}[]} alarms
+ * @property {string[]} [site_notes] which site's loss the cluster survives, and how far each standby is behind
  * @property {Member[]} members
  * @property {Sample[]} history
  * @property {Member} [slow_leader] added by the cluster page
@@ -62,6 +64,11 @@ export const SLOW_SYNC_SECONDS = 0.025;
 const EQUAL_SYNC_SECONDS = 0.01;
 /** A member's last sync may be long ago. After so long, it no longer shows that anybody waits. */
 const RECENT_MILLISECONDS = 20_000;
+
+/** A learner at a site without voters is meant to stay one. @param {Cluster} cluster @param {Member} member @returns {boolean} */
+export function isStandby(cluster, member) {
+  return Boolean(member.site) && !cluster.members.some((other) => other.site === member.site && isVoter(other));
+}
 
 /** Sorts the members by name, and counts one as down if neither the server nor its peers reach it. @param {Cluster} cluster @returns {Cluster} */
 export function interpret(cluster) {

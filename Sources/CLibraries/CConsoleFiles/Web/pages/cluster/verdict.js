@@ -75,6 +75,11 @@ export function slowLeaderNotice(context) {
     handOverButton(context, leader.id)));
 }
 
+/** @param {Cluster} cluster @returns {HTMLElement | undefined} */
+export function sitesCard(cluster) {
+  return cluster.site_notes && card({ title: "Sites" }, h("div.card-body.stack", cluster.site_notes.map((line) => h("p", line))));
+}
+
 /** The steps of docs/recovery.md, "No leader" and "Force a new cluster". @param {Cluster} cluster @returns {HTMLElement} */
 export function recoveryCard(cluster) {
   const missing = cluster.members.filter((member) => isVoter(member) && !answers(member));

@@ -1,0 +1,39 @@
+import EtcdBase
+
+/// When a member had applied which entry and revision. From it a leader tells how far a standby is behind. Owned by the replica's thread.
+package struct RevisionHistory: Sendable {
+    private struct Sample {
+        var index: LogIndex
+        var revision: Int64
+        var at: Instant
+    }
+
+    /// Oldest first.
+    private var samples: [Sample] = []
+    private static let samplesMax: Int = 1024
+
+    package init() {}
+
+    /// With every tick.
+    package mutating func note(_ index: LogIndex, revision: Int64, now: Instant) {
+        guard samples.last.map({ index > $0.index }) ?? true else { return }
+        if samples.count == Self.samplesMax {
+            // Old ones become sparse, and the first stays.
+            samples = samples.indices.filter { $0.isMultiple(of: 2) || $0 >= Self.samplesMax / 2 }.map { samples[$0] }
+        }
+        samples.append(Sample(index: index, revision: revision, at: now))
+    }
+
+    /// Nothing before this entry is needed any more.
+    package mutating func forget(before index: LogIndex) {
+        if let last = samples.lastIndex(where: { $0.index <= index }) { samples.removeFirst(last) }
+    }
+
+    /// How far a member with the entries up to `match` is behind this one: at most so many revisions, and at least so long.
+    package func lag(of match: LogIndex, behind index: LogIndex, revision: Int64, now: Instant) -> (revisions: Int64, time: Interval) {
+        guard match < index else { return (0, .zero) }
+        let known: Int64 = samples.last { $0.index <= match }?.revision ?? 0
+        let revisions: Int64 = min(revision - known, Int64(clamping: index.rawValue - match.rawValue))
+        return (revisions, samples.first { $0.index > match }.map { now - $0.at } ?? .zero)
+    }
+}

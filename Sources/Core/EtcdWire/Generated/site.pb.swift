@@ -1,0 +1,588 @@
+// Generated from the .proto files by wire-generator; `make generate` updates it.
+import EtcdBase
+
+extension Sitepb {
+    package struct Takeover: WireMessage {
+        package var site: String = ""
+        package var voters: [UInt64] = []
+        package var shutOut: [UInt64] = []
+        package var unixSeconds: Int64 = 0
+        package var rank: Int64 = 0
+        package var keptIndex: UInt64 = 0
+        package var keptTerm: UInt64 = 0
+        package var term: UInt64 = 0
+        package var sharedIndex: UInt64 = 0
+        package var sharedRevision: Int64 = 0
+        package var revision: Int64 = 0
+        package var confirmed: Bool = false
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: self.site = try cursor.string(span, tag)
+                case 2: try cursor.uint64s(span, tag, into: &self.voters)
+                case 3: try cursor.uint64s(span, tag, into: &self.shutOut)
+                case 4: self.unixSeconds = try cursor.int64(span, tag)
+                case 5: self.rank = try cursor.int64(span, tag)
+                case 6: self.keptIndex = try cursor.uint64(span, tag)
+                case 7: self.keptTerm = try cursor.uint64(span, tag)
+                case 8: self.term = try cursor.uint64(span, tag)
+                case 9: self.sharedIndex = try cursor.uint64(span, tag)
+                case 10: self.sharedRevision = try cursor.int64(span, tag)
+                case 11: self.revision = try cursor.int64(span, tag)
+                case 12: self.confirmed = try cursor.bool(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0xa, string: self.site)
+            size &+= FieldSize.of(0x12, packed: self.voters)
+            size &+= FieldSize.of(0x1a, packed: self.shutOut)
+            size &+= FieldSize.of(0x20, int64: self.unixSeconds)
+            size &+= FieldSize.of(0x28, int64: self.rank)
+            size &+= FieldSize.of(0x30, uint64: self.keptIndex)
+            size &+= FieldSize.of(0x38, uint64: self.keptTerm)
+            size &+= FieldSize.of(0x40, uint64: self.term)
+            size &+= FieldSize.of(0x48, uint64: self.sharedIndex)
+            size &+= FieldSize.of(0x50, int64: self.sharedRevision)
+            size &+= FieldSize.of(0x58, int64: self.revision)
+            size &+= FieldSize.of(0x60, bool: self.confirmed)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0xa, string: self.site)
+            buffer.field(0x12, packed: self.voters)
+            buffer.field(0x1a, packed: self.shutOut)
+            buffer.field(0x20, int64: self.unixSeconds)
+            buffer.field(0x28, int64: self.rank)
+            buffer.field(0x30, uint64: self.keptIndex)
+            buffer.field(0x38, uint64: self.keptTerm)
+            buffer.field(0x40, uint64: self.term)
+            buffer.field(0x48, uint64: self.sharedIndex)
+            buffer.field(0x50, int64: self.sharedRevision)
+            buffer.field(0x58, int64: self.revision)
+            buffer.field(0x60, bool: self.confirmed)
+        }
+        package static var jsonNames: StaticString { "site,voters,shut_out|shutOut,unix_seconds|unixSeconds,rank,kept_index|keptIndex,kept_term|keptTerm,term,shared_index|sharedIndex,shared_revision|sharedRevision,revision,confirmed" }
+        package func writeJSON(_ json: inout JSONWriter) {
+            json.open()
+            json.field("site", string: self.site)
+            json.field("voters", list: self.voters)
+            json.field("shut_out", list: self.shutOut)
+            json.field("unix_seconds", int64: self.unixSeconds)
+            json.field("rank", int64: self.rank)
+            json.field("kept_index", uint64: self.keptIndex)
+            json.field("kept_term", uint64: self.keptTerm)
+            json.field("term", uint64: self.term)
+            json.field("shared_index", uint64: self.sharedIndex)
+            json.field("shared_revision", int64: self.sharedRevision)
+            json.field("revision", int64: self.revision)
+            json.field("confirmed", bool: self.confirmed)
+            json.close()
+        }
+        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
+            try json.open()
+            var seen: UInt64 = 0
+            while let field = try json.next(Self.jsonNames, &seen) {
+                switch field {
+                case 0: if let value = try json.string() { self.site = value }
+                case 1: try json.read(list: &self.voters)
+                case 2: try json.read(list: &self.shutOut)
+                case 3: if let value = try json.int64() { self.unixSeconds = value }
+                case 4: if let value = try json.int64() { self.rank = value }
+                case 5: if let value = try json.uint64() { self.keptIndex = value }
+                case 6: if let value = try json.uint64() { self.keptTerm = value }
+                case 7: if let value = try json.uint64() { self.term = value }
+                case 8: if let value = try json.uint64() { self.sharedIndex = value }
+                case 9: if let value = try json.int64() { self.sharedRevision = value }
+                case 10: if let value = try json.int64() { self.revision = value }
+                case 11: if let value = try json.bool() { self.confirmed = value }
+                default: break
+                }
+            }
+        }
+    }
+}
+
+extension Sitepb {
+    package struct Takeovers: WireMessage {
+        package var takeovers: [Sitepb.Takeover] = []
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: try cursor.message(span, tag, appendingTo: &self.takeovers)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            for value in self.takeovers { size &+= FieldSize.of(0xa, always: value) }
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            for value in self.takeovers { buffer.field(0xa, always: value) }
+        }
+        package static var jsonNames: StaticString { "takeovers" }
+        package func writeJSON(_ json: inout JSONWriter) {
+            json.open()
+            json.field("takeovers", list: self.takeovers)
+            json.close()
+        }
+        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
+            try json.open()
+            var seen: UInt64 = 0
+            while let field = try json.next(Self.jsonNames, &seen) {
+                switch field {
+                case 0: try json.read(list: &self.takeovers)
+                default: break
+                }
+            }
+        }
+    }
+}
+
+extension Sitepb {
+    package struct Memory: WireMessage {
+        package var takeovers: [Sitepb.Takeover] = []
+        package var shutOut: Bool = false
+        package var sharedRevision: Int64 = 0
+        package var rejoinSeconds: Int64 = 0
+        package var clusterID: UInt64 = 0
+        package var memberID: UInt64 = 0
+        package var members: [Etcdserverpb.Member] = []
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: try cursor.message(span, tag, appendingTo: &self.takeovers)
+                case 2: self.shutOut = try cursor.bool(span, tag)
+                case 3: self.sharedRevision = try cursor.int64(span, tag)
+                case 4: self.rejoinSeconds = try cursor.int64(span, tag)
+                case 5: self.clusterID = try cursor.uint64(span, tag)
+                case 6: self.memberID = try cursor.uint64(span, tag)
+                case 7: try cursor.message(span, tag, appendingTo: &self.members)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            for value in self.takeovers { size &+= FieldSize.of(0xa, always: value) }
+            size &+= FieldSize.of(0x10, bool: self.shutOut)
+            size &+= FieldSize.of(0x18, int64: self.sharedRevision)
+            size &+= FieldSize.of(0x20, int64: self.rejoinSeconds)
+            size &+= FieldSize.of(0x28, uint64: self.clusterID)
+            size &+= FieldSize.of(0x30, uint64: self.memberID)
+            for value in self.members { size &+= FieldSize.of(0x3a, always: value) }
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            for value in self.takeovers { buffer.field(0xa, always: value) }
+            buffer.field(0x10, bool: self.shutOut)
+            buffer.field(0x18, int64: self.sharedRevision)
+            buffer.field(0x20, int64: self.rejoinSeconds)
+            buffer.field(0x28, uint64: self.clusterID)
+            buffer.field(0x30, uint64: self.memberID)
+            for value in self.members { buffer.field(0x3a, always: value) }
+        }
+        package static var jsonNames: StaticString { "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members" }
+        package func writeJSON(_ json: inout JSONWriter) {
+            json.open()
+            json.field("takeovers", list: self.takeovers)
+            json.field("shut_out", bool: self.shutOut)
+            json.field("shared_revision", int64: self.sharedRevision)
+            json.field("rejoin_seconds", int64: self.rejoinSeconds)
+            json.field("cluster_id", uint64: self.clusterID)
+            json.field("member_id", uint64: self.memberID)
+            json.field("members", list: self.members)
+            json.close()
+        }
+        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
+            try json.open()
+            var seen: UInt64 = 0
+            while let field = try json.next(Self.jsonNames, &seen) {
+                switch field {
+                case 0: try json.read(list: &self.takeovers)
+                case 1: if let value = try json.bool() { self.shutOut = value }
+                case 2: if let value = try json.int64() { self.sharedRevision = value }
+                case 3: if let value = try json.int64() { self.rejoinSeconds = value }
+                case 4: if let value = try json.uint64() { self.clusterID = value }
+                case 5: if let value = try json.uint64() { self.memberID = value }
+                case 6: try json.read(list: &self.members)
+                default: break
+                }
+            }
+        }
+    }
+}
+
+extension Sitepb {
+    package struct MemberState: WireMessage {
+        package var id: UInt64 = 0
+        package var term: UInt64 = 0
+        package var leader: UInt64 = 0
+        package var silenceMilliseconds: Int64 = 0
+        package var lastIndex: UInt64 = 0
+        package var lastTerm: UInt64 = 0
+        package var commitIndex: UInt64 = 0
+        package var commitTerm: UInt64 = 0
+        package var appliedIndex: UInt64 = 0
+        package var appliedTerm: UInt64 = 0
+        package var revision: Int64 = 0
+        package var voters: UInt64 = 0
+        package var takeovers: [Sitepb.Takeover] = []
+        package var shutOut: Bool = false
+        package var sharedRevision: Int64 = 0
+        package var lacksData: Bool = false
+        package var holdsTakeover: Bool = false
+        package var wantsAnswer: Bool = false
+        package var hasHeardLeader: Bool = false
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: self.id = try cursor.uint64(span, tag)
+                case 2: self.term = try cursor.uint64(span, tag)
+                case 3: self.leader = try cursor.uint64(span, tag)
+                case 4: self.silenceMilliseconds = try cursor.int64(span, tag)
+                case 5: self.lastIndex = try cursor.uint64(span, tag)
+                case 6: self.lastTerm = try cursor.uint64(span, tag)
+                case 7: self.commitIndex = try cursor.uint64(span, tag)
+                case 8: self.commitTerm = try cursor.uint64(span, tag)
+                case 9: self.appliedIndex = try cursor.uint64(span, tag)
+                case 10: self.appliedTerm = try cursor.uint64(span, tag)
+                case 11: self.revision = try cursor.int64(span, tag)
+                case 12: self.voters = try cursor.uint64(span, tag)
+                case 13: try cursor.message(span, tag, appendingTo: &self.takeovers)
+                case 14: self.shutOut = try cursor.bool(span, tag)
+                case 15: self.sharedRevision = try cursor.int64(span, tag)
+                case 16: self.lacksData = try cursor.bool(span, tag)
+                case 17: self.holdsTakeover = try cursor.bool(span, tag)
+                case 18: self.wantsAnswer = try cursor.bool(span, tag)
+                case 19: self.hasHeardLeader = try cursor.bool(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0x8, uint64: self.id)
+            size &+= FieldSize.of(0x10, uint64: self.term)
+            size &+= FieldSize.of(0x18, uint64: self.leader)
+            size &+= FieldSize.of(0x20, int64: self.silenceMilliseconds)
+            size &+= FieldSize.of(0x28, uint64: self.lastIndex)
+            size &+= FieldSize.of(0x30, uint64: self.lastTerm)
+            size &+= FieldSize.of(0x38, uint64: self.commitIndex)
+            size &+= FieldSize.of(0x40, uint64: self.commitTerm)
+            size &+= FieldSize.of(0x48, uint64: self.appliedIndex)
+            size &+= FieldSize.of(0x50, uint64: self.appliedTerm)
+            size &+= FieldSize.of(0x58, int64: self.revision)
+            size &+= FieldSize.of(0x60, uint64: self.voters)
+            for value in self.takeovers { size &+= FieldSize.of(0x6a, always: value) }
+            size &+= FieldSize.of(0x70, bool: self.shutOut)
+            size &+= FieldSize.of(0x78, int64: self.sharedRevision)
+            size &+= FieldSize.of(0x80, bool: self.lacksData)
+            size &+= FieldSize.of(0x88, bool: self.holdsTakeover)
+            size &+= FieldSize.of(0x90, bool: self.wantsAnswer)
+            size &+= FieldSize.of(0x98, bool: self.hasHeardLeader)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0x8, uint64: self.id)
+            buffer.field(0x10, uint64: self.term)
+            buffer.field(0x18, uint64: self.leader)
+            buffer.field(0x20, int64: self.silenceMilliseconds)
+            buffer.field(0x28, uint64: self.lastIndex)
+            buffer.field(0x30, uint64: self.lastTerm)
+            buffer.field(0x38, uint64: self.commitIndex)
+            buffer.field(0x40, uint64: self.commitTerm)
+            buffer.field(0x48, uint64: self.appliedIndex)
+            buffer.field(0x50, uint64: self.appliedTerm)
+            buffer.field(0x58, int64: self.revision)
+            buffer.field(0x60, uint64: self.voters)
+            for value in self.takeovers { buffer.field(0x6a, always: value) }
+            buffer.field(0x70, bool: self.shutOut)
+            buffer.field(0x78, int64: self.sharedRevision)
+            buffer.field(0x80, bool: self.lacksData)
+            buffer.field(0x88, bool: self.holdsTakeover)
+            buffer.field(0x90, bool: self.wantsAnswer)
+            buffer.field(0x98, bool: self.hasHeardLeader)
+        }
+        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader" }
+        package func writeJSON(_ json: inout JSONWriter) {
+            json.open()
+            json.field("ID", uint64: self.id)
+            json.field("term", uint64: self.term)
+            json.field("leader", uint64: self.leader)
+            json.field("silence_milliseconds", int64: self.silenceMilliseconds)
+            json.field("last_index", uint64: self.lastIndex)
+            json.field("last_term", uint64: self.lastTerm)
+            json.field("commit_index", uint64: self.commitIndex)
+            json.field("commit_term", uint64: self.commitTerm)
+            json.field("applied_index", uint64: self.appliedIndex)
+            json.field("applied_term", uint64: self.appliedTerm)
+            json.field("revision", int64: self.revision)
+            json.field("voters", uint64: self.voters)
+            json.field("takeovers", list: self.takeovers)
+            json.field("shut_out", bool: self.shutOut)
+            json.field("shared_revision", int64: self.sharedRevision)
+            json.field("lacks_data", bool: self.lacksData)
+            json.field("holds_takeover", bool: self.holdsTakeover)
+            json.field("wants_answer", bool: self.wantsAnswer)
+            json.field("has_heard_leader", bool: self.hasHeardLeader)
+            json.close()
+        }
+        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
+            try json.open()
+            var seen: UInt64 = 0
+            while let field = try json.next(Self.jsonNames, &seen) {
+                switch field {
+                case 0: if let value = try json.uint64() { self.id = value }
+                case 1: if let value = try json.uint64() { self.term = value }
+                case 2: if let value = try json.uint64() { self.leader = value }
+                case 3: if let value = try json.int64() { self.silenceMilliseconds = value }
+                case 4: if let value = try json.uint64() { self.lastIndex = value }
+                case 5: if let value = try json.uint64() { self.lastTerm = value }
+                case 6: if let value = try json.uint64() { self.commitIndex = value }
+                case 7: if let value = try json.uint64() { self.commitTerm = value }
+                case 8: if let value = try json.uint64() { self.appliedIndex = value }
+                case 9: if let value = try json.uint64() { self.appliedTerm = value }
+                case 10: if let value = try json.int64() { self.revision = value }
+                case 11: if let value = try json.uint64() { self.voters = value }
+                case 12: try json.read(list: &self.takeovers)
+                case 13: if let value = try json.bool() { self.shutOut = value }
+                case 14: if let value = try json.int64() { self.sharedRevision = value }
+                case 15: if let value = try json.bool() { self.lacksData = value }
+                case 16: if let value = try json.bool() { self.holdsTakeover = value }
+                case 17: if let value = try json.bool() { self.wantsAnswer = value }
+                case 18: if let value = try json.bool() { self.hasHeardLeader = value }
+                default: break
+                }
+            }
+        }
+    }
+}
+
+extension Sitepb {
+    package struct Order: WireMessage {
+        package var takeover: Sitepb.Takeover?
+        package var term: UInt64 = 0
+        package var newTerm: UInt64 = 0
+        package var commitIndex: UInt64 = 0
+        package var commitTerm: UInt64 = 0
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: try cursor.message(span, tag, into: &self.takeover)
+                case 2: self.term = try cursor.uint64(span, tag)
+                case 3: self.newTerm = try cursor.uint64(span, tag)
+                case 4: self.commitIndex = try cursor.uint64(span, tag)
+                case 5: self.commitTerm = try cursor.uint64(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0xa, message: self.takeover)
+            size &+= FieldSize.of(0x10, uint64: self.term)
+            size &+= FieldSize.of(0x18, uint64: self.newTerm)
+            size &+= FieldSize.of(0x20, uint64: self.commitIndex)
+            size &+= FieldSize.of(0x28, uint64: self.commitTerm)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0xa, message: self.takeover)
+            buffer.field(0x10, uint64: self.term)
+            buffer.field(0x18, uint64: self.newTerm)
+            buffer.field(0x20, uint64: self.commitIndex)
+            buffer.field(0x28, uint64: self.commitTerm)
+        }
+        package static var jsonNames: StaticString { "takeover,term,new_term|newTerm,commit_index|commitIndex,commit_term|commitTerm" }
+        package func writeJSON(_ json: inout JSONWriter) {
+            json.open()
+            json.field("takeover", message: self.takeover)
+            json.field("term", uint64: self.term)
+            json.field("new_term", uint64: self.newTerm)
+            json.field("commit_index", uint64: self.commitIndex)
+            json.field("commit_term", uint64: self.commitTerm)
+            json.close()
+        }
+        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
+            try json.open()
+            var seen: UInt64 = 0
+            while let field = try json.next(Self.jsonNames, &seen) {
+                switch field {
+                case 0: if let value: Sitepb.Takeover = try json.message() { self.takeover = value }
+                case 1: if let value = try json.uint64() { self.term = value }
+                case 2: if let value = try json.uint64() { self.newTerm = value }
+                case 3: if let value = try json.uint64() { self.commitIndex = value }
+                case 4: if let value = try json.uint64() { self.commitTerm = value }
+                default: break
+                }
+            }
+        }
+    }
+}
+
+extension Sitepb {
+    package struct SiteRequest: WireMessage {
+        package var user: String = ""
+        package var password: String = ""
+        package var site: String = ""
+        package var dryRun: Bool = false
+        package var force: Bool = false
+        package var afterRevision: Int64 = 0
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: self.user = try cursor.string(span, tag)
+                case 2: self.password = try cursor.string(span, tag)
+                case 3: self.site = try cursor.string(span, tag)
+                case 4: self.dryRun = try cursor.bool(span, tag)
+                case 5: self.force = try cursor.bool(span, tag)
+                case 6: self.afterRevision = try cursor.int64(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0xa, string: self.user)
+            size &+= FieldSize.of(0x12, string: self.password)
+            size &+= FieldSize.of(0x1a, string: self.site)
+            size &+= FieldSize.of(0x20, bool: self.dryRun)
+            size &+= FieldSize.of(0x28, bool: self.force)
+            size &+= FieldSize.of(0x30, int64: self.afterRevision)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0xa, string: self.user)
+            buffer.field(0x12, string: self.password)
+            buffer.field(0x1a, string: self.site)
+            buffer.field(0x20, bool: self.dryRun)
+            buffer.field(0x28, bool: self.force)
+            buffer.field(0x30, int64: self.afterRevision)
+        }
+        package static var jsonNames: StaticString { "user,password,site,dry_run|dryRun,force,after_revision|afterRevision" }
+        package func writeJSON(_ json: inout JSONWriter) {
+            json.open()
+            json.field("user", string: self.user)
+            json.field("password", string: self.password)
+            json.field("site", string: self.site)
+            json.field("dry_run", bool: self.dryRun)
+            json.field("force", bool: self.force)
+            json.field("after_revision", int64: self.afterRevision)
+            json.close()
+        }
+        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
+            try json.open()
+            var seen: UInt64 = 0
+            while let field = try json.next(Self.jsonNames, &seen) {
+                switch field {
+                case 0: if let value = try json.string() { self.user = value }
+                case 1: if let value = try json.string() { self.password = value }
+                case 2: if let value = try json.string() { self.site = value }
+                case 3: if let value = try json.bool() { self.dryRun = value }
+                case 4: if let value = try json.bool() { self.force = value }
+                case 5: if let value = try json.int64() { self.afterRevision = value }
+                default: break
+                }
+            }
+        }
+    }
+}
+
+extension Sitepb {
+    package struct SiteResponse: WireMessage {
+        package var header: Etcdserverpb.ResponseHeader?
+        package var text: String = ""
+        package var done: Bool = false
+        package var state: Sitepb.MemberState?
+        package var members: [Etcdserverpb.Member] = []
+        package var kvs: [Mvccpb.KeyValue] = []
+        package var revision: Int64 = 0
+        package var compactRevision: Int64 = 0
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: try cursor.message(span, tag, into: &self.header)
+                case 2: self.text = try cursor.string(span, tag)
+                case 3: self.done = try cursor.bool(span, tag)
+                case 4: try cursor.message(span, tag, into: &self.state)
+                case 5: try cursor.message(span, tag, appendingTo: &self.members)
+                case 6: try cursor.message(span, tag, appendingTo: &self.kvs)
+                case 7: self.revision = try cursor.int64(span, tag)
+                case 8: self.compactRevision = try cursor.int64(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0xa, message: self.header)
+            size &+= FieldSize.of(0x12, string: self.text)
+            size &+= FieldSize.of(0x18, bool: self.done)
+            size &+= FieldSize.of(0x22, message: self.state)
+            for value in self.members { size &+= FieldSize.of(0x2a, always: value) }
+            for value in self.kvs { size &+= FieldSize.of(0x32, always: value) }
+            size &+= FieldSize.of(0x38, int64: self.revision)
+            size &+= FieldSize.of(0x40, int64: self.compactRevision)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0xa, message: self.header)
+            buffer.field(0x12, string: self.text)
+            buffer.field(0x18, bool: self.done)
+            buffer.field(0x22, message: self.state)
+            for value in self.members { buffer.field(0x2a, always: value) }
+            for value in self.kvs { buffer.field(0x32, always: value) }
+            buffer.field(0x38, int64: self.revision)
+            buffer.field(0x40, int64: self.compactRevision)
+        }
+        package static var jsonNames: StaticString { "header,text,done,state,members,kvs,revision,compact_revision|compactRevision" }
+        package func writeJSON(_ json: inout JSONWriter) {
+            json.open()
+            json.field("header", message: self.header)
+            json.field("text", string: self.text)
+            json.field("done", bool: self.done)
+            json.field("state", message: self.state)
+            json.field("members", list: self.members)
+            json.field("kvs", list: self.kvs)
+            json.field("revision", int64: self.revision)
+            json.field("compact_revision", int64: self.compactRevision)
+            json.close()
+        }
+        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
+            try json.open()
+            var seen: UInt64 = 0
+            while let field = try json.next(Self.jsonNames, &seen) {
+                switch field {
+                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
+                case 1: if let value = try json.string() { self.text = value }
+                case 2: if let value = try json.bool() { self.done = value }
+                case 3: if let value: Sitepb.MemberState = try json.message() { self.state = value }
+                case 4: try json.read(list: &self.members)
+                case 5: try json.read(list: &self.kvs)
+                case 6: if let value = try json.int64() { self.revision = value }
+                case 7: if let value = try json.int64() { self.compactRevision = value }
+                default: break
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,22 @@
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import Replica
+
+/// The standby, as its leader sees it. Other members have no such series.
+extension ReplicaMetrics {
+    func registerStandbys(_ registry: MetricsRegistry) {
+        func collect(_ name: String, _ help: String, _ value: @escaping @Sendable (Etcdserverpb.Standby) -> Double?) {
+            registry.collected("etcd_swift_standby_" + name, help: help, .gauge) { [self] lines in
+                for standby in counters.standbys {
+                    if let value = value(standby) { lines.add(MetricsRegistry.text([("To", MemberID(standby.id).hex)]), value) }
+                }
+            }
+        }
+        collect("connected", "On the leader, for each learner at another site: 1 while it answers, 0 otherwise.") { $0.silent || !$0.known ? 0 : 1 }
+        collect("lag_revisions", "On the leader: revisions that a learner at another site lacks.") { $0.known ? Double($0.revisions) : nil }
+        collect("lag_seconds", "On the leader: the age of the oldest write that a learner at another site lacks.") {
+            $0.known ? Double($0.milliseconds) / 1000 : nil
+        }
+    }
+}

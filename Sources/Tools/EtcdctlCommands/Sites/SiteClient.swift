@@ -1,0 +1,123 @@
+import CommandLine
+import Doctor
+import EtcdBase
+import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+
+/// Calls sitepb.Sites at single members: the given endpoints, and those that the members advertise. It never logs in, because that needs a quorum.
+final class SiteClient {
+    /// A member that has answered.
+    struct Found {
+        let endpoint: Endpoint
+        let state: Sitepb.MemberState
+    }
+
+    /// For how long a command goes on without progress.
+    let patience: Interval
+    /// Of the last poll, by id.
+    private(set) var found: [UInt64: Found] = [:]
+    private(set) var members: [Etcdserverpb.Member] = []
+    private let client: EtcdClient
+    private let given: [Endpoint]
+    private let login: (user: String, password: String)
+    private var chosen: Endpoint?
+
+    private static let pollTimeout: Interval = .seconds(2)
+
+    init(_ context: CommandContext) throws(ExitError) {
+        var configuration: ClientConfiguration = try context.client().configuration
+        guard context.output.format == .simple else { throw context.output.unsupported }
+        login = (configuration.user, configuration.password)
+        (configuration.user, configuration.password) = ("", "")
+        client = try attempt { () throws(ClientError) in try EtcdClient(configuration) }
+        patience = context.hasOwnTimeout ? context.invocation.duration("command-timeout") : .seconds(10)
+        client.timeout = patience.seconds
+        given = context.endpoints
+    }
+
+    static func failure(_ text: String) -> ExitError { ExitError(ExitError.Status.error, DoctorReport.printable(text)) }
+
+    /// The text may have the names of members.
+    func print(_ text: String) { Terminal.print(text.split(separator: "\n").map { DoctorReport.printable(String($0)) + "\n" }.joined()) }
+
+    func pause(_ interval: Interval = .milliseconds(20)) { client.loop.pause(interval) }
+
+    func member(_ id: UInt64) -> Etcdserverpb.Member { members.first { $0.id == id } ?? .with { $0.id = id } }
+
+    func labels(_ ids: [UInt64]) -> String { ids.map { member($0).name.isEmpty ? GoText.hex($0) : member($0).name }.sorted().joined(separator: ", ") }
+
+    func call(_ method: GRPCMethod, _ request: Sitepb.SiteRequest, at endpoint: Endpoint) throws(ClientError) -> Sitepb.SiteResponse {
+        try client.call(method, signed(request), on: client.channel(to: endpoint))
+    }
+
+    private func signed(_ request: Sitepb.SiteRequest) -> Sitepb.SiteRequest {
+        var request: Sitepb.SiteRequest = request
+        (request.user, request.password) = login
+        return request
+    }
+
+    /// Repeats the call while the reason for its failure may pass, at another member if need be. `site`: the member should be at that one.
+    func insist(_ method: GRPCMethod, _ request: Sitepb.SiteRequest, at site: String?, until deadline: Instant) throws(ExitError) -> Sitepb.SiteResponse {
+        while true {
+            let endpoint: Endpoint = try choose(at: site)
+            do throws(ClientError) { return try call(method, request, at: endpoint) } catch {
+                if error.code != GRPCCode.aborted { chosen = nil }
+                guard Self.mayPass(error), Clock.now < deadline else { throw Self.failure(error.description) }
+            }
+            pause()
+        }
+    }
+
+    static func mayPass(_ error: ClientError) -> Bool { [GRPCCode.aborted, GRPCCode.unavailable, GRPCCode.deadlineExceeded].contains(error.code) }
+
+    private func choose(at site: String?) throws(ExitError) -> Endpoint {
+        if let chosen { return chosen }
+        func suits(_ one: Found) -> Bool { !one.state.shutOut && !one.state.lacksData && (site == nil || member(one.state.id).site == site) }
+        try poll { found.values.contains(where: suits) }
+        // Any other member says why it is not possible.
+        let all: [Found] = found.values.sorted { $0.state.id < $1.state.id }
+        let endpoint: Endpoint = (all.first(where: suits) ?? all.first { member($0.state.id).site == site } ?? all[0]).endpoint
+        chosen = endpoint
+        return endpoint
+    }
+
+    /// Asks all members at once for their state. Throws if none answers.
+    func poll(until isEnough: () -> Bool = { false }) throws(ExitError) {
+        let deadline: Instant = Clock.now + Self.pollTimeout
+        var (calls, outcomes): ([Endpoint: UnaryCall], [Endpoint: Result<Bytes, GRPCStatus>]) = ([:], [:])
+        var (failures, clusterID): ([Endpoint: ClientError], UInt64?) = ([:], nil)
+        var done: Set<Endpoint> = []
+        defer { for call in calls.values { call.cancel() } }
+        found = [:]
+        while !isEnough(), Clock.now < deadline {
+            for endpoint in given + members.flatMap(\.clientURLs).map({ Endpoint($0) }) where calls[endpoint] == nil {
+                let request: Bytes = signed(Sitepb.SiteRequest()).encoded()
+                calls[endpoint] = client.channel(to: endpoint).unary(.siteState, request, deadline: deadline) { outcomes[endpoint] = $0 }
+            }
+            guard calls.keys.contains(where: { !done.contains($0) && client.channel(to: $0).connectionError == nil }) else { break }
+            if outcomes.isEmpty { client.loop.turn(until: deadline) }
+            for (endpoint, outcome) in exchange(&outcomes, with: [:]) {
+                done.insert(endpoint)
+                do throws(ClientError) { take(try Sitepb.SiteResponse(answer: outcome), from: endpoint, &clusterID) } catch { failures[endpoint] = error }
+            }
+        }
+        guard found.isEmpty else { return }
+        throw Self.failure("no member answers: " + given.map { "\($0): \(reason(failures[$0], at: $0))" }.joined(separator: "; "))
+    }
+
+    /// An advertised URL may lead to another cluster from here.
+    private func take(_ answer: Sitepb.SiteResponse, from endpoint: Endpoint, _ clusterID: inout UInt64?) {
+        guard let state = answer.state, let header = answer.header, header.clusterID == clusterID ?? header.clusterID else { return }
+        clusterID = header.clusterID
+        if found[state.id] == nil { found[state.id] = Found(endpoint: endpoint, state: state) }
+        members += answer.members.filter { listed in !members.contains { $0.id == listed.id } }
+    }
+
+    private func reason(_ error: ClientError?, at endpoint: Endpoint) -> String {
+        guard let error, !error.isTimeout else { return client.channel(to: endpoint).connectionError ?? "no answer within \(Self.pollTimeout.text)" }
+        if error.code == GRPCCode.unimplemented { return "it is the official etcd or an earlier release, which has no sites" }
+        return error.description + (error.message.hasSuffix("user name is empty") ? "; give --user root" : "")
+    }
+}

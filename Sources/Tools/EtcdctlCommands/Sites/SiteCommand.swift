@@ -1,0 +1,72 @@
+import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import EtcdWire
+
+/// The members decide each step. These commands find one to ask, repeat the question, and tell the operator.
+enum SiteCommand {
+    static var command: Command { Command("site <subcommand>", "Change the site at which the cluster runs", children: [move, takeover, SiteRejoin.command]) }
+
+    private static var move: Command {
+        Command(
+            "move [options] <site>", "Move a working cluster to another site",
+            text: """
+                Promotes the site's members, moves the leadership there, and makes the other voters learners, except those with --never-lead.
+                No request fails. After an interruption, the same command does the rest.
+                """,
+            examples: "etcdctl site move west", flags: [.bool("force", "move although the site survives fewer failures of members")]
+        ) { (invocation: Invocation) throws(ExitError) -> Void in
+            let (site, client): (String, SiteClient) = try begin(invocation)
+            let request: Sitepb.SiteRequest = .with { ($0.site, $0.force) = (site, invocation.bool("force")) }
+            var (steps, last): (Int, String) = (0, "")
+            var deadline: Instant = Clock.now + client.patience
+            while true {
+                let answer: Sitepb.SiteResponse = try client.insist(.siteMove, request, at: nil, until: deadline)
+                if answer.text != last {
+                    client.print(answer.text)
+                    (steps, last, deadline) = (steps + 1, answer.text, Clock.now + client.patience)
+                }
+                if answer.done { return try StandardStreams.checkOutput() }
+                guard Clock.now < deadline, steps <= 4 * client.members.count + 4 else {
+                    throw SiteClient.failure("the move does not get on. Make sure that nobody moves to another site at the same time, and run it again")
+                }
+                client.pause()
+            }
+        }
+    }
+
+    private static var takeover: Command {
+        Command(
+            "takeover [options] <site>", "Go on at this site, because the other one is lost",
+            text: """
+                Says what may be lost and asks. Then the site's members become the voters, and all others are shut out when they meet them.
+                Until then the old site may still serve its own clients. It is refused while a quorum of the voters answers.
+                Give the address of a member at the site, not that of a proxy.
+                """,
+            examples: "etcdctl --endpoints=10.1.0.1:2379 site takeover west",
+            flags: [
+                .bool("yes", "y", "take over without asking"), .bool("dry-run", "only say what may be lost"),
+                .bool("force", "go on although most of the site's members do not answer"),
+            ]
+        ) { (invocation: Invocation) throws(ExitError) -> Void in
+            let (site, client): (String, SiteClient) = try begin(invocation)
+            var request: Sitepb.SiteRequest = .with { ($0.site, $0.force, $0.dryRun) = (site, invocation.bool("force"), true) }
+            let plan: Sitepb.SiteResponse = try client.insist(.siteTakeOver, request, at: site, until: Clock.now + client.patience)
+            client.print(plan.text)
+            try StandardStreams.checkOutput()
+            if plan.done { return }
+            if invocation.bool("dry-run") { return client.print("Dry run: nothing was changed.\n") }
+            if !invocation.bool("yes") { try Terminal.confirm("Take over at site \(site)?", otherwise: "take over") }
+            request.dryRun = false
+            do throws(ExitError) { client.print(try client.insist(.siteTakeOver, request, at: site, until: Clock.now + client.patience).text) } catch {
+                throw SiteClient.failure("\(error.message). The takeover may have begun: run the same command again")
+            }
+        }
+    }
+
+    private static func begin(_ invocation: Invocation) throws(ExitError) -> (String, SiteClient) {
+        guard invocation.arguments.count == 1, !invocation.arguments[0].isEmpty else { throw .arguments("give one argument: the name of the site") }
+        return (invocation.arguments[0], try SiteClient(CommandContext(invocation)))
+    }
+}

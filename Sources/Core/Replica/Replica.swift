@@ -237,7 +237,9 @@ package struct Replica: ~Copyable {
             advanceFirstElection()
         case .appendsBegin(let member): appendsBegin(from: member)
         case .origins(let known): (origins.known, origins.membershipVersion) = (known, nil)
-        case .accused(let accusation): accusers.note(accusation, now: self.now)
+        case .accused(let accusation):
+            accusers.note(accusation, now: self.now)
+            askForTakeover(of: accusation, into: &effects)
         case .snapshotSent(let member, let succeeded): snapshotSent(to: member, succeeded: succeeded)
         case .callAnswered(let id, let answer): callAnswered(id, answer, into: &effects)
         case .passwordDone(let id, let result): passwordDone(id, result, into: &effects)

@@ -28,26 +28,40 @@ extension DataDirectory {
         return [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: sum >> $0) } + content
     }
 
-    /// Moves the database and the log to a data directory of their own inside this one, and returns its path. A log that is elsewhere moves to a folder
-    /// of that name inside its own directory, which may be a mount point. After a crash the same call does the rest.
-    package func putAside(as name: String) throws(FileError) -> String {
+    /// Moves the database and the log to a data directory of their own inside this one, and returns where they are. After a crash the same call does
+    /// the rest.
+    package func putAside(as name: String) throws(FileError) -> [String] {
         let kept: String = "\(path)/\(name)"
-        let keptLog: String = log == member + "/wal" ? kept + "/member/wal" : "\(log)/\(name)"
-        try Files.makeDirectories(kept + "/member")
-        if try Files.kind(kept + "/member/snap") == nil {
-            try Files.makeDirectories(keptLog)
-            for file in try logFiles() { try Files.rename("\(log)/\(file)", to: "\(keptLog)/\(file)") }
-            for directory in [keptLog, log] { try Files.syncDirectory(directory) }
-            try Files.rename(snap, to: kept + "/member/snap")
-            for directory in [kept + "/member", kept, path] { try Files.syncDirectory(directory) }
+        let places: [(from: String, to: String)] = [
+            (log, try place(for: log, preferring: kept + "/member/wal", name)), (snap, try place(for: snap, preferring: kept + "/member/snap", name)),
+        ]
+        let mark: String = kept + "/.complete"
+        if try Files.kind(mark) == nil {
+            for (from, to) in places {
+                for file in try files(in: from) { try Files.rename("\(from)/\(file)", to: "\(to)/\(file)") }
+                for directory in [to, Files.directory(of: to), from] { try Files.syncDirectory(directory) }
+            }
+            try Files.syncDirectory(path)
+            try Files.replace(mark, with: Bytes())
         }
         // Whatever is here now is of an interrupted start, and has no entry.
-        for file in try logFiles() { try Files.remove("\(log)/\(file)") }
-        try Files.makeDirectories(snap)
-        try Files.removeContents(snap)
-        try Files.syncDirectory(member)
-        return kept
+        for (from, _) in places { for file in try files(in: from) { try Files.remove("\(from)/\(file)") } }
+        return places.map(\.to)
     }
 
-    private func logFiles() throws(FileError) -> [String] { try Files.list(log).filter { (try? Files.kind("\(log)/\($0)")) != .directory } }
+    /// The files of a directory that is a mount point, or a link to one, can only move to a folder inside it.
+    private func place(for directory: String, preferring preferred: String, _ name: String) throws(FileError) -> String {
+        let (inside, probe): (String, String) = ("\(directory)/\(name)", "\(directory)/.probe")
+        for folder in [directory, preferred] { try Files.makeDirectories(folder) }
+        try Files.replace(probe, with: Bytes())
+        let isMovable: Bool = (try? Files.rename(probe, to: preferred + "/.probe")) != nil
+        try Files.remove(isMovable ? preferred + "/.probe" : probe)
+        guard !isMovable else { return preferred }
+        try Files.makeDirectories(inside)
+        return inside
+    }
+
+    private func files(in directory: String) throws(FileError) -> [String] {
+        try Files.list(directory).filter { (try? Files.kind("\(directory)/\($0)")) != .directory }
+    }
 }

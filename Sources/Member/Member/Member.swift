@@ -278,12 +278,13 @@ package final class Member {
         return peers
     }
 
-    /// A member that cannot store that it is shut out is told again at its next contact.
-    private static func keep(_ memory: Sitepb.Memory, in directory: DataDirectory, _ control: Mailbox<Control>, _ logger: Logger) {
+    private static func keep(_ memory: Sitepb.Memory, in directory: DataDirectory, _ control: Mailbox<Control>, _ logger: Logger) -> Bool {
         do throws(FileError) { try directory.write(memory) } catch {
-            logger.error("what this member knows of a takeover cannot be saved", ["error": .error(error)])
+            logger.error("what this member knows of a takeover cannot be saved; it tries again", ["error": .error(error)])
+            return false
         }
         if memory.rejoinSeconds != 0 { control.post(.rejoins) }
+        return true
     }
 
     private func startTracing(_ settings: EtcdConfiguration.Tracing) throws(StartError) {

@@ -66,11 +66,13 @@ package struct TakeoverPlan: Sendable {
         order.newTerm = takeover.firstTerm(after: answers.map { max($0.term, $0.takeovers.last?.term ?? 0) }.max() ?? 0)
         (leader, self.order) = (MemberID(newest.id), order)
         let absent: [ClusterMember] = membership.members(at: takeover.site).filter { !present.contains($0) }
+        let unplaced: [ClusterMember] = others.filter { $0.isStarted && $0.site.isEmpty }
         text =
             Self.loss(takeover.site, answers, others, states)
             + (absent.isEmpty ? "" : "No usable answer comes from \(absent.labels), which may have later writes.\n")
             + "The voters will be \(voters.labels), and \(membership[MemberID(newest.id)]?.label ?? "") leads first.\n"
             + (others.isEmpty ? "" : "Shut out at their first contact: \(others.labels). Until then they may still serve their own clients.\n")
+            + (unplaced.isEmpty ? "" : "No site is known for \(unplaced.labels). The official etcd and earlier releases cannot be shut out: stop them.\n")
     }
 
     private static func loss(_ site: String, _ answers: [Sitepb.MemberState], _ others: [ClusterMember], _ states: [MemberID: Sitepb.MemberState])

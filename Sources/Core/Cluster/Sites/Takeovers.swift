@@ -1,27 +1,36 @@
 import EtcdBase
 import EtcdWire
 
-/// Revisions and terms leap at a takeover, so that the old site cannot reach them. Members that take over at the same time leap by different distances.
+/// Revisions and terms leap at a takeover, so that the old site cannot reach them. Each takeover leaps to the next round of steps, and within it to the
+/// step of its rank. So members that take over at the same time do not reach each other's either.
 extension Sitepb.Takeover {
     /// A site that writes 100,000 times a second needs 115 days for so many revisions.
     private static var revisionStep: Int64 { 1_000_000_000_000 }
     /// And more than three years for so many elections.
     private static var termStep: UInt64 { 100_000_000 }
 
-    private var steps: Int64 { 2 + min(max(rank, 0), 30) }
+    private static var stepsOfRound: Int64 { 16 }
+
+    /// The last step of a round stays free, so that every leap is longer than one step.
+    private func step(after step: Int64) -> Int64 { (step / Self.stepsOfRound + 1) * Self.stepsOfRound + min(max(rank, 0), Self.stepsOfRound - 2) }
 
     package func firstRevision(after revision: Int64) -> Int64 {
-        let (first, overflows): (Int64, Bool) = (revision / Self.revisionStep + steps).multipliedReportingOverflow(by: Self.revisionStep)
+        let (first, overflows): (Int64, Bool) = step(after: revision / Self.revisionStep).multipliedReportingOverflow(by: Self.revisionStep)
         return overflows ? revision + 1 : first
     }
 
-    func firstTerm(after term: UInt64) -> UInt64 { (term / Self.termStep &+ UInt64(steps)) &* Self.termStep }
+    func firstTerm(after term: UInt64) -> UInt64 { UInt64(step(after: Int64(term / Self.termStep))) &* Self.termStep }
 
     /// The first term that no election without a takeover reaches from `term`.
     package static func leap(from term: UInt64) -> UInt64 { (term / termStep &+ 1) &* termStep }
 
     /// Whether both stand for the same log entry.
-    package func isSame(as other: Self) -> Bool { term == other.term && sharedIndex == other.sharedIndex }
+    package func isSame(as other: Self) -> Bool { term == other.term && sharedIndex == other.sharedIndex && voters == other.voters }
+
+    /// Sites that know different members may have the same rank.
+    fileprivate func prevails(over other: Self?) -> Bool {
+        other.map { revision != $0.revision ? revision > $0.revision : $0.voters.lexicographicallyPrecedes(voters) } ?? true
+    }
 }
 
 /// What a member does when it learns which takeovers another one knows.
@@ -36,7 +45,7 @@ package enum TakeoverNews: Equatable, Sendable {
     package init(own: Sitepb.MemberState, theirs: [Sitepb.Takeover]) {
         let confirmed: [Sitepb.Takeover] = theirs.filter(\.confirmed)
         let news: [Sitepb.Takeover] = confirmed.filter { takeover in !own.takeovers.contains(where: takeover.isSame) }
-        guard let first = news.first, let last = confirmed.last, last.revision > own.takeovers.last(where: \.confirmed)?.revision ?? 0 else {
+        guard let first = news.first, let last = confirmed.last, last.prevails(over: own.takeovers.last(where: \.confirmed)) else {
             self = .none
             return
         }
@@ -44,7 +53,7 @@ package enum TakeoverNews: Equatable, Sendable {
         let isOfOldSite: Bool = own.lastIndex > 0 && news.contains { $0.shutOut.contains(own.id) }
         let hasOtherRevisions: Bool = own.commitIndex > first.sharedIndex && own.commitTerm < first.term
         let hasLaterEntries: Bool = (own.lastTerm, own.lastIndex) > (first.keptTerm, first.keptIndex) && own.lastTerm < first.term
-        guard isOfOldSite || hasOtherRevisions || hasLaterEntries || undone != nil || own.shutOut else {
+        guard isOfOldSite || hasOtherRevisions || hasLaterEntries || own.hasPassed(first) || undone != nil || own.shutOut else {
             self = .follow
             return
         }

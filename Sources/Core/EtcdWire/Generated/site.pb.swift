@@ -244,6 +244,7 @@ extension Sitepb {
         package var holdsTakeover: Bool = false
         package var wantsAnswer: Bool = false
         package var hasHeardLeader: Bool = false
+        package var members: [UInt64] = []
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -268,6 +269,7 @@ extension Sitepb {
                 case 17: self.holdsTakeover = try cursor.bool(span, tag)
                 case 18: self.wantsAnswer = try cursor.bool(span, tag)
                 case 19: self.hasHeardLeader = try cursor.bool(span, tag)
+                case 20: try cursor.uint64s(span, tag, into: &self.members)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -293,6 +295,7 @@ extension Sitepb {
             size &+= FieldSize.of(0x88, bool: self.holdsTakeover)
             size &+= FieldSize.of(0x90, bool: self.wantsAnswer)
             size &+= FieldSize.of(0x98, bool: self.hasHeardLeader)
+            size &+= FieldSize.of(0xa2, packed: self.members)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -315,8 +318,9 @@ extension Sitepb {
             buffer.field(0x88, bool: self.holdsTakeover)
             buffer.field(0x90, bool: self.wantsAnswer)
             buffer.field(0x98, bool: self.hasHeardLeader)
+            buffer.field(0xa2, packed: self.members)
         }
-        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader" }
+        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("ID", uint64: self.id)
@@ -338,6 +342,7 @@ extension Sitepb {
             json.field("holds_takeover", bool: self.holdsTakeover)
             json.field("wants_answer", bool: self.wantsAnswer)
             json.field("has_heard_leader", bool: self.hasHeardLeader)
+            json.field("members", list: self.members)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -364,6 +369,7 @@ extension Sitepb {
                 case 16: if let value = try json.bool() { self.holdsTakeover = value }
                 case 17: if let value = try json.bool() { self.wantsAnswer = value }
                 case 18: if let value = try json.bool() { self.hasHeardLeader = value }
+                case 19: try json.read(list: &self.members)
                 default: break
                 }
             }

@@ -15,7 +15,7 @@ extension Replica {
     mutating func receive(_ messages: [Message], isConfirmed: Bool, into effects: inout Effects) {
         let removed = state.membership.removed
         for message in messages where removed.isEmpty || !removed.contains(message.from) {
-            if sites.isInUse, !admitsBySite(message, isConfirmed: isConfirmed, into: &effects) { continue }
+            if sites.isInUse || message.term == Term(1), !admitsBySite(message, isConfirmed: isConfirmed, into: &effects) { continue }
             if !accusers.isEmpty, accusers.ignores(message, stepDownTime: configuration.patience, now: now) { continue }
             if isConfirmed || message.kind != .proposal {
                 raft.step(message, isConfirmed: isConfirmed)

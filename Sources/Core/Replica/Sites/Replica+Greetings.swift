@@ -19,6 +19,7 @@ extension Replica {
         (own.appliedIndex, own.appliedTerm, own.revision) = (state.applied.rawValue, state.appliedTerm.rawValue, state.store.currentRevision)
         (own.voters, own.takeovers, own.holdsTakeover) = (state.membership.votersSum, sites.known, raft.holdsTakeover)
         (own.shutOut, own.sharedRevision) = (sites.isShutOut, sites.memory.sharedRevision)
+        own.members = state.membership.sorted.map(\.id.rawValue)
         own.lacksData = sites.isBehind || isWithoutDatabase || isInstalling || state.membership[configuration.memberID] == nil
         return own
     }
@@ -30,7 +31,7 @@ extension Replica {
             return false
         }
         guard !sites.isShutOut, sites.strangers.isEmpty || !sites.strangers.contains(message.from) else { return false }
-        guard message.term > raft.term, raft.term != .zero || !sites.known.isEmpty else { return true }
+        guard sites.isInUse, message.term > raft.term, raft.term != .zero || !sites.known.isEmpty else { return true }
         if message.kind == .vote, message.context == RaftNode.takeoverContext {
             return isConfirmed && isOfOwnSite(message.from) && !hearsLeader
         }
@@ -56,6 +57,12 @@ extension Replica {
         if let last = sites.known.last, !last.confirmed { peers.formUnion(last.voters.map { MemberID($0) }) }
         peers.formUnion(exchange(&sites.doubted, with: []))
         for peer in peers.sorted() where peer != configuration.memberID { greet(peer, wantsAnswer: true, into: &effects) }
+    }
+
+    /// A site that has taken over may have removed this member, and then greets it no more.
+    mutating func askForTakeover(of accusation: Accusation, into effects: inout Effects) {
+        guard sites.isInUse, !sites.isShutOut, case .removed = accusation.charge else { return }
+        ask(accusation.peer, .peerState, for: .state(survey: 0), into: &effects)
     }
 
     private func greet(_ peer: MemberID, wantsAnswer: Bool, into effects: inout Effects) {

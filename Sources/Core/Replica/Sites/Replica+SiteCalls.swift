@@ -15,6 +15,8 @@ extension Replica {
         let message: Sitepb.SiteRequest = try message(of: waiting)
         // Without its data a member does not know the users, and tells only what its peer port does.
         guard state.membership[configuration.memberID] != nil, !sites.isBehind else {
+            // It gets no data until it has rejoined.
+            if request.method == .siteRejoin, sites.isShutOut { return try survey(for: waiting, into: &effects) }
             guard request.method == .siteState else { throw .notCaughtUp }
             return answer(client(of: request, batch.loop), .with { $0.state = ownState }, into: &effects)
         }
@@ -43,10 +45,7 @@ extension Replica {
         switch waiting.request.method {
         case .siteState: (response.state, response.members) = (ownState, state.membership.sorted.map(\.message))
         case .siteLost: response = try lostWrites(after: message.afterRevision)
-        default:
-            guard sites.isInUse else { throw .site("this member has no site; start every member with --site", mayPass: false) }
-            guard sites.surveys.count < Self.surveysMax else { throw .grpc(.requestTooManyRequests) }
-            return beginSurvey(for: waiting, into: &effects)
+        default: return try survey(for: waiting, into: &effects)
         }
         answer(client(of: waiting.request, waiting.loop), response, into: &effects)
     }
@@ -59,8 +58,17 @@ extension Replica {
 
     // MARK: Surveys
 
+    private mutating func survey(for request: WaitingRequest, into effects: inout Effects) throws(CallError) {
+        guard sites.isInUse else { throw .site("this member has no site; start every member with --site", mayPass: false) }
+        guard sites.surveys.count < Self.surveysMax else { throw .grpc(.requestTooManyRequests) }
+        beginSurvey(for: request, into: &effects)
+    }
+
+    /// Also for a member that has lost its database, or has just joined.
+    private var knownMembers: [ClusterMember] { state.membership.sorted + published.joined.filter { state.membership[$0.id] == nil } }
+
     mutating func beginSurvey(for request: WaitingRequest?, into effects: inout Effects) {
-        let peers: [MemberID] = state.membership.sorted.map(\.id).filter { $0 != configuration.memberID }
+        let peers: [MemberID] = knownMembers.map(\.id).filter { $0 != configuration.memberID }
         // A command makes several surveys in a row. A site that is cut off costs it one timeout.
         let awaited: [MemberID] = peers.filter { sites.silentUntil[$0].map { $0 <= now } ?? true }
         let timeout: Interval = .nanoseconds(configuration.electionTimeout.nanoseconds / 2)
@@ -149,14 +157,17 @@ extension Replica {
         _ message: Sitepb.SiteRequest, _ states: [MemberID: Sitepb.MemberState], into effects: inout Effects
     ) throws(CallError) -> Sitepb.SiteResponse {
         guard sites.isShutOut else { throw .site("this member is not shut out", mayPass: false) }
-        let isLed: Bool = states.values.contains { theirs in
-            theirs.leader != 0 && !theirs.shutOut && sites.known.last.map { theirs.takeovers.contains(where: $0.isSame) } ?? true
+        let led: [Sitepb.MemberState] = states.values.filter { theirs in
+            theirs.leader != 0 && !theirs.shutOut && !theirs.lacksData && sites.known.last.map { theirs.takeovers.contains(where: $0.isSame) } ?? true
         }
-        guard isLed else { throw .site("\(configuration.name) reaches no member of the new site that has a leader", mayPass: true) }
+        guard !led.isEmpty else { throw .site("it reaches no member of the new site that has a leader", mayPass: true) }
+        guard message.dryRun || led.contains(where: { $0.members.contains(configuration.memberID.rawValue) }) else {
+            throw .site("it is no member of the cluster any more; stop it, move its data directory away, and add it as a learner", mayPass: false)
+        }
         if !message.dryRun, sites.memory.rejoinSeconds == 0 {
             var memory: Sitepb.Memory = sites.memory
             (memory.clusterID, memory.memberID) = (configuration.clusterID.rawValue, configuration.memberID.rawValue)
-            (memory.rejoinSeconds, memory.members) = (max(1, monitors.unixSeconds(now)), state.membership.sorted.map(\.message))
+            (memory.rejoinSeconds, memory.members) = (max(1, monitors.unixSeconds(now)), knownMembers.map(\.message))
             remember(memory, into: &effects)
         }
         return .with { $0.done = true }

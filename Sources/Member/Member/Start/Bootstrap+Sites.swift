@@ -19,11 +19,22 @@ extension Bootstrap {
         return memory
     }
 
+    /// To be called when a cluster was forced, which owes nothing to another site.
+    func forgetTakeovers(_ directory: DataDirectory) throws {
+        let memory: Sitepb.Memory = try siteMemory(directory)
+        if memory.shutOut, let revision = memory.takeovers.last?.revision {
+            logger.warn(
+                "this member was shut out, and clients of the other site have seen later revisions than it has; restart them",
+                ["revision-of-takeover": .int(revision)])
+        }
+        if try Files.kind(directory.siteMemoryFile) != nil { try Files.remove(directory.siteMemoryFile) }
+    }
+
     /// `etcdctl site rejoin` has saved this member's writes. It keeps its id, and begins without data like a new member.
     func rejoin(_ memory: Sitepb.Memory, _ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
         let time: String = String(LogFormat.time(memory.rejoinSeconds &* 1_000_000).prefix(19).map { $0 == ":" ? "-" : $0 })
-        let kept: String = try directory.putAside(as: "shut-out-" + time)
-        logger.warn("this member rejoins its cluster without data. Its earlier data is kept until you remove it", ["kept": .string(kept)])
+        let kept: [String] = try directory.putAside(as: "shut-out-" + time)
+        logger.warn("this member rejoins its cluster without data. Its earlier data is kept until you remove it", ["kept": .strings(kept)])
         let log: FoundLog = FoundLog(
             memberID: MemberID(memory.memberID), clusterID: ClusterID(memory.clusterID), remotes: memory.members.map(ClusterMember.init))
         let wal: WALWriter = try WALWriter.create(

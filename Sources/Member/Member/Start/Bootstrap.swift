@@ -224,13 +224,12 @@ struct Bootstrap<Peers: RemotePeers> {
         try directory.snapshots.remove(recovered.unconfirmed)
         var wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
         if flags.forceNewCluster {
-            // The new cluster owes nothing to another site.
-            if try Files.kind(directory.siteMemoryFile) != nil { try Files.remove(directory.siteMemoryFile) }
             let database = try Backend(engine)
             try found.checkCovers(databaseAt: database.appliedIndex, .init(database: directory.snap, log: walDirectory))
             // This reads all of the database. What is forced stays in the log, so that it has to be readable before.
             origin = try newOrigin(of: database, isRewound: true, directory)
             try force(&found, &wal, removed: (try? Membership(clusterID: found.clusterID, from: database).removed) ?? [])
+            try forgetTakeovers(directory)
         }
         logger.info(
             "restarting local member",

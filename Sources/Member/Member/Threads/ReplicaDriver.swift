@@ -30,8 +30,8 @@ struct ReplicaDriver: ~Copyable {
     let onReady: @Sendable () -> Void
     /// Called when this member was removed from the cluster.
     let onRemoved: @Sendable () -> Void
-    /// Makes it durable.
-    let onSiteMemory: @Sendable (Sitepb.Memory) -> Void
+    /// Makes it durable. False: that has failed.
+    let onSiteMemory: @Sendable (Sitepb.Memory) -> Bool
     /// Called once, when the member must stop because of an error.
     let onFatal: @Sendable (String) -> Void
 
@@ -50,6 +50,7 @@ struct ReplicaDriver: ~Copyable {
     private var syncs: (count: UInt64, seconds: Double) = (0, 0)
     private var departure: Departure
     private var slowLog: SlowLog
+    private var unsavedSiteMemory: Sitepb.Memory?
     private var isReady = false
     private var defersHandOver = false
     private var isStopping = false
@@ -62,7 +63,7 @@ struct ReplicaDriver: ~Copyable {
         peers: Mailbox<PeerWork>, passwords: PasswordService, audit: AuditLog?, loops: [Mailbox<ResponseBatch>], status: SharedStatus,
         metrics: MemberMetrics, logger: Logger,
         memberID: MemberID, departure: Departure, onReady: @escaping @Sendable () -> Void, onRemoved: @escaping @Sendable () -> Void,
-        onSiteMemory: @escaping @Sendable (Sitepb.Memory) -> Void, onFatal: @escaping @Sendable (String) -> Void
+        onSiteMemory: @escaping @Sendable (Sitepb.Memory) -> Bool, onFatal: @escaping @Sendable (String) -> Void
     ) {
         self.replica = replica
         self.log = log
@@ -109,10 +110,15 @@ struct ReplicaDriver: ~Copyable {
             metrics.replica.update(watchers: replica.busiestWatchers(max: 10))
             replica.setUnixTime(Clock.wallNanoseconds, at: Clock.now)
             noteSyncTime()
+            save(unsavedSiteMemory)
             nextLook = now.nextWholeSecond
         }
         _ = inbox.alarm.set(nextDeadline, looksUntil: replica.earlyDeadlinesUntil, now: now)
         return true
+    }
+
+    private mutating func save(_ memory: Sitepb.Memory?) {
+        if let memory { unsavedSiteMemory = onSiteMemory(memory) ? nil : memory }
     }
 
     private mutating func countIfDue(_ now: Instant) {
@@ -185,7 +191,7 @@ struct ReplicaDriver: ~Copyable {
         if defersHandOver, !replica.isInheritingLeases { handOver(now: now) }
         replica.flush(now: now, into: &effects)
         if let fatal = effects.fatal { return fail(fatal) }
-        if effects.hasSiteMemory, let memory = effects.siteMemory.take() { onSiteMemory(memory) }
+        if effects.hasSiteMemory { save(effects.siteMemory.take()) }
         if let status = effects.status.take() { publish(status) }
         noteSlowness(now: now)
         carryOut(backlog)

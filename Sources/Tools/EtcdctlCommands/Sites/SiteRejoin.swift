@@ -32,17 +32,29 @@ struct SiteRejoin {
         try waitForContact()
         // The one with the newest log goes last, so that a repeated command saves the same writes.
         let all: [Found] = client.found.values.filter(\.state.shutOut).sorted { Self.position($0) < Self.position($1) }
-        let group: [Found] = all.filter { Self.history($0) == all.last.map(Self.history) }
+        let source: Found? = all.last { !$0.state.lacksData }
+        let group: [Found] = all.filter { $0.state.lacksData || Self.history($0) == source.map(Self.history) }
         for member in group { _ = try ask(.siteRejoin, .with { $0.dryRun = true }, of: member) }
-        if let source = group.last(where: { !$0.state.lacksData }) { try save(from: source) }
-        for member in group { _ = try ask(.siteRejoin, Sitepb.SiteRequest(), of: member) }
-        let rest: [UInt64] = all.map(\.state.id).filter { id in !group.contains { $0.state.id == id } }
-        try waitForData(group.map(\.state.id) + client.found.values.filter { $0.state.lacksData && !$0.state.shutOut }.map(\.state.id))
-        client.print(
-            group.isEmpty
-                ? "No member that answers is shut out.\n"
-                : "Rejoined: \(client.labels(group.map(\.state.id))). Each keeps its earlier data in a folder shut-out-* of its data directory.\n")
+        if let source { try save(from: source) }
+        var (rejoined, failures): ([UInt64], [String]) = ([], [])
+        for member in group {
+            do throws(ExitError) {
+                _ = try ask(.siteRejoin, Sitepb.SiteRequest(), of: member)
+                rejoined.append(member.state.id)
+            } catch { failures.append(error.message) }
+        }
+        try waitForData(rejoined + client.found.values.filter { $0.state.lacksData && !$0.state.shutOut }.map(\.state.id))
+        if group.isEmpty { client.print("No member that answers is shut out.\n") }
+        if !rejoined.isEmpty {
+            client.print("Rejoined: \(client.labels(rejoined)). Each keeps its earlier data in a folder shut-out-* of its data directory.\n")
+        }
+        guard failures.isEmpty else { throw SiteClient.failure(failures.joined(separator: "; ")) }
+        let rest: [UInt64] = all.map(\.state.id).filter { !rejoined.contains($0) }
         guard rest.isEmpty else { throw SiteClient.failure("other writes are on \(client.labels(rest)); run the command again with another --output") }
+        try checkAllHaveAnswered()
+    }
+
+    private func checkAllHaveAnswered() throws(ExitError) {
         let former: [UInt64] = client.found.values.flatMap { $0.state.takeovers.last?.shutOut ?? [] }
         let silent: [UInt64] = client.members.map(\.id).filter { client.found[$0] == nil && former.contains($0) }
         guard silent.isEmpty else {
@@ -83,7 +95,7 @@ struct SiteRejoin {
         while true {
             do throws(ClientError) { return try client.call(method, request, at: member.endpoint) } catch {
                 guard SiteClient.mayPass(error), Clock.now < deadline else {
-                    throw SiteClient.failure("\(client.labels([member.state.id])): \(error). The same command does the rest")
+                    throw SiteClient.failure("\(client.labels([member.state.id])): \(error)" + (SiteClient.mayPass(error) ? ". The same command does the rest" : ""))
                 }
             }
             client.pause()

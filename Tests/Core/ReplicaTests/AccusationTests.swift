@@ -60,6 +60,19 @@ import Testing
         #expect(!member.isUp)
     }
 
+    @Test func `a member that has the first write and has not applied it is not blank`() throws {
+        let cluster = try TestCluster()
+        let leader = cluster.elect()
+        cluster.advance(.seconds(1))
+        let (member, stray) = (cluster.followers[0], cluster.followers[1])
+        cluster.crash(stray)
+        cluster.lets = { $0.to != member.id || !$0.entries.isEmpty }
+        _ = try #require(try cluster.call(leader, .put, put("a", "1"), Etcdserverpb.PutResponse.self))
+        member.step(.accused(Accusation(by: stray.id, .otherData("it has another directory"), hasQuorum: false)), now: cluster.now)
+        cluster.settle()
+        #expect(member.isUp)
+    }
+
     @Test func `a leader of an earlier cluster that wakes up ends no follower`() throws {
         let cluster = try servingCluster()
         let (stray, others) = (cluster.followers[0], [cluster.elect(), cluster.followers[1]])

@@ -9,7 +9,7 @@ import Storage
 /// One member of a `TestCluster`: its replica while it runs, and the content of its disks.
 final class TestMember {
     let id: MemberID
-    let configuration: ReplicaConfiguration
+    var configuration: ReplicaConfiguration
     var replica: Replica?
     private var effects: Effects
     var disk = MemoryDisk()
@@ -167,6 +167,7 @@ final class TestMember {
         effects.status = nil
         if let peers = effects.peers { self.peers = peers }
         effects.peers = nil
+        if let memory = effects.siteMemory.take() { configuration.siteMemory = memory }
         isStopped = isStopped || effects.stopped
         effects.stopped = false
         for message in effects.messages {

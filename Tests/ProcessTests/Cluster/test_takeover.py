@@ -1,7 +1,9 @@
 """A site is lost or cut off: the takeover, the old site that is shut out, and the way back."""
 
 import json
+import pathlib
 import subprocess
+import tempfile
 
 import pytest
 
@@ -228,6 +230,39 @@ def test_of_two_sites_that_both_take_over_one_goes_on(apart, tmp_path):
     assert loser.get(winner.name.encode()) == b"1"
 
 
+def test_an_old_site_that_was_removed_is_shut_out_too(apart, tmp_path):
+    sites = apart
+    sites.settle()
+    sites.cut()
+    sites.take_over(sites.west, "west")
+    sites.east[0].put(b"k", b"v")
+    for member in sites.east:
+        sites.west[0].call("MemberRemove", ID=member.id)
+    sites.network.heal()
+    wait_shut_out(*sites.east)
+    done = sites.ctl(sites.east, "site", "rejoin", "-o", tmp_path / "lost.json", "--command-timeout=60s", code=1)
+    assert "m3: it is no member of the cluster any more" in done.stderr and exported(tmp_path / "lost.json") == {"k": "v"}
+
+
+def test_members_rejoin_that_have_lost_their_database_or_their_site(clusters, tmp_path):
+    sites = Sites(clusters("ours", "ours", "ours", start=False, flags=SHORT_LOG)).start()
+    damaged, nameless, _ = sites.east
+    for number in range(200):
+        sites.east[0].put(b"k", b"%d" % number)
+    nameless.stop()
+    nameless.flags = [word for word in nameless.flags if word not in ("--site", "east")]
+    nameless.start()
+    sites.settle()
+    lose(sites.east)
+    assert f"No site is known for {nameless.name}" in sites.take_over(sites.west, "west")
+    (damaged.data / "member/snap/lmdb").unlink()
+    for member in sites.east:
+        member.spawn()
+    until(lambda: all(SHUT_OUT in member.log() for member in sites.east), sites.cluster.tails)
+    assert "Rejoined: m1, m2, m3" in sites.rejoin(sites.west, tmp_path / "lost.json")
+    sites.settle()
+
+
 def test_with_users_the_commands_need_root_and_logins_stay_valid(sites, tmp_path):
     for arguments in (["user", "add", "root:secret"], ["user", "add", "app:word"], ["auth", "enable"]):
         sites.ctl(sites.east, *arguments)
@@ -247,9 +282,17 @@ def test_with_users_the_commands_need_root_and_logins_stay_valid(sites, tmp_path
     sites.ctl(sites.east, "site", "move", "east", "--command-timeout=60s")
 
 
-def test_a_log_in_its_own_directory_is_kept_too_and_a_snapshot_keeps_the_revision(clusters, tmp_path):
+@pytest.fixture
+def other_file_system():
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:
+        yield pathlib.Path(folder)
+
+
+def test_a_database_on_another_file_system_is_kept_there_and_a_snapshot_keeps_the_revision(clusters, tmp_path, other_file_system):
     cluster = clusters("ours", start=False)
     cluster.members[0].flags += ["--wal-dir", str(tmp_path / "wal")]
+    (cluster.members[0].data / "member").mkdir(parents=True)
+    (cluster.members[0].data / "member/snap").symlink_to(other_file_system)
     sites = Sites(cluster, standbys=1).start()
     [old], [new] = sites.east, sites.west
     old.put(b"k", b"v")
@@ -260,7 +303,9 @@ def test_a_log_in_its_own_directory_is_kept_too_and_a_snapshot_keeps_the_revisio
     sites.ctl([new], "snapshot", "save", tmp_path / "snapshot.db")
     old.spawn()
     sites.rejoin([new], tmp_path / "lost.json")
-    assert list((tmp_path / "wal").glob("shut-out-*/*.wal")) and old.get(b"k") == b"v"
+    assert list(old.data.glob("shut-out-*/member/wal/*.wal")) and list(other_file_system.glob("shut-out-*/lmdb"))
+    old.stop()
+    assert old.start().get(b"k") == b"v" and (other_file_system / "lmdb").exists()
     cluster.stop()
     restored = clusters("ours", start=False)
     [member] = restored.members

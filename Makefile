@@ -93,7 +93,7 @@ test-helm: ## render the Helm chart, and check it against the schemas of Kuberne
 	@.ci/helm.sh
 	$(PYTEST) --noconftest Tests/HelmTests
 
-test-kubernetes: release ## run a real kube-apiserver on a member, decode its snapshot, and bring deleted objects back
+test-kubernetes: release ## run a real kube-apiserver on a member, decode its snapshot, bring deleted objects back, and change sites under it
 	@Sources/Scripts/setup.sh tests kubernetes-api
 	@.ci/kubernetes.sh
 	$(PYTEST) Tests/KubernetesTests

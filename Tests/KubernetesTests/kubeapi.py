@@ -1,6 +1,7 @@
-"""A real kube-apiserver on one of our members, and the objects that the tests give it. No controller runs, so only the tests change objects."""
+"""A real kube-apiserver on our members, and the objects that the tests give it. No controller runs, so only the tests change objects."""
 
 import base64
+import http.client
 import json
 import pathlib
 import re
@@ -67,7 +68,8 @@ def path_of(folder: str) -> str:
 class APIServer:
     """With `is_hardened` it encrypts Secrets, and stores custom resources as CBOR."""
 
-    def __init__(self, member: Server, directory: pathlib.Path, is_hardened: bool, more_flags: Sequence[str] = ()) -> None:
+    def __init__(self, members: Server | Sequence[Server], directory: pathlib.Path, is_hardened: bool, more_flags: Sequence[str] = ()) -> None:
+        endpoints = members.endpoint if isinstance(members, Server) else ",".join(member.endpoint for member in members)
         authority = Authority(directory)
         serving = authority.issue("apiserver")
         self.port, self.token, self.log = free_port(), secrets.token_hex(16), directory / "apiserver.log"
@@ -77,7 +79,7 @@ class APIServer:
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
         (directory / "tokens.csv").write_text(f"{self.token},admin,admin,system:masters\n")
         flags = [
-            f"--etcd-servers={member.endpoint}", "--bind-address=127.0.0.1", f"--secure-port={self.port}", "--advertise-address=127.0.0.1",
+            f"--etcd-servers={endpoints}", "--bind-address=127.0.0.1", f"--secure-port={self.port}", "--advertise-address=127.0.0.1",
             "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24", f"--cert-dir={directory}",
             f"--tls-cert-file={serving.certificate}", f"--tls-private-key-file={serving.key}", f"--token-auth-file={directory / 'tokens.csv'}",
             "--service-account-issuer=https://localhost", f"--service-account-key-file={serving.certificate}",
@@ -95,13 +97,16 @@ class APIServer:
         self.process.kill()
         self.process.wait()
 
-    def call(self, method: str, path: str, body: Object | None = None) -> tuple[int, Object]:
-        """The status is 0 if nothing listens."""
+    def open(self, method: str, path: str, body: Object | None = None, timeout: float | None = PATIENCE) -> http.client.HTTPResponse:
         request = urllib.request.Request(
             f"https://127.0.0.1:{self.port}{path}", json.dumps(body).encode() if body else None, method=method,
             headers={"Authorization": f"Bearer {self.token}", "Content-Type": "application/json", "User-Agent": "tests"})
+        return self.opener.open(request, timeout=timeout)
+
+    def call(self, method: str, path: str, body: Object | None = None) -> tuple[int, Object]:
+        """The status is 0 if nothing listens."""
         try:
-            with self.opener.open(request, timeout=PATIENCE) as response:
+            with self.open(method, path, body) as response:
                 return response.status, json.load(response) if response.headers.get_content_type() == "application/json" else {}
         except urllib.error.HTTPError as error:
             return error.code, {"message": error.read().decode()}

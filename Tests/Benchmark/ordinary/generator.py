@@ -61,7 +61,8 @@ def measure(running: Running, words: str, seconds: float, by_thread: bool = Fals
 
     The load lasts at least until `meanwhile` has returned its own figures. `probe` reads counters, whose growth is returned."""
     tls = ["tls", *running.tls_files] if running.tls_files else []
-    command = [tools.program("load"), running.protocol, *tls, *(f"port={port}" for port in running.ports), f"seconds={seconds}", *words.split()]
+    ports = [f"port={port}" for port in running.ports]
+    command = [*running.prefix, tools.program("load"), running.protocol, *tls, *ports, f"seconds={seconds}", *words.split()]
     command += ["hold=1"] if meanwhile else []
     with (system_calls.counter(running.pids) if by_thread else contextlib.nullcontext() as calls,
           tools.started(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process):

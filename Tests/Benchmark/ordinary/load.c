@@ -255,8 +255,8 @@ static void print_tally(const char *name, Tally *tally) {
     while (late < count && sorted[count - 1 - late] > 150 * SECOND / 1000) late++;
     printf("\"%s\": {\"count\": %ld, \"failed\": %ld, \"lost\": %ld", name, count, tally->failed, missing - tally->failed);
     if (count)
-        printf(", \"p50_ms\": %.4f, \"p99_ms\": %.4f, \"late_percent\": %.3f", sorted[count / 2] / 1e6, sorted[count * 99 / 100] / 1e6,
-               100.0 * late / count);
+        printf(", \"p50_ms\": %.4f, \"p99_ms\": %.4f, \"max_ms\": %.4f, \"late_percent\": %.3f", sorted[count / 2] / 1e6,
+               sorted[count * 99 / 100] / 1e6, sorted[count - 1] / 1e6, 100.0 * late / count);
     printf("}, ");
 }
 

@@ -100,9 +100,12 @@ int listen_on(int port) {
     return listener;
 }
 
-int connect_to(int port) {
-    struct sockaddr_in address = loopback(port);
+int connect_to(int port) { return connect_from(NULL, port); }
+
+int connect_from(const char *source, int port) {
+    struct sockaddr_in address = loopback(port), own = loopback(0);
     int connected = socket(AF_INET, SOCK_STREAM, 0);
+    if (source && (!inet_aton(source, &own.sin_addr) || bind(connected, (struct sockaddr *)&own, sizeof own))) fail("can't connect from %s", source);
     if (connect(connected, (struct sockaddr *)&address, sizeof address) == 0) return connected;
     close(connected);
     return -1;

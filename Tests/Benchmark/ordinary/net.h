@@ -43,6 +43,8 @@ SSL_CTX *tls_context(const char *authority, const char *certificate, const char 
 int listen_on(int port);
 // Returns -1 if nothing listens there.
 int connect_to(int port);
+// The same from the address `source`, unless that is NULL.
+int connect_from(const char *source, int port);
 // Makes the handshake if there is a `context`, and adds the connection to the epoll set, whose events then point to it.
 void establish(Connection *, int socket, SSL_CTX *context, bool is_server);
 // One system call each. They return false when the connection has ended.

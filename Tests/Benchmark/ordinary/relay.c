@@ -1,9 +1,12 @@
 // A long or slow link between members: passes TCP connections on, and holds back their bytes in both directions.
 //
-//     relay ONE_WAY_MICROSECONDS BYTES_PER_SECOND PORT TARGET_PORT [PORT TARGET_PORT]…
+//     relay [into NAMESPACE_FILE SOURCE_ADDRESS] ONE_WAY_MICROSECONDS BYTES_PER_SECOND PORT TARGET_PORT [PORT TARGET_PORT]…
 //
 // The rate holds for each direction of each connection; 0 is no limit. TCP's own handshake and acknowledgements are not delayed.
+// With `into`, the targets are in that network namespace, and see connections from that address.
 
+#include <fcntl.h>
+#include <sched.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -29,11 +32,12 @@ static struct { int listener, target; } routes[ROUTES_MAX];
 static End ends[ENDS_MAX];
 static int end_count;
 static int64_t delay, rate;
+static const char *source;
 
 static End *other(End *end) { return &ends[(end - ends) ^ 1]; }
 
 static void accept_pair(int listener, int target_port) {
-    int accepted = accept(listener, NULL, NULL), target = connect_to(target_port), slot = 0;
+    int accepted = accept(listener, NULL, NULL), target = connect_from(source, target_port), slot = 0;
     if (target < 0) {
         close(accepted);
         return;
@@ -97,6 +101,13 @@ static int64_t deliver(End *end, int64_t time) {
 }
 
 int main(int count, char **words) {
+    const char *namespace = NULL;
+    if (count > 3 && !strcmp(words[1], "into")) {
+        namespace = words[2];
+        source = words[3];
+        words += 3;
+        count -= 3;
+    }
     int route_count = (count - 3) / 2;
     if (count < 5 || count % 2 == 0 || route_count > ROUTES_MAX) fail("arguments: ONE_WAY_MICROSECONDS BYTES_PER_SECOND PORT TARGET_PORT…");
     delay = atoll(words[1]) * 1000;
@@ -105,6 +116,8 @@ int main(int count, char **words) {
         routes[index] = (typeof(*routes)){listen_on(atoi(words[3 + 2 * index])), atoi(words[4 + 2 * index])};
         observe(routes[index].listener, &routes[index]);
     }
+    // A socket stays in the namespace in which it was made.
+    if (namespace && setns(open(namespace, O_RDONLY), CLONE_NEWNET)) fail("can't enter %s: %m", namespace);
     puts("ready");
     fflush(stdout);
     for (int64_t deadline = NEVER;;) {

@@ -50,6 +50,8 @@ class Running:
     # The authority's certificate, and a client's certificate and key. Empty without TLS.
     tls_files: list[pathlib.Path]
     leader: cluster.Member | None = None
+    # Goes before the load generator's command, for example to run it in the members' network namespace.
+    prefix: list[str] = dataclasses.field(default_factory=list)
 
 
 class Site:

@@ -1,8 +1,10 @@
-"""The tools of Tests/Benchmark/ordinary and Tests/Benchmark/pods compile, count what they send, and inject the delays that the table names.
+"""The tools of Tests/Benchmark/ordinary, pods and sites.py compile, count what they send, and inject the delays that the table names.
 
 Times are only held against lower bounds, which a slow machine can't break.
 """
 
+import json
+import os
 import subprocess
 import sys
 import zlib
@@ -89,6 +91,17 @@ def test_the_table_of_pods_has_figures_for_a_member_and_the_floor(member) -> Non
     cells = {title.strip(): rest for _, title, *rest in (line.split("|") for line in done.stdout.splitlines() if line.startswith("|"))}
     assert all(float(cell.replace(",", "")) > 0 for cell in cells["pods, 1 member: compaction 2, CPU for a pod, µs"][:2])
     assert float(cells["recovery, 1 member: restart, cold, s"][0]) > 0
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root makes network namespaces")
+def test_the_benchmark_of_two_sites_measures_all_parts_over_a_long_link() -> None:
+    done = subprocess.run([sys.executable, paths.ROOT / "Tests/Benchmark/sites.py", "--quick", "--seconds=0.2"], capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+    results = json.loads((tools.OUTPUT / "sites.json").read_text())
+    assert {part: len(rows) for part, rows in results.items()} == {"standby": 16, "move": 1, "takeover": 4}
+    assert all(figures["requests"] > 0 for rows in results.values() for [figures] in rows.values())
+    [move] = results["move"]["move"]
+    assert min(move["old_wait_ms"], move["new_wait_ms"]) >= 30
 
 
 def test_the_generator_names_a_setting_that_it_does_not_know():

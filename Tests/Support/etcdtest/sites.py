@@ -28,12 +28,15 @@ class Sites:
                 # Otherwise no member is added in the first five seconds.
                 member.flags.append("--strict-reconfig-check=false")
 
-    def start(self) -> "Sites":
+    def start(self, is_far=False) -> "Sites":
+        """A new member exits if it gets the member list from a standby that has not yet heard of it. `is_far` waits until all have."""
         self.cluster.start()
         for member in self.west:
             added = self.east[0].call("MemberAdd", peerURLs=[member.peer_url], isLearner=True)
             member.initial_cluster = ",".join(f"{one.name or member.name}={url}" for one in added.members for url in one.peerURLs)
             member.state, member._id = "existing", added.member.ID
+            if is_far:
+                self.cluster.wait_health()
             self.cluster.members.append(member)
             member.start()
             until(lambda: all(one.name for one in self.east[0].call("MemberList").members), "the name of the new member")

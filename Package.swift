@@ -115,7 +115,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore",
             "MemberFlags",
             "MVCC", "Auth", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
-            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console", "Exports", "Cluster",
+            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console", "Exports",
         ]
     ),
     (

@@ -92,7 +92,7 @@ class TwoSites:
                 self._relay([], site, "127.0.0.1", 0, 0, [member.client_port for member in members])
             if standbys:
                 self.links[site] = self._relay(self.inside(OTHER[site], "west"), site, FAR, ROUND_TRIP_MS, bytes_per_second, self.ports(site))
-        self.sites.start(is_far=True).settle()
+        self.sites.start().settle()
 
     def _namespace(self, site: str) -> str:
         name = f"bench{os.getpid()}{site}"

@@ -62,8 +62,11 @@ package enum EtcdFlags {
         .init("learner-auto-promote-after", .duration, "30s", "Cluster", "How long a learner must have kept up to be promoted by itself."),
         .init(
             "learner-serves-clients", .bool, "false", "Cluster",
-            "As a learner, serve all calls: watches, linearizable reads, and writes, which go on to the leader. On by default with --site; ours alone."),
-        .init("site", .string, "", "Cluster", "Name of the data centre of this member. Learners at another site than the leader's are a standby; ours alone."),
+            "As a learner, serve all calls: watches, linearizable reads, and writes, which go on to the leader. On by default with --site; ours alone."
+        ),
+        .init(
+            "site", .string, "", "Cluster",
+            "Name of the data centre of this member. Learners at another site than the leader's are a standby; ours alone."),
         .init("never-lead", .bool, "false", "Cluster", "Hand the leadership over at once, as a small machine in a third place should; ours alone."),
         .init(
             "spare-after", .duration, "0s", "Cluster",

@@ -52,7 +52,8 @@ package struct ClusterAnswers {
 
     package var cureForSplit: String {
         guard members.contains(where: { !$0.site.isEmpty }) else { return Self.cureForForcedSplit }
-        return "Keep clients away from the old site, and mend the link between the sites, which shuts it out. See docs/sites.md, \"The old site is shut out\"."
+        return
+            "Keep clients away from the old site, and mend the link between the sites, which shuts it out. See docs/sites.md, \"The old site is shut out\"."
     }
 
     private static let cureForForcedSplit: String =
@@ -104,7 +105,11 @@ package struct ClusterHealth {
         let leader = witnesses.filter { $0.leader != 0 }.max { $0.raftTerm < $1.raftTerm }?.leader
         var (answers, status): (ClusterAnswers, Etcdserverpb.StatusResponse?) = (answers, leader.flatMap { answers.statuses[$0] })
         for (position, standby) in (status?.standbys ?? []).enumerated() {
-            if standby.shutOut { answers.shutOut.insert(standby.id) } else if answers.shutOut.contains(standby.id) { status?.standbys[position].shutOut = true }
+            if standby.shutOut {
+                answers.shutOut.insert(standby.id)
+            } else if answers.shutOut.contains(standby.id) {
+                status?.standbys[position].shutOut = true
+            }
         }
         (listed, leaderStatus) = (answers.members, status)
         members = answers.members.map { Self.judge($0, leads: $0.id == leader, answers) }
@@ -115,7 +120,9 @@ package struct ClusterHealth {
         var status: Etcdserverpb.StatusResponse? = leaderStatus
         status?.standbys.removeAll { $0.id == stopped }
         // Without a quorum nobody is healthy.
-        let failed: [Member] = members.filter { $0.id == stopped || (hasQuorum ? $0.health != .healthy : !$0.isReachable || $0.problems == [Self.shutOut]) }
+        let failed: [Member] = members.filter {
+            $0.id == stopped || (hasQuorum ? $0.health != .healthy : !$0.isReachable || $0.problems == [Self.shutOut])
+        }
         return SiteHealth(listed, failed: Set(failed.map(\.id)), hasQuorum: hasQuorum, leader: status)
     }
 

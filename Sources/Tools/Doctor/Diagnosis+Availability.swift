@@ -66,7 +66,8 @@ extension Diagnosis {
             : "Start the missing members with their data; if they run, check their peer ports and certificates. No acknowledged write is lost "
                 + "that way. "
                 + (sites.standbys.isEmpty
-                    ? "Force a new cluster only if a majority can never come back." : "If their site is lost, take over at the standby (docs/sites.md).")
+                    ? "Force a new cluster only if a majority can never come back."
+                    : "If their site is lost, take over at the standby (docs/sites.md).")
         let evidence = effect + missing.map { "; \($0.label): \(silence(of: $0))" }.joined()
         let commands = missing.flatMap(self.commands(toStart:)) + ["etcdctl cluster status"]
         findings.append(

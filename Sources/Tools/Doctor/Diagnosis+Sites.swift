@@ -31,7 +31,8 @@ extension Diagnosis {
     mutating func checkStandbys() {
         for standby in sites.standbys {
             let id: UInt64 = standby.member.id
-            guard let lag = standby.lag, lag.silent || lag.milliseconds >= Self.standbyMillisecondsMax, !findings.contains(where: { $0.members.contains(id) })
+            guard let lag = standby.lag, lag.silent || lag.milliseconds >= Self.standbyMillisecondsMax,
+                !findings.contains(where: { $0.members.contains(id) })
             else { continue }
             let cure: String = "A takeover would lose these writes. Check the link between the sites, and the member's disk. It catches up by itself."
             suspect(Finding(.memberLagging, .warning, [id], "the standby \(SiteHealth.distance(lag))", cure: cure))

@@ -151,7 +151,9 @@ package struct ScrapedMetrics {
             guard let connected = self[.standbyConnected, "To", id] else { return nil }
             var standby: Etcdserverpb.Standby = .with { ($0.id, $0.silent) = (id, connected == 0) }
             guard let revisions = self[.standbyRevisions, "To", id], let seconds = self[.standbySeconds, "To", id] else { return standby }
-            (standby.known, standby.revisions, standby.milliseconds) = (true, Int64(min(max(0, revisions), 1e18)), Int64(min(max(0, seconds), 1e12) * 1000))
+            (standby.known, standby.revisions, standby.milliseconds) = (
+                true, Int64(min(max(0, revisions), 1e18)), Int64(min(max(0, seconds), 1e12) * 1000)
+            )
             return standby
         }
     }

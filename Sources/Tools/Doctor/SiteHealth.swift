@@ -39,18 +39,22 @@ package struct SiteHealth {
             let left: Int = voters.count { $0.site != name && !failed.contains($0.id) }
             let able: Set<String> = Set(placed.filter { $0.site != name && !$0.site.isEmpty && !$0.neverLeads && works($0) }.map(\.site))
             return Site(
-                name: name, voters: own.count { !$0.isLearner }, learners: own.count(where: \.isLearner), survivesLoss: hasQuorum && left * 2 > voters.count,
+                name: name, voters: own.count { !$0.isLearner }, learners: own.count(where: \.isLearner),
+                survivesLoss: hasQuorum && left * 2 > voters.count,
                 successors: able.sorted())
         }
-        standbys = placed.filter { member in member.isLearner && !member.site.isEmpty && (lag(of: member) != nil || !voters.contains { $0.site == member.site }) }
-            .sorted { ($0.site, $0.name) < ($1.site, $1.name) }.map { Standby(member: $0, lag: lag(of: $0)) }
+        standbys = placed.filter { member in
+            member.isLearner && !member.site.isEmpty && (lag(of: member) != nil || !voters.contains { $0.site == member.site })
+        }
+        .sorted { ($0.site, $0.name) < ($1.site, $1.name) }.map { Standby(member: $0, lag: lag(of: $0)) }
     }
 
     /// Sentences about the loss of each site.
     package var losses: [String] {
         guard hasQuorum else {
             let able: [String] = Set(sites.flatMap(\.successors)).sorted()
-            return able.isEmpty ? [] : ["If the other voters are lost with their site, go on with: etcdctl site takeover \(able.joined(separator: " or "))"]
+            return able.isEmpty
+                ? [] : ["If the other voters are lost with their site, go on with: etcdctl site takeover \(able.joined(separator: " or "))"]
         }
         return sites.map { site in
             let name: String = site.name.isEmpty ? "the members without a site" : "site \(site.name)"
@@ -62,7 +66,8 @@ package struct SiteHealth {
 
     /// With a sentence for each standby. Safe for a terminal.
     package var lines: [String] {
-        (losses + (hasQuorum ? standbys : []).map { "Standby \($0.member.name) at site \($0.member.site) \(Self.distance($0.lag))." }).map(DoctorReport.printable)
+        (losses + (hasQuorum ? standbys : []).map { "Standby \($0.member.name) at site \($0.member.site) \(Self.distance($0.lag))." }).map(
+            DoctorReport.printable)
     }
 
     static func distance(_ lag: Etcdserverpb.Standby?) -> String {

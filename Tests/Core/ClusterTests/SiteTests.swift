@@ -83,6 +83,16 @@ private func logged(_ change: MembershipChange) throws -> LoggedChange {
         #expect(plan(states([4, 5, 6]) { if $0.id == 6 { ($0.leader, $0.silenceMilliseconds) = (1, 50) } }, isForced: true) == nil)
     }
 
+    @Test func `a leader that has just lost its voters is not taken for a site that works`() {
+        func isDone(_ ids: [UInt64]) -> Bool {
+            let answers = states(ids) { ($0.leader, $0.silenceMilliseconds) = (1, 0) }
+            let verdict = TakeoverPlan.judge("east", twoSites(), answers, silenceMin: .milliseconds(300), isForced: true, unixSeconds: 1)
+            if case .done = verdict { return true }
+            return false
+        }
+        #expect(isDone([1, 2]) && !isDone([1]))
+    }
+
     @Test func `the newest log leads, with the greatest commit index of the site`() throws {
         let answers = states([4, 5, 6]) { ($0.lastIndex, $0.commitIndex) = ($0.id == 5 ? 12 : 10, $0.id == 6 ? 10 : 9) }
         let found = try #require(plan(answers))
@@ -141,7 +151,7 @@ private func logged(_ change: MembershipChange) throws -> LoggedChange {
         let start = Instant(nanoseconds: 0)
         for step in 1...5000 as ClosedRange<Int64> { history.note(LogIndex(UInt64(2 * step)), revision: step, now: start + .seconds(step)) }
         let lag = history.lag(of: LogIndex(2), behind: LogIndex(10_000), revision: 5000, now: start + .seconds(5000))
-        #expect(lag.revisions == 4999 && lag.time > .seconds(4000) && lag.time <= .seconds(4998))
+        #expect(lag.revisions == 4999 && lag.time > .seconds(4600) && lag.time <= .seconds(4998))
         #expect(history.lag(of: LogIndex(10_000), behind: LogIndex(10_000), revision: 5000, now: start + .seconds(9000)) == (0, .zero))
     }
 }

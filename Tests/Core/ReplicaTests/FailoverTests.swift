@@ -154,6 +154,22 @@ extension TestCluster {
         #expect(try cluster.version(of: "k") == 0)
     }
 
+    @Test func `a write that is cancelled while it waits for a leader is never proposed`() throws {
+        let cluster = try TestCluster()
+        _ = cluster.elect()
+        cluster.advance(.seconds(1))
+        let member = cluster.followers[0]
+        cluster.lets = { $0.to != member.id && $0.from != member.id }
+        #expect(cluster.wait { member.status.leader == .zero })
+        let ticket = cluster.send(member, .put, put("k", "v"))
+        cluster.send(member, .put, put("other", "v"))
+        member.step(
+            .requests(RequestBatch(loop: 0, block: .empty, requests: [], signals: [FlowSignal(ticket: ticket, .answerDropped)])), now: cluster.now)
+        cluster.lets = { _ in true }
+        cluster.advance(.seconds(2))
+        #expect(try cluster.version(of: "k") == 0 && cluster.version(of: "other") == 1)
+    }
+
     @Test func `a write that went to a leader without fences is not proposed again`() throws {
         let cluster = try TestCluster()
         cluster.hideFences()

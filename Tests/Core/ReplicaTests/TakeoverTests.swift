@@ -10,7 +10,8 @@ import Testing
     private let east: Set<MemberID> = [MemberID(1), MemberID(2), MemberID(3)]
 
     private func twoSites() throws -> TestCluster {
-        let cluster = try TestCluster(6) { id, configuration in (configuration.site, configuration.servesAsLearner) = (id > 3 ? "west" : "east", true) }
+        let cluster = try TestCluster(6) { id, configuration in (configuration.site, configuration.servesAsLearner) = (id > 3 ? "west" : "east", true)
+        }
         _ = cluster.elect()
         cluster.advance(.seconds(2))
         #expect(try cluster.wait { try ask(cluster, 1, .siteMove, "east")?.done == true })

@@ -52,6 +52,14 @@ import Testing
         #expect(error.contains("resolves to that of member 1e") && !error.contains("remove"), "\(error)")
     }
 
+    @Test func `a member that has not yet heard of the new one is passed over`() throws {
+        var peers = Self.answers()
+        peers.answers["http://10.0.0.1:2380/members"] = (
+            200, #"[{"id":10,"peerURLs":["http://10.0.0.1:2380"]},{"id":20,"peerURLs":["http://10.0.0.2:2380"]}]"#
+        )
+        #expect(try decide(peers).place?.me.id == MemberID(30))
+    }
+
     @Test func `a member that is silent is passed over`() throws {
         var peers = Self.answers()
         for path in ["/members", "/version", "/downgrade/enabled"] { peers.answers["http://10.0.0.1:2380\(path)"] = nil }

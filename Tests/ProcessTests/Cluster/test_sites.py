@@ -122,13 +122,17 @@ def test_a_planned_move_under_load_fails_no_request(sites):
 
 @pytest.mark.parametrize("lines", [1, 3, 5])
 def test_an_interrupted_move_is_finished_or_taken_back(sites, lines):
+    def is_moved(site, members) -> bool:
+        sites.ctl(sites.west, "site", "move", site, "--command-timeout=60s")
+        return sites.voters(members[0]) == set(members)
+
     for site, members in (("east", sites.east), ("west", sites.west)):
         with subprocess.Popen(sites.command(sites.east, "site", "move", "west"), stdout=subprocess.PIPE, env=ctl.environment()) as move:
             assert all(move.stdout.readline() for _ in range(lines))
             move.kill()
         assert len(sites.voters(sites.east[0])) >= 3
         # The step that had begun may still have its effect.
-        until(lambda: sites.ctl(sites.west, "site", "move", site, "--command-timeout=60s") and sites.voters(members[0]) == set(members), "the move")
+        until(lambda site=site, members=members: is_moved(site, members), "the move")
 
 
 def test_a_move_is_refused_if_it_would_cost_tolerance(clusters):

@@ -128,7 +128,8 @@ def test_the_old_site_is_shut_out_and_comes_back_with_its_writes_saved(apart, tm
     # A client with all addresses goes on, also the official one.
     for program in (paths.ETCDCTL, paths.ETCDCTLS["3.5.16"]):
         for _ in range(6):
-            subprocess.run([program, *sites.command(sites.cluster.members, "put", "any", "1")[1:]], check=True, timeout=PATIENCE, env=ctl.environment())
+            words = sites.command(sites.cluster.members, "put", "any", "1")[1:]
+            subprocess.run([program, *words], check=True, timeout=PATIENCE, env=ctl.environment())
     watching.close()
     sites.cut()
     lose(sites.east)
@@ -163,11 +164,11 @@ def test_the_last_writes_before_a_power_cut_are_saved_and_the_sites_can_take_tur
     for round_, (old, new, site) in enumerate([(sites.east, sites.west, "west"), (sites.west, sites.east, "east")]):
         lose(new)
         key = f"last{round_}"
-        until(lambda: old[0].put(key.encode(), b"1"), sites.cluster.tails)
+        until(lambda old=old, key=key: old[0].put(key.encode(), b"1"), sites.cluster.tails)
         lose(old)
         for member in new:
             member.spawn()
-        until(lambda: all(member.answer("Status", timeout=1).code == "OK" for member in new), sites.cluster.tails)
+        until(lambda new=new: all(member.answer("Status", timeout=1).code == "OK" for member in new), sites.cluster.tails)
         assert "has heard no leader since it was started" in sites.take_over(new, site)
         for member in old:
             member.spawn()

@@ -28,15 +28,12 @@ class Sites:
                 # Otherwise no member is added in the first five seconds.
                 member.flags.append("--strict-reconfig-check=false")
 
-    def start(self, is_far=False) -> "Sites":
-        """A new member exits if it gets the member list from a standby that has not yet heard of it. `is_far` waits until all have."""
+    def start(self) -> "Sites":
         self.cluster.start()
         for member in self.west:
             added = self.east[0].call("MemberAdd", peerURLs=[member.peer_url], isLearner=True)
             member.initial_cluster = ",".join(f"{one.name or member.name}={url}" for one in added.members for url in one.peerURLs)
             member.state, member._id = "existing", added.member.ID
-            if is_far:
-                self.cluster.wait_health()
             self.cluster.members.append(member)
             member.start()
             until(lambda: all(one.name for one in self.east[0].call("MemberList").members), "the name of the new member")
@@ -77,5 +74,5 @@ class Sites:
 
 def wait_shut_out(*members: Member) -> None:
     for member in members:
-        until(lambda: SHUT_OUT in member.log(), lambda: f"{member} to be shut out:\n{member.log_tail()}")
-        until(lambda: SHUT_OUT in str(member.answer("Range", key=b"k", serializable=True, timeout=2)), f"the refusal of {member}")
+        until(lambda member=member: SHUT_OUT in member.log(), lambda member=member: f"{member} to be shut out:\n{member.log_tail()}")
+        until(lambda member=member: SHUT_OUT in str(member.answer("Range", key=b"k", serializable=True, timeout=2)), f"the refusal of {member}")

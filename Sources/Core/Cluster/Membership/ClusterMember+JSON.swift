@@ -75,7 +75,8 @@ package struct MemberDescription: Sendable, Equatable {
     package init(reading reader: inout JSONReader) throws(JSONError) {
         try reader.open()
         var seen: UInt64 = 0
-        let names: StaticString = "id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces,isNewcomer,site,neverLeads,demotesFrom,besideStandby"
+        let names: StaticString =
+            "id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces,isNewcomer,site,neverLeads,demotesFrom,besideStandby"
         while let field = try reader.next(names, &seen) {
             switch field {
             case 0: if let value = try reader.uint64() { id = value }

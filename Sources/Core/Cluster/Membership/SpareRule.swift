@@ -20,7 +20,9 @@ package enum SpareRule {
         guard !members.contains(where: { !$0.isVoter && $0.member.replaces != nil }) else { return nil }
         // A voter that has never started is one that an operator is adding.
         guard let dead = voters.filter(\.member.isStarted).max(by: { $0.silence < $1.silence }),
-            let spare = spares.filter({ $0.spareAfter <= dead.silence && $0.member.site == dead.member.site }).min(by: { $0.spareAfter < $1.spareAfter }),
+            let spare = spares.filter({ $0.spareAfter <= dead.silence && $0.member.site == dead.member.site }).min(by: {
+                $0.spareAfter < $1.spareAfter
+            }),
             !dead.isHealthy()
         else { return nil }
         #if PLANTED_BUGS

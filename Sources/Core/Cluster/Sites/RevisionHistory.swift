@@ -17,11 +17,18 @@ package struct RevisionHistory: Sendable {
     /// With every tick.
     package mutating func note(_ index: LogIndex, revision: Int64, now: Instant) {
         guard samples.last.map({ index > $0.index }) ?? true else { return }
-        if samples.count == Self.samplesMax {
-            // Old ones become sparse, and the first stays.
-            samples = samples.indices.filter { $0.isMultiple(of: 2) || $0 >= Self.samplesMax / 2 }.map { samples[$0] }
-        }
+        if samples.count >= Self.samplesMax { thin(now: now) }
         samples.append(Sample(index: index, revision: revision, at: now))
+    }
+
+    /// Old samples become sparse, but no gap grows beyond a sixteenth of its age.
+    private mutating func thin(now: Instant) {
+        var kept: [Sample] = [samples[0]]
+        for (sample, next) in zip(samples.dropFirst(), samples.dropFirst(2))
+        where (next.at - kept[kept.count - 1].at).nanoseconds > (now - next.at).nanoseconds / 16 {
+            kept.append(sample)
+        }
+        samples = kept + samples.suffix(1)
     }
 
     /// Nothing before this entry is needed any more.

@@ -27,10 +27,11 @@ package struct TakeoverPlan: Sendable {
         let working: [ClusterMember] = membership.sorted.filter { states[$0.id]?.shutOut == false }
         let isLed: Bool = working.contains { states[$0.id].map { $0.leader != 0 && $0.silenceMilliseconds < silenceMin.milliseconds } == true }
         let isHere: Bool = membership.voters.allSatisfy { $0.site == site || $0.neverLeads }
-        if isLed, isHere { return .done }
         let voters: [ClusterMember] = working.filter { !$0.isLearner }
+        let hasQuorum: Bool = voters.count * 2 > membership.voters.count
+        if isLed, isHere, hasQuorum { return .done }
         // The entry of an interrupted takeover may keep the voters from electing a leader.
-        if voters.count * 2 > membership.voters.count, isLed || !states.values.contains(where: \.holdsTakeover) {
+        if hasQuorum, isLed || !states.values.contains(where: \.holdsTakeover) {
             guard !isHere else { return .wait("a quorum of the voters answers (\(voters.labels)), and has not elected a leader yet") }
             return .refuse(
                 "a quorum of the voters answers (\(voters.labels)), so the cluster can work. To change the roles of the sites, use etcdctl site move")
@@ -53,7 +54,9 @@ package struct TakeoverPlan: Sendable {
         _ voters: [ClusterMember], present: [ClusterMember], _ membership: Membership, _ states: [MemberID: Sitepb.MemberState], unixSeconds: Int64
     ) {
         let answers: [Sitepb.MemberState] = present.compactMap { states[$0.id] }
-        let newest: Sitepb.MemberState = answers.dropFirst().reduce(answers[0]) { ($1.lastTerm, $1.lastIndex) > ($0.lastTerm, $0.lastIndex) ? $1 : $0 }
+        let newest: Sitepb.MemberState = answers.dropFirst().reduce(answers[0]) {
+            ($1.lastTerm, $1.lastIndex) > ($0.lastTerm, $0.lastIndex) ? $1 : $0
+        }
         let certain: Sitepb.MemberState = answers.reduce(newest) { $1.commitIndex > $0.commitIndex ? $1 : $0 }
         let others: [ClusterMember] = membership.sorted.filter { $0.site != present[0].site }
         var takeover: Sitepb.Takeover = Sitepb.Takeover()
@@ -72,7 +75,8 @@ package struct TakeoverPlan: Sendable {
             + (absent.isEmpty ? "" : "No usable answer comes from \(absent.labels), which may have later writes.\n")
             + "The voters will be \(voters.labels), and \(membership[MemberID(newest.id)]?.label ?? "") leads first.\n"
             + (others.isEmpty ? "" : "Shut out at their first contact: \(others.labels). Until then they may still serve their own clients.\n")
-            + (unplaced.isEmpty ? "" : "No site is known for \(unplaced.labels). The official etcd and earlier releases cannot be shut out: stop them.\n")
+            + (unplaced.isEmpty
+                ? "" : "No site is known for \(unplaced.labels). The official etcd and earlier releases cannot be shut out: stop them.\n")
     }
 
     private static func loss(_ site: String, _ answers: [Sitepb.MemberState], _ others: [ClusterMember], _ states: [MemberID: Sitepb.MemberState])

@@ -77,7 +77,8 @@ extension RaftNode {
     package mutating func applyTakeover(voters: [MemberID], at index: LogIndex) -> Bool {
         let members: [MemberID] = confState.voters + confState.learners
         guard members.contains(where: voters.contains) else { return false }
-        let result: ConfState = ConfState(voters: members.filter(voters.contains).sorted(), learners: members.filter { !voters.contains($0) }.sorted())
+        let result: ConfState = ConfState(
+            voters: members.filter(voters.contains).sorted(), learners: members.filter { !voters.contains($0) }.sorted())
         (heldByAll, newcomer) = (.zero, .zero)
         if let pending = takeover, pending.index != index {
             takeover = PendingTakeover(applied: result, entry: pending.entry, index: pending.index)

@@ -154,7 +154,8 @@ extension ResponseBuilder {
 extension RequestMethod {
     var isFromPeer: Bool {
         switch self {
-        case .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV, .peerDowngradeEnabled, .peerVersion, .peerState:
+        case .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines, .peerPromote, .peerHashKV, .peerDowngradeEnabled, .peerVersion,
+            .peerState:
             true
         default: false
         }

@@ -15,7 +15,7 @@ struct FenceTracking {
     private(set) var isWanted = false
     private(set) var nextRequest = Instant(nanoseconds: .min)
 
-    /// Calls that clients have cancelled, in the present and in the previous request timeout. They are not proposed again.
+    /// Calls that clients have cancelled, in the present and in the previous request timeout. They are not proposed any more.
     private var cancelled: (recent: Set<ClientStream>, older: Set<ClientStream>) = ([], [])
     private var nextAging = Instant(nanoseconds: .min)
     private static let cancelledMax = 1 << 16

@@ -32,7 +32,15 @@ extension Replica {
 
     mutating func proposeToRaft(into effects: inout Effects) {
         if proposals.hasTracked, !callWindow.isOpen { refuseTrackedCalls(into: &effects) }
+        if proposals.hasHeld, raft.leader != .zero { dropCancelledProposals(into: &effects) }
         proposals.propose(to: &raft, applied: positionOfProposals, now: now, holdingUntil: now + configuration.requestTimeout)
+    }
+
+    /// A write whose client has given up while it waited for a leader could overwrite a later one.
+    private mutating func dropCancelledProposals(into effects: inout Effects) {
+        let fences: FenceTracking = fences
+        let left: [WaitingClient] = proposals.dropHeld { fences.isCancelled(ClientStream(loop: $0.loop, ticket: $0.ticket)) }
+        for client in left { effects.responses[Int(client.loop)].audit?.end(client.ticket, code: 1) }
     }
 
     /// The last applied entry. It has no term while a snapshot is on its way into the state, since the entries before that will never be applied here.

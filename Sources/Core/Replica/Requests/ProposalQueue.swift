@@ -57,6 +57,8 @@ struct ProposalQueue: ~Copyable {
     /// No more proposals are accepted while there is no leader to take them.
     var isFull: Bool { heldBytes > Self.heldBytesMax }
 
+    var hasHeld: Bool { !held.isEmpty }
+
     /// Whether something was added since `propose`.
     var hasUnproposed: Bool { !ranges.isEmpty }
 
@@ -232,6 +234,16 @@ struct ProposalQueue: ~Copyable {
         }
         if count > 0 { held.sort { $0.deadline < $1.deadline } }
         return (count, left)
+    }
+
+    /// Forgets the held proposals whose clients have left, and returns those clients.
+    mutating func dropHeld(hasLeft: (WaitingClient) -> Bool) -> [WaitingClient] {
+        let left: [UInt64] = held.map(\.id).filter { clients[$0].map(hasLeft) == true }
+        guard !left.isEmpty else { return [] }
+        let ids: Set<UInt64> = Set(left)
+        held.removeAll { ids.contains($0.id) }
+        heldBytes = held.reduce(0) { $0 + $1.data.count }
+        return left.compactMap { clients.take($0) }
     }
 
     /// A snapshot has taken the place of entries. It cannot be known which proposals were among them.

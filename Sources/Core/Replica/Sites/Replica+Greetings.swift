@@ -12,8 +12,8 @@ extension Replica {
     var ownState: Sitepb.MemberState {
         var own: Sitepb.MemberState = Sitepb.MemberState()
         (own.id, own.term, own.leader) = (configuration.memberID.rawValue, raft.term.rawValue, raft.leader.rawValue)
-        own.silenceMilliseconds = raft.isLeader ? 0 : (now - (leaderWatch.heardAt ?? leadership.startedAt)).milliseconds
-        own.hasHeardLeader = leaderWatch.heardAt != nil
+        let ledAt: Instant? = raft.isLeader ? now : [leaderWatch.heardAt, sites.ledAt].compactMap(\.self).max()
+        (own.silenceMilliseconds, own.hasHeardLeader) = ((now - (ledAt ?? leadership.startedAt)).milliseconds, ledAt != nil)
         (own.lastIndex, own.lastTerm) = (raft.lastKept.index.rawValue, raft.lastKept.term.rawValue)
         (own.commitIndex, own.commitTerm) = (raft.committed.rawValue, raft.term(at: raft.committed)?.rawValue ?? 0)
         (own.appliedIndex, own.appliedTerm, own.revision) = (state.applied.rawValue, state.appliedTerm.rawValue, state.store.currentRevision)
@@ -146,7 +146,8 @@ extension Replica {
     mutating func remindOfShutOut(into effects: inout Effects) {
         guard sites.isShutOut, sites.nextReminder <= now else { return }
         sites.nextReminder = now + .seconds(60)
-        let cause: String = sites.known.last.map { "site \($0.site) has taken over" } ?? "its takeover was interrupted, and the cluster went on without it"
+        let cause: String =
+            sites.known.last.map { "site \($0.site) has taken over" } ?? "its takeover was interrupted, and the cluster went on without it"
         effects.errors.append(
             "this member is shut out and serves nothing: \(cause). Its writes after revision \(sites.memory.sharedRevision) may be in no other "
                 + "place. Run etcdctl site rejoin, which saves them and makes this member a learner")

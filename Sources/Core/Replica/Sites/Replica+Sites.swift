@@ -52,6 +52,7 @@ extension Replica {
         remindOfShutOut(into: &effects)
         sites.revisions.note(state.applied, revision: state.store.currentRevision, now: now)
         guard raft.isLeader else { return }
+        sites.ledAt = now
         sites.revisions.forget(before: raft.deferredLearners.compactMap { raft.memberStatus(of: $0)?.confirmedMatch }.min() ?? state.applied)
     }
 
@@ -71,7 +72,8 @@ extension Replica {
             var standby: Etcdserverpb.Standby = Etcdserverpb.Standby()
             (standby.id, standby.silent) = (status.id.rawValue, status.silentTicks > configuration.electionTicks)
             standby.known = status.confirmedMatch > .zero
-            let wasShutOut: Bool = sites.peers[status.id]?.shutOut ?? (sites.known.last?.shutOut.contains(standby.id) == true && sites.strangers.contains(status.id))
+            let wasShutOut: Bool =
+                sites.peers[status.id]?.shutOut ?? (sites.known.last?.shutOut.contains(standby.id) == true && sites.strangers.contains(status.id))
             standby.shutOut = !standby.known && wasShutOut
             guard standby.known else { return standby }
             let lag = sites.revisions.lag(of: status.confirmedMatch, behind: state.applied, revision: state.store.currentRevision, now: now)
@@ -90,7 +92,8 @@ extension Replica {
 
 extension ClusterMember {
     package init(_ message: Etcdserverpb.Member) {
-        self.init(id: MemberID(message.id), name: message.name, peerURLs: message.peerURLs, clientURLs: message.clientURLs, isLearner: message.isLearner)
+        self.init(
+            id: MemberID(message.id), name: message.name, peerURLs: message.peerURLs, clientURLs: message.clientURLs, isLearner: message.isLearner)
         (site, neverLeads) = (message.site, message.neverLeads)
     }
 }

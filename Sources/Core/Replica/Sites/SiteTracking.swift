@@ -35,6 +35,8 @@ struct SiteTracking {
     var nextSurvey: UInt64 = 1
     /// Peers that did not answer a survey, and until when another need not wait for them.
     var silentUntil: [MemberID: Instant] = [:]
+    /// The last tick at which this member led.
+    var ledAt: Instant?
     /// The survey at the start has not ended.
     var awaitsPeers: Bool = false
     /// The takeover that this member is to lead.

@@ -285,7 +285,9 @@ struct ReplicatedState: ~Copyable {
 
     /// To be called before `setAttributes`, which stores the member.
     mutating func setSite(of id: MemberID, _ site: String, neverLeads: Bool) {
-        if id != configuration.memberID, !site.isEmpty, let member = membership[id], member.isStarted, member.site.isEmpty { notices.insert(.siteLearnt) }
+        if id != configuration.memberID, !site.isEmpty, let member = membership[id], member.isStarted, member.site.isEmpty {
+            notices.insert(.siteLearnt)
+        }
         membership.setSite(of: id, site, neverLeads: neverLeads)
     }
 

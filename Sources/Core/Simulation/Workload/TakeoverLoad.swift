@@ -62,7 +62,9 @@ final class TakeoverLoad: WorldLoad {
     func answered(_ answer: Answer, now: Instant) {
         guard let call = calls.removeValue(forKey: answer.ticket), answer.kind == .message else { return }
         let node: Node = world.nodes[call.slot]
-        if let since = node.shutOutAt, since < call.sentAt { world.violate(.takeover, "\(node.name) serves, and has been shut out since \(since.inSeconds)") }
+        if let since = node.shutOutAt, since < call.sentAt {
+            world.violate(.takeover, "\(node.name) serves, and has been shut out since \(since.inSeconds)")
+        }
         if let key = call.key {
             acknowledged.append(key)
             return note(key, at: (try? Etcdserverpb.PutResponse(decoding: answer.bytes))?.header?.revision ?? 0)

@@ -27,7 +27,8 @@ struct JoinDecision<Peers: RemotePeers> {
     func place(in local: InitialCluster) throws(StartError) -> Place {
         let cluster: RemoteCluster
         do throws(StartError) {
-            cluster = try RemoteCluster.fetch(from: local.otherURLs(flags), through: peers, timeout: timeout, logger: logger)
+            cluster = try RemoteCluster.fetch(
+                from: local.otherURLs(flags), expecting: local.members.count, through: peers, timeout: timeout, logger: logger)
         } catch {
             throw StartError("cannot fetch cluster info from peer urls: \(error.description)")
         }

@@ -12,21 +12,26 @@ struct RemoteCluster: Equatable {
 
     subscript(id: MemberID) -> ClusterMember? { members.first { $0.id == id } }
 
-    /// Asks the addresses in turn until one gives a list.
-    static func fetch(from urls: [String], through peers: some RemotePeers, timeout: Interval, logger: Logger?) throws(StartError) -> RemoteCluster {
+    /// Asks the addresses in turn until one gives a list. One that has not `count` members may be of a member that is behind, and is the last resort.
+    static func fetch(
+        from urls: [String], expecting count: Int? = nil, through peers: some RemotePeers, timeout: Interval, logger: Logger?
+    ) throws(StartError) -> RemoteCluster {
         var failures: [String] = []
+        var unexpected: RemoteCluster?
         for url in urls {
             switch ask(url, peers, timeout) {
             case .success(let cluster):
                 guard !cluster.members.isEmpty else {
                     throw StartError("failed to get raft cluster member(s) from the given URLs: \(url) answers with an empty list")
                 }
-                return cluster
+                if count == nil || cluster.members.count == count { return cluster }
+                unexpected = unexpected ?? cluster
             case .failure(let failure):
                 logger?.warn("failed to get cluster response", ["address": .string(url + "/members"), "error": .string("\(failure)")])
                 failures.append("\(url): \(failure)")
             }
         }
+        if let unexpected { return unexpected }
         throw StartError("could not retrieve cluster information from the given URLs" + explanation(failures))
     }
 

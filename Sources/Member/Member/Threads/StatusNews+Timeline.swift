@@ -44,7 +44,8 @@ extension StatusNews {
             guard let before = old.first(where: { $0.id == member.id }) else {
                 return event(member, .info, member.isLearner ? "was added as a learner" : "was added as a voter")
             }
-            return before.isLearner == member.isLearner ? nil : event(member, .info, member.isLearner ? "became a learner" : "was promoted to a voter")
+            return before.isLearner == member.isLearner
+                ? nil : event(member, .info, member.isLearner ? "became a learner" : "was promoted to a voter")
         }
         return changed + old.filter { member in !new.contains { $0.id == member.id } }.map { event($0, .warning, "was removed") }
     }

@@ -73,7 +73,8 @@ extension PeerTransport {
             let answer: PeerAnswer =
                 switch result {
                 // A member of another cluster may have the address and the id, and must not shut this one out.
-                case .success(let response) where call.question == .peerState && response.status == 200 && self?.isOfCluster(response, call.to) != true:
+                case .success(let response)
+                where call.question == .peerState && response.status == 200 && self?.isOfCluster(response, call.to) != true:
                     .unreachable("the member at this address has other data")
                 case .success(let response) where response.status == 200: .body(response.body)
                 case .success(let response): .status(response.status, PeerTransport.line(response.body))

@@ -40,7 +40,9 @@ enum MemberCanStop {
     private static func title(_ member: ClusterHealth.Member) -> String { GoText.hex(member.id) + (member.name.isEmpty ? "" : " (\(member.name))") }
 
     /// `losses`: what the loss of each site means while the member is stopped.
-    private static func print(_ verdict: ClusterHealth.Verdict, _ member: ClusterHealth.Member, _ losses: [String], _ output: Output) throws(ExitError) {
+    private static func print(_ verdict: ClusterHealth.Verdict, _ member: ClusterHealth.Member, _ losses: [String], _ output: Output)
+        throws(ExitError)
+    {
         let meanwhile: String = losses.isEmpty ? "" : "While it is stopped:\n" + losses.map { "  \(DoctorReport.printable($0))\n" }.joined()
         try output.print(
             simple: { "Member \(title(member)) \(verdict.canStop ? "can" : "must not") be stopped now: \(verdict.reason)\n" + meanwhile },

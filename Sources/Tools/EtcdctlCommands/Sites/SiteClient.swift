@@ -59,15 +59,22 @@ final class SiteClient {
     }
 
     /// Repeats the call while the reason for its failure may pass, at another member if need be. `site`: the member should be at that one.
-    func insist(_ method: GRPCMethod, _ request: Sitepb.SiteRequest, at site: String?, until deadline: Instant) throws(ExitError) -> Sitepb.SiteResponse {
+    func insist(_ method: GRPCMethod, _ request: Sitepb.SiteRequest, at site: String?, until deadline: Instant) throws(ExitError)
+        -> Sitepb.SiteResponse
+    {
         while true {
             let endpoint: Endpoint = try choose(at: site)
             do throws(ClientError) { return try call(method, request, at: endpoint) } catch {
                 if error.code != GRPCCode.aborted { chosen = nil }
-                guard Self.mayPass(error), Clock.now < deadline else { throw Self.failure(error.description) }
+                guard Self.mayPass(error), Clock.now < deadline else { throw Self.failure(Self.text(error)) }
             }
             pause()
         }
+    }
+
+    /// A member's refusal is a whole sentence, to which the code adds nothing.
+    static func text(_ error: ClientError) -> String {
+        [GRPCCode.aborted, GRPCCode.failedPrecondition].contains(error.code) ? error.message : error.description
     }
 
     static func mayPass(_ error: ClientError) -> Bool { [GRPCCode.aborted, GRPCCode.unavailable, GRPCCode.deadlineExceeded].contains(error.code) }
@@ -100,7 +107,9 @@ final class SiteClient {
             if outcomes.isEmpty { client.loop.turn(until: deadline) }
             for (endpoint, outcome) in exchange(&outcomes, with: [:]) {
                 done.insert(endpoint)
-                do throws(ClientError) { take(try Sitepb.SiteResponse(answer: outcome), from: endpoint, &clusterID) } catch { failures[endpoint] = error }
+                do throws(ClientError) { take(try Sitepb.SiteResponse(answer: outcome), from: endpoint, &clusterID) } catch {
+                    failures[endpoint] = error
+                }
             }
         }
         guard found.isEmpty else { return }

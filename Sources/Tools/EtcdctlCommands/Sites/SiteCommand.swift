@@ -6,7 +6,9 @@ import EtcdWire
 
 /// The members decide each step. These commands find one to ask, repeat the question, and tell the operator.
 enum SiteCommand {
-    static var command: Command { Command("site <subcommand>", "Change the site at which the cluster runs", children: [move, takeover, SiteRejoin.command]) }
+    static var command: Command {
+        Command("site <subcommand>", "Change the site at which the cluster runs", children: [move, takeover, SiteRejoin.command])
+    }
 
     private static var move: Command {
         Command(
@@ -29,7 +31,8 @@ enum SiteCommand {
                 }
                 if answer.done { return try StandardStreams.checkOutput() }
                 guard Clock.now < deadline, steps <= 4 * client.members.count + 4 else {
-                    throw SiteClient.failure("the move does not get on. Make sure that nobody moves to another site at the same time, and run it again")
+                    throw SiteClient.failure(
+                        "the move does not get on. Make sure that nobody moves to another site at the same time, and run it again")
                 }
                 client.pause()
             }
@@ -59,7 +62,8 @@ enum SiteCommand {
             if invocation.bool("dry-run") { return client.print("Dry run: nothing was changed.\n") }
             if !invocation.bool("yes") { try Terminal.confirm("Take over at site \(site)?", otherwise: "take over") }
             request.dryRun = false
-            do throws(ExitError) { client.print(try client.insist(.siteTakeOver, request, at: site, until: Clock.now + client.patience).text) } catch {
+            do throws(ExitError) { client.print(try client.insist(.siteTakeOver, request, at: site, until: Clock.now + client.patience).text) } catch
+            {
                 throw SiteClient.failure("\(error.message). The takeover may have begun: run the same command again")
             }
         }

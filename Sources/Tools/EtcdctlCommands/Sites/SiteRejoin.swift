@@ -1,4 +1,3 @@
-import Cluster
 import CommandLine
 import EtcdBase
 import EtcdClientCore
@@ -20,10 +19,13 @@ struct SiteRejoin {
                 First saves the keys that only the old site has written, as a file for `etcdctl import`. Then each member that is shut out
                 moves its data to a folder in its data directory, starts again, and gets the cluster's data as a learner. Nothing is deleted.
                 """,
-            examples: "etcdctl site rejoin --output lost-writes.json", flags: [.string("output", "o", "file for the writes that only the old site has")]
+            examples: "etcdctl site rejoin --output lost-writes.json",
+            flags: [.string("output", "o", "file for the writes that only the old site has")]
         ) { invocation throws(ExitError) in
             let output: String = invocation.text("output")
-            guard !output.isEmpty, output != "-" else { throw .arguments("site rejoin needs --output FILE, for the writes that only the old site has") }
+            guard !output.isEmpty, output != "-" else {
+                throw .arguments("site rejoin needs --output FILE, for the writes that only the old site has")
+            }
             try SiteRejoin(client: try SiteClient(CommandContext(invocation)), output: output).run()
         }
     }
@@ -50,7 +52,9 @@ struct SiteRejoin {
         }
         guard failures.isEmpty else { throw SiteClient.failure(failures.joined(separator: "; ")) }
         let rest: [UInt64] = all.map(\.state.id).filter { !rejoined.contains($0) }
-        guard rest.isEmpty else { throw SiteClient.failure("other writes are on \(client.labels(rest)); run the command again with another --output") }
+        guard rest.isEmpty else {
+            throw SiteClient.failure("other writes are on \(client.labels(rest)); run the command again with another --output")
+        }
         try checkAllHaveAnswered()
     }
 
@@ -84,7 +88,8 @@ struct SiteRejoin {
                 throw SiteClient.failure(
                     last == 0
                         ? "no member that answers knows of a takeover, so none has to rejoin. If there was one, check the link between the sites"
-                        : "no news of the takeover has reached \(client.labels(unaware)). Check the peer ports between the sites; nothing was changed")
+                        : "no news of the takeover has reached \(client.labels(unaware)). Check the peer ports between the sites; nothing was changed"
+                )
             }
             client.pause(.milliseconds(200))
         }
@@ -95,7 +100,8 @@ struct SiteRejoin {
         while true {
             do throws(ClientError) { return try client.call(method, request, at: member.endpoint) } catch {
                 guard SiteClient.mayPass(error), Clock.now < deadline else {
-                    throw SiteClient.failure("\(client.labels([member.state.id])): \(error)" + (SiteClient.mayPass(error) ? ". The same command does the rest" : ""))
+                    throw SiteClient.failure(
+                        "\(client.labels([member.state.id])): \(SiteClient.text(error))" + (SiteClient.mayPass(error) ? ". The same command does the rest" : ""))
                 }
             }
             client.pause()
@@ -108,7 +114,8 @@ struct SiteRejoin {
         var waiting: [UInt64] = ids
         while !waiting.isEmpty {
             guard Clock.now < deadline else {
-                throw SiteClient.failure("no leader has reached \(client.labels(waiting)) yet. The member goes on by itself; its log says what it waits for")
+                throw SiteClient.failure(
+                    "no leader has reached \(client.labels(waiting)) yet. The member goes on by itself; its log says what it waits for")
             }
             client.pause(.milliseconds(100))
             try? client.poll { waiting.allSatisfy { client.found[$0] != nil } }
@@ -144,7 +151,9 @@ struct SiteRejoin {
             try write(Array(deleted.map { KeyText.word($0) + "\n" }.joined().utf8), to: output + ".deleted")
             client.print("It also deleted \(KeyText.count(deleted.count)), listed in \(output).deleted.\n")
         }
-        if page.compactRevision > shared { Terminal.warn("the old site has compacted to revision \(page.compactRevision), so earlier deletions are not listed") }
+        if page.compactRevision > shared {
+            Terminal.warn("the old site has compacted to revision \(page.compactRevision), so earlier deletions are not listed")
+        }
     }
 
     /// A file that is there may hold the only export of other writes.

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from etcdtest.waiting import PATIENCE
 
 from . import sandbox
-from .table import TABLE, Plan, draw, fit
+from .table import TABLE, Plan, draw, fit, seeds
 
 
 def pair(text: str) -> tuple[str, str]:
@@ -21,7 +21,7 @@ def pair(text: str) -> tuple[str, str]:
     if first not in TABLE or second not in TABLE:
         raise argparse.ArgumentTypeError(f"write two of these with + between them: {', '.join(TABLE)}")
     if not fit(first, second):
-        raise argparse.ArgumentTypeError(f"{first} and {second} need different worlds")
+        raise argparse.ArgumentTypeError(f"{first} and {second} do not fit together in this order")
     return first, second
 
 
@@ -40,7 +40,7 @@ def main() -> int:
     options = arguments()
     first = random.randrange(1 << 30) if options.seed is None else options.seed
     end = time.monotonic() + 60 * (options.minutes or 0)
-    plans: Iterator[Plan] = map(draw, itertools.count(first), itertools.repeat(options.pair))
+    plans: Iterator[Plan] = map(draw, seeds(first), itertools.repeat(options.pair))
     lock, passed, failed = threading.Lock(), [], []
 
     def next_plan() -> Plan | None:

@@ -10,7 +10,7 @@ from typing import Any
 from etcdtest.server import Server
 
 from .machine import Machine
-from .record import Record, Write, value_of
+from .record import LEAP, Record, Write, value_of
 from .session import Failed, Session
 from .verdict import Rule
 from .world import World
@@ -95,7 +95,11 @@ class Reader(Client):
         answer = self.session.call("Range", TIMEOUT_SECONDS, key=last.key, serializable=True)
         if write := own.beyond(answer.header):
             self.violate("a serializable read is behind its member", f"it has revision {answer.header.revision}, after {write}")
+        was_parted = self.world.is_parted
         answer = self.session.call("Range", TIMEOUT_SECONDS, key=last.key)
+        # The old site cannot know the writes of the new one, and a takeover may have begun during the call.
+        if (was_parted and answer.header.revision // LEAP < last.revision // LEAP) or last.revision in self.record.gap:
+            return
         if [(row.mod_revision, row.value) for row in answer.kvs] != [(last.revision, value_of(last.key))]:
             self.violate("a linearizable read is stale", f"it lacks {last}, at revision {answer.header.revision}")
         self.answers += 1
@@ -151,14 +155,16 @@ class LeaseHolder(Client):
     def step(self) -> None:
         # The time to live counts from some moment after the request was sent.
         sent = time.monotonic()
+        # What one site tells the holder does not bind the other.
+        promises = {} if self.world.is_parted else self.record.promises
         if not self.lease:
             granted = self.session.call("LeaseGrant", TIMEOUT_SECONDS, TTL=LEASE_SECONDS)
             key = f"lease/{self.server.label}/{next(_lease_numbers)}".encode()
-            self.record.promises[key] = sent + granted.TTL
+            promises[key] = sent + granted.TTL
             self.session.call("Put", TIMEOUT_SECONDS, key=key, lease=granted.ID)
             self.lease, self.key = granted.ID, key
         elif (seconds := self.session.renew(self.lease, TIMEOUT_SECONDS)) > 0:
-            self.record.promises[self.key] = sent + seconds
+            promises[self.key] = sent + seconds
             self.answers += 1
         else:
             self.forget()

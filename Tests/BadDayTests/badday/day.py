@@ -4,11 +4,11 @@ import pathlib
 import time
 import traceback
 
-from . import repair
+from . import repair, sites
 from .clients import Clients
 from .library import Application
 from .operation import EFFECT_SECONDS, Operation
-from .rules import complete, honest, last_copy, recovering, serving
+from .rules import complete, honest, last_copy, recovering, saved, serving
 from .table import TABLE, Plan
 from .verdict import Rule, Verdict
 from .world import World
@@ -20,13 +20,15 @@ class Day:
         self.world, self.copies = World(plan.shape, directory, verdict), last_copy.Copies()
         self.operations = [TABLE[name][0](self.world, self.copies, plan.dice(f"{place} {name}")) for place, name in enumerate(plan.pair)]
         self.begun: list[Operation] = []
+        self.application: Application | None = None
 
     def run(self) -> None:
         try:
             clients = self.morning()
             self.trouble()
             self.evening()
-            self.application.check_serving()
+            if self.application:
+                self.application.check_serving()
             clients.stop()
         except Exception:
             self.verdict.violate(Rule.SCRIPT, "the day was broken off", traceback.format_exc(limit=-6))
@@ -39,15 +41,17 @@ class Day:
         if world.shape.logins:
             world.enable_logins()
         world.start_services()
-        if not world.fourth.is_stray:
-            world.join(world.fourth)
-            world.fourth.wait_ready()
+        for machine in world.machines[3:]:
+            if not machine.is_stray:
+                world.join(machine)
+                machine.wait_ready()
         if world.shape.official:
             world.make_leader(world.founders[0 if world.shape.official_leads else 1])
         clients = Clients(world)
         clients.start()
-        self.application = Application(world, clients.ending)
-        self.application.start()
+        if not world.shape.sites:
+            self.application = Application(world, clients.ending)
+            self.application.start()
         world.look()
         if backup := complete.check_backup(world, is_current=False):
             self.copies.backups.append(backup)
@@ -86,12 +90,13 @@ class Day:
     def evening(self) -> None:
         world = self.world
         self.verdict.note("=== the cluster is made whole")
-        if not repair.make_whole(world, self.copies):
+        if not (sites.make_whole(world) if world.shape.sites else repair.make_whole(world, self.copies)):
             return
-        assert world.healthy_voters == world.voters and len(world.listed) == 4, f"{world.healthy_voters} are healthy of {world.listed}"
+        is_whole = world.healthy_voters == world.voters and len(world.listed) == len(world.machines)
+        assert is_whole, f"{world.healthy_voters} are healthy of {world.listed}"
         self.check()
         self.verdict.note("checking the whole cluster and its copies")
         serving.side_by_side([
             complete.check_commands, complete.check_hashes, lambda _: complete.check_backup(world, is_current=True), honest.check_whole,
-            lambda _: last_copy.check(world, self.copies)], world)
+            lambda _: last_copy.check(world, self.copies), *[saved.check] * world.shape.sites], world)
         serving.check_exits(world)

@@ -40,6 +40,11 @@ class Machine(Server):
         self.is_spoiled = False
         # It belongs to an earlier cluster, so that no client of this one is sent to it.
         self.is_stray = False
+        self.site = ""
+        # Its site is lost, and the other one takes over.
+        self.is_left_behind = False
+        # How many kept folders it had when it last said that it is shut out.
+        self.shut_out_with: int | None = None
         # It has been started, and the test has not ended it.
         self.should_run = False
         # When it was last started, afflicted or relieved, by the monotonic clock.
@@ -56,7 +61,21 @@ class Machine(Server):
 
     @property
     def is_healthy(self) -> bool:
-        return self.running() and not self.troubles and not self.is_spoiled
+        return self.running() and not (self.troubles or self.is_spoiled or self.is_apart or self.is_shut_out)
+
+    @property
+    def kept_folders(self) -> list[pathlib.Path]:
+        """It makes one each time that it rejoins."""
+        return sorted(self.data.glob("shut-out-*"))
+
+    @property
+    def is_shut_out(self) -> bool:
+        return self.shut_out_with is not None and self.shut_out_with == len(self.kept_folders)
+
+    @property
+    def is_apart(self) -> bool:
+        """It has shown no sign that it knows of the takeover, so it may still serve its own clients."""
+        return self.is_left_behind and self.shut_out_with is None and not self.kept_folders
 
     def last_complaint(self, levels: tuple[str, ...] = ("warn", "error", "fatal")) -> str:
         complaints = [entry for entry in self.log_entries() if entry.get("level") in levels]

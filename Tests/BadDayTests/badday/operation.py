@@ -38,6 +38,8 @@ class Operation:
         """Draws a role, so that a seed hits the same role whoever has won the election."""
         world = self.world
         role, place = self.dice.choice(["leader", "leader", "follower", "follower", "follower", "spare"]), self.dice.randrange(6)
+        if world.shape.sites and self.dice.random() < 0.4:
+            role = "standby"
         world.look()
         leader = world.leader()
         voters = [one for one in world.voters if not (one.is_official and (ours or loses_data))]
@@ -45,10 +47,12 @@ class Operation:
         if loses_data and (spoiled := [one for one in voters if one.is_spoiled]):
             # No cluster survives the loss of a majority's data.
             return spoiled[0]
-        if role == "spare" or (loses_data and len(world.voters) < 3):
+        if role == "standby":
+            chosen = world.at(world.sites()[1])[place % 3]
+        elif role == "spare" or (loses_data and len(world.voters) < 3):
             chosen = world.spare if not world.spare.is_official else world.fourth
         else:
-            chosen = leader if role == "leader" and leader in voters else followers[place % len(followers)]
+            chosen = leader if (role == "leader" and leader in voters) or not followers else followers[place % len(followers)]
         self.note(f"the victim is {chosen}, drawn as {role}; {leader} leads")
         return chosen
 

@@ -7,6 +7,8 @@ from collections.abc import Collection
 
 # All recorded writes are below this prefix. Each has a key of its own, which is never changed or deleted.
 PREFIX, PREFIX_END = b"data/", b"data0"
+# A takeover goes on from a multiple of this revision.
+LEAP = 10**12
 _numbers = itertools.count(1)
 
 
@@ -43,6 +45,8 @@ class Record:
         self.promises: dict[bytes, float] = {}
         # Those of these keys whose deletion a watcher has seen.
         self.expired: set[bytes] = set()
+        # The revisions that a takeover may have left behind. Only `all_writes` and `at` have their writes.
+        self.gap = range(0)
 
     def add(self, write: Write) -> Write:
         """Returns the write that has this revision, which is another one if the revision was given out twice."""
@@ -52,10 +56,14 @@ class Record:
     def at(self, revision: int) -> Write | None:
         return self._by_revision.get(revision)
 
+    def all_writes(self) -> list[Write]:
+        with self._lock:
+            return list(self._by_revision.values())
+
     def writes(self, member: int | None = None, through: int | None = None) -> list[Write]:
         """All, or those that one member acknowledged, or those through a revision. The oldest is first."""
-        with self._lock:
-            found = [write for write in self._by_revision.values() if member in (None, write.member)]
+        gap = self.gap
+        found = [write for write in self.all_writes() if member in (None, write.member) and write.revision not in gap]
         return sorted((write for write in found if through is None or write.revision <= through), key=lambda write: write.revision)
 
     def last(self, member: int | None = None) -> Write | None:

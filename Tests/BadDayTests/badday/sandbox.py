@@ -19,7 +19,8 @@ PACKAGES = [str(pathlib.Path(__file__).parents[1]), str(paths.ROOT / "Tests/Supp
 def command(plan: Plan, patience: float, is_verbose: bool = False) -> list[str]:
     """It prints the outcome, and exits with 0 if no rule was violated. It needs root."""
     # The build takes minutes, and so comes before the day.
-    application.kept_scenarios()
+    if not plan.shape.sites:
+        application.kept_scenarios()
     return [
         "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
         "env", f"PYTHONPATH={':'.join(PACKAGES)}", "GRPC_VERBOSITY=NONE", "GRPC_ENABLE_FORK_SUPPORT=0", sys.executable, "-m", "badday.sandbox",

@@ -4,6 +4,7 @@ import base64
 import contextlib
 import http.client
 import json
+import traceback
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any
 
@@ -12,6 +13,7 @@ import grpc
 from etcdtest.cluster import RECONNECT
 from etcdtest.rpc import Client, lease, maintenance, watch
 from etcdtest.server import Server
+from etcdtest.sites import SHUT_OUT
 
 from .machine import Machine
 from .record import Record, Write, new_key, value_of
@@ -55,8 +57,9 @@ class Session:
         return call([("token", self.token)])
 
     def _new_token(self, timeout: float) -> str:
-        """A learner gives out no tokens, and does not know those from before its start."""
-        if self.server in self.world.listed and self.server not in self.world.voters and self.world.healthy_voters:
+        """A learner gives out no tokens, and does not know those from before its start. A standby serves all calls."""
+        is_spare = not self.world.shape.sites and self.server in self.world.listed and self.server not in self.world.voters
+        if is_spare and self.world.healthy_voters:
             with Session(self.world, self.world.healthy_voters[0]) as voter:
                 return voter._new_token(timeout)
         return self.client.call("Authenticate", name="root", password="root", timeout=timeout).token
@@ -68,8 +71,25 @@ class Session:
         except grpc.RpcError as error:
             raise Failed(f"{error.code().name}: {error.details()}") from None
 
-    def _run(self, call: Callable[[list], Any], timeout: float) -> Any:
-        with self._failures():
+    @contextlib.contextmanager
+    def _shut_out_rule(self) -> Iterator[None]:
+        """Rule 8. The member's kept folders show whether it has rejoined since it said that it is shut out."""
+        if not (isinstance(machine := self.server, Machine) and machine.site):
+            yield
+            return
+        said, folders = machine.shut_out_with, len(machine.kept_folders)
+        try:
+            yield
+        except Failed as error:
+            if SHUT_OUT in str(error) and (machine.shut_out_with is None or machine.shut_out_with < folders):
+                machine.shut_out_with = folders
+                self.world.verdict.note(f"{machine} says that it is shut out")
+            raise
+        if said == len(machine.kept_folders):
+            self.world.verdict.violate(Rule.SHUT_OUT, f"{machine} answers before it has rejoined", "".join(traceback.format_stack(limit=6)))
+
+    def _run(self, call: Callable[[list], Any], timeout: float, is_client_call: bool = True) -> Any:
+        with self._shut_out_rule() if is_client_call else contextlib.nullcontext(), self._failures():
             return self._logged_in(call, timeout)
 
     def call(self, method: str, timeout: float, **fields: Any) -> Any:
@@ -164,7 +184,7 @@ class Session:
                 raise Failed(f"{status}: {text.strip()[:300]}")
             return json.loads(text)
 
-        return self._run(ask, timeout)
+        return self._run(ask, timeout, is_client_call=path.startswith("/v3/"))
 
     def metric(self, name: str, timeout: float) -> float:
         lines = self.http("/metrics", timeout)[1].splitlines()

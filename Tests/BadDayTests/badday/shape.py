@@ -19,6 +19,8 @@ class Shape:
     spare_serves: bool
     pre_vote: bool
     small_quota: bool = False
+    # A standby of three at a second site, in place of the spare.
+    sites: bool = False
 
     @classmethod
     def draw(cls, dice: random.Random, needs: dict[str, bool]) -> "Shape":

@@ -1,4 +1,4 @@
-"""The five rules, the violations that a day has shown, and how long a rule waits before it gives up."""
+"""The rules, the violations that a day has shown, and how long a rule waits before it gives up."""
 
 import dataclasses
 import enum
@@ -13,6 +13,9 @@ class Rule(enum.Enum):
     LAST_COPY = "rule 3, no program deletes the last copy"
     HONEST = "rule 4, nothing broken is called healthy"
     RECOVERING = "rule 5, writes succeed within 10 s when the cause is gone"
+    MOVING = "rule 6, a planned move alone fails no request"
+    SAVED = "rule 7, an acknowledged write is in the cluster or in an export"
+    SHUT_OUT = "rule 8, a member that is shut out answers nothing"
     # The test could not do what it had planned. That fails too, because the rules were not checked.
     SCRIPT = "the day did not go as planned"
 

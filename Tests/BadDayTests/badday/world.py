@@ -1,4 +1,4 @@
-"""Everything that runs during a day: three voters, a spare, a proxy in each mode, and continuous backups."""
+"""Everything that runs during a day: three voters, a spare or a standby of three, a proxy in each mode, and continuous backups."""
 
 import contextlib
 import dataclasses
@@ -50,8 +50,10 @@ class World:
         self.record = Record()
         # The latest one of the user root, and whether one is needed yet.
         self.token, self.has_logins = "", False
-        self.network = Network(4)
-        self.machines = [self._machine(number) for number in range(4)]
+        self.network = Network(6 if shape.sites else 4)
+        self.machines = [self._machine(number) for number in range(len(self.network.addresses))]
+        # The operation that has lost a site. A day has at most one.
+        self.takeover: Any = None
         self.founders, self.fourth = self.machines[:3], self.machines[3]
         self.network.inhabit(self.machines)
         self.client_security: Security | None = None
@@ -78,6 +80,10 @@ class World:
             machine.flags += [f"--spare-after={SPARE_AFTER_SECONDS if shape.eager_spare else 36000}s"]
             machine.flags += ["--enable-ui", f"--environment-file={self.directory}/settings"]
             machine.flags += ["--learner-serves-clients"] * shape.spare_serves + ["--max-cluster-version=3.5"] * shape.official
+        if shape.sites:
+            machine.site = "east" if number < 3 else "west"
+            # Otherwise each member of the standby waits five seconds to be added.
+            machine.flags += [f"--site={machine.site}", "--strict-reconfig-check=false"]
         (self.directory / "members").mkdir(exist_ok=True)
         (self.directory / "members" / machine.name).symlink_to(machine.data)
         return machine
@@ -110,8 +116,9 @@ class World:
         self.has_logins = True
 
     def start_services(self) -> None:
-        """They know the founders alone, as they do in the compose files."""
-        endpoints = [machine.endpoint for machine in self.founders]
+        """They know the founders alone, as they do in the compose files, or else both sites."""
+        known = self.machines if self.shape.sites else self.founders
+        endpoints = [machine.endpoint for machine in known]
         serving, asking = [], {}
         if security := self.client_security:
             # For the gateway's questions to the members. An earlier build ignores the variables, and would refuse the flags.
@@ -120,7 +127,7 @@ class World:
             serving = [f"--cert-file={security.identity.certificate}", f"--key-file={security.identity.key}", *self.tls_flags]
         for mode in ("grpc", "http"):
             self.proxies.append(Proxy(mode, endpoints, *serving))
-        self.proxies.append(Proxy("gateway", [machine.address for machine in self.founders], "--retry-delay=1s"))
+        self.proxies.append(Proxy("gateway", [machine.address for machine in known], "--retry-delay=1s"))
         self.proxies[-1].environment = asking
         login = ["--user=root", "--password=root"] * self.has_logins
         self.recorder = Recorder(",".join(machine.endpoint for machine in self.machines), self.backups, *self.tls_flags, *login)
@@ -182,7 +189,8 @@ class World:
 
     def look(self, timeout: float = 2) -> dict[Machine, Any]:
         """Renews `listed`, if a member answers. A healthy member's list is linearizable, unless there is no majority."""
-        for machine in sorted((one for one in self.reachable() if not one.is_spoiled), key=lambda one: one not in self.healthy_voters):
+        asked = [one for one in self.reachable() if not (one.is_spoiled or one.is_apart)]
+        for machine in sorted(asked, key=lambda one: one not in self.healthy_voters):
             with self.session(machine) as session, contextlib.suppress(Failed):
                 answer = session.call("MemberList", timeout, linearizable=machine.is_healthy and self.has_majority)
                 self.listed = {one: entry for one in self.machines for entry in answer.members if one.peer_url in entry.peerURLs}
@@ -206,6 +214,24 @@ class World:
     def spare(self) -> Machine:
         """The machine that has no vote, or else the fourth."""
         return next((machine for machine in self.machines if machine not in self.voters), self.fourth)
+
+    @property
+    def serving(self) -> list[Machine]:
+        """Those that have to serve all calls while there is a majority."""
+        return [machine for machine in self.listed if machine.is_healthy] if self.shape.sites else self.healthy_voters
+
+    def at(self, site: str) -> list[Machine]:
+        return [machine for machine in self.machines if machine.site == site]
+
+    def sites(self) -> list[str]:
+        """The one with the most voters is first."""
+        self.look()
+        return sorted(("east", "west"), key=lambda site: -sum(voter.site == site for voter in self.voters))
+
+    @property
+    def is_parted(self) -> bool:
+        """Both sites may be serving, each with its own writes and leases."""
+        return bool(self.takeover) and self.takeover.old_site_runs and any(machine.is_apart for machine in self.machines)
 
     # Acting
 
@@ -242,9 +268,12 @@ class World:
         return Outcome(done.returncode, done.stdout, done.stderr)
 
     def etcdctl(self, at: list, *words: object, timeout: float = 5, program: pathlib.Path = paths.ETCDCTL) -> Outcome:
+        return self.run(*self.etcdctl_line(at, *words, timeout=timeout, program=program))
+
+    def etcdctl_line(self, at: list, *words: object, timeout: float, program: pathlib.Path = paths.ETCDCTL) -> list:
         endpoints = ",".join(f"{self.fourth.scheme}://{server.address}" for server in at)
         limits = [f"--command-timeout={timeout:.1f}s", f"--dial-timeout={timeout:.1f}s"]
-        return self.run(program, f"--endpoints={endpoints}", *self.tls_flags, *["--user=root:root"] * self.has_logins, *limits, *words)
+        return [program, f"--endpoints={endpoints}", *self.tls_flags, *["--user=root:root"] * self.has_logins, *limits, *words]
 
     def command(self, *words: object, program: pathlib.Path = paths.ETCDCTL) -> Outcome:
         """An operator's command, which may fail on such a day."""

@@ -26,12 +26,13 @@ _numbers = itertools.count(1)
 
 
 def check(world: World) -> None:
-    for server in (*world.healthy_voters, *world.proxies):
+    # A proxy may lead to either of two sites that are parted.
+    for server in (*world.serving, *([] if world.is_parted else world.proxies)):
         world.verdict.eventually(Rule.SERVING, f"all keys can be read at {server.label}", functools.partial(_read_all, world, server))
 
 
 def _read_all(world: World, server: Server, timeout: float) -> str | None:
-    if not world.has_majority or server not in (*world.healthy_voters, *world.proxies):
+    if not world.has_majority or server not in (*world.serving, *world.proxies):
         return None
     writes = world.record.writes()
     with world.session(server) as session:
@@ -69,7 +70,7 @@ def check_hashes(world: World) -> None:
     """Of a cluster that is whole."""
     def complaint(timeout: float) -> str | None:
         revision, hashes = world.record.last().revision, {}
-        for machine in world.voters:
+        for machine in world.machines if world.shape.sites else world.voters:
             with world.session(machine) as session:
                 try:
                     answer = session.call("HashKV", timeout, revision=revision)

@@ -44,8 +44,9 @@ def check_whole(world: World) -> None:
 
 
 def _suspects(world: World) -> list[Machine]:
-    """One that only its clients cannot reach may be a good member."""
-    return [one for one in world.listed if not (one.is_healthy and world.has_majority) and not one.has(Trouble.HIDDEN)]
+    """One that only its clients cannot reach may be a good member, and so may one that has not heard of a takeover."""
+    excused = [one for one in world.listed if one.has(Trouble.HIDDEN) or (one.is_apart and one.running())]
+    return [one for one in world.listed if not (one.is_healthy and world.has_majority) and one not in excused]
 
 
 def _serves(world: World, machine: Machine, timeout: float) -> bool:
@@ -54,7 +55,7 @@ def _serves(world: World, machine: Machine, timeout: float) -> bool:
     last = world.record.last()
     with world.session(machine) as session:
         try:
-            if machine in world.voters:
+            if machine in world.voters or machine.site:
                 return bool(session.call("Range", timeout, key=PREFIX))
             return session.call("Status", timeout).leader != 0 and (
                 session.call("Range", timeout, key=PREFIX, serializable=True).header.revision >= (last.revision if last else 0))

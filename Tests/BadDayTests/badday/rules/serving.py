@@ -31,7 +31,7 @@ NO_SPACE = "database space exceeded"
 def check(world: World) -> None:
     check_exits(world)
     world.look()
-    if not _expect(world, "the healthy voters serve", lambda: [functools.partial(_write, world, one) for one in world.healthy_voters]):
+    if not _expect(world, "the healthy voters serve", lambda: [functools.partial(_write, world, one) for one in world.serving]):
         return
     checks = [functools.partial(_check_proxy, world, proxy) for proxy in world.proxies]
     for name, program in (("our", paths.ETCDCTL), ("the official", GO_ETCDCTL)):

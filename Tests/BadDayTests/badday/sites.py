@@ -322,7 +322,7 @@ class TakeoverAtBoth(Takeover):
         self.lose_site(is_killed=False)
         survivor = self.dice.choice(endpoints(world, self.old))
         self.keep_down([machine for machine in world.at(self.old) if machine is not survivor])
-        # A leader notices only after an election timeout that it has lost its voters. Until then the command finds nothing to do.
+        # A leader notices only after an election timeout that it has lost its voters. Until then the command waits.
         world.wait(lambda: (status := world.statuses().get(survivor)) is None or not status.leader, f"{survivor} has no leader")
         commands = {self.old: self.start(self.old, "--force"), self.new: self.start(self.new)}
         outcomes = {site: command.wait() for site, command in commands.items()}

@@ -8,11 +8,16 @@ groups:
   # What the dashboard (grafana/etcd.json) begins with.
   - name: etcd-quorum
     rules:
-      # Each running member knows the others, also those that are down. A running learner says that it is one.
+      # Each running member knows the others, also those that are down. A running learner says that it is one. The leader also names its
+      # standbys, which may be down or shut out.
       - record: job:etcd_voters:count
         expr: |
           1 + (max by (job) (count by (job, instance) (etcd_network_known_peers{job=~".*etcd.*"})) or 0 * max by (job) (etcd_server_has_leader{job=~".*etcd.*"}))
-          - sum by (job) (etcd_server_is_learner{job=~".*etcd.*"})
+          - sum by (job) (
+            etcd_server_is_learner{job=~".*etcd.*"}
+            or group by (job, To) (etcd_swift_standby_connected{job=~".*etcd.*"})
+              unless on (job, To) label_replace(etcd_server_id and on (job, instance) etcd_server_is_learner == 1, "To", "$1", "server_id", "(.+)")
+          )
 
       - record: job:etcd_tolerated_failures:count
         expr: |
@@ -40,12 +45,16 @@ groups:
           summary: "{{ $value }} member(s) of {{ $labels.job }} are down, or the others cannot reach them"
           action: Look at the process and its log; replace the member if its disk is lost.
 
+      # A learner that is down cannot say that it is one. So in a cluster with a standby, a majority of voters with a leader counts for more.
       - alert: etcdInsufficientMembers
-        expr: sum by (job) (up{job=~".*etcd.*"} == bool 1) < (count by (job) (up{job=~".*etcd.*"}) + 1) / 2
+        expr: |
+          sum by (job) (up{job=~".*etcd.*"} == bool 1 unless on (job, instance) etcd_server_is_learner == 1)
+          < (count by (job) (up{job=~".*etcd.*"} unless on (job, instance) etcd_server_is_learner == 1) + 1) / 2
+          unless on (job) (job:etcd_tolerated_failures:count >= 0 and on (job) etcd_swift_standby_connected)
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: "only {{ $value }} member(s) of {{ $labels.job }} are up: the cluster can't write"
+          summary: "only {{ $value }} voter(s) of {{ $labels.job }} are up: the cluster can't write"
           action: Bring members back. Only if most of them are lost for good, restore a snapshot.
 
       - alert: etcdNoLeader
@@ -279,6 +288,29 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects {{ $value }} member(s) that began with other data"
           action: The members were not restored from the same snapshot. Keep all data directories, and see docs/recovery.md.
+
+      # Only the leader has these series. Without its name, the alert outlasts an election.
+      - alert: etcdStandbyBehind
+        expr: |
+          max by (job, To) (etcd_swift_standby_connected{job=~".*etcd.*"}) == 0
+          or max by (job, To) (etcd_swift_standby_lag_seconds{job=~".*etcd.*"}) > 30
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            the standby {{ $labels.To }} of {{ $labels.job }}
+            {{ if eq $value 0.0 }}does not follow the leader{{ else }}is {{ $value | humanizeDuration }}
+            {{- range printf "max(etcd_swift_standby_lag_revisions{job=%q, To=%q})" $labels.job $labels.To | query }}
+            and {{ .Value | printf "%.0f" }} revisions{{ end }} behind{{ end }}
+          action: A takeover may lose the writes that it lacks. etcdctl cluster status says whether it is down, slow or shut out.
+
+      - alert: etcdMemberShutOut
+        expr: etcd_swift_shut_out{job=~".*etcd.*"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another site has taken over"
+          action: Start all members of its site, and run etcdctl site rejoin (docs/sites.md). Keep its data, which may have the last writes.
 
       # The proxy and the other services count them too, whatever their job is called.
       - alert: etcdLogLinesDropped

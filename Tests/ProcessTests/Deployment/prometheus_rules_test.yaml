@@ -275,3 +275,141 @@ tests:
         exp_samples:
           - {labels: '{alertname="etcdMetadDataOld", instance="lost"}', value: 1}
           - {labels: '{alertname="etcdMetadDataOld", instance="never"}', value: 1}
+
+  - name: three voters and three standbys are well
+    interval: 1m
+    input_series:
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="b"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="c"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="d"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="e"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="f"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="b"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="c"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="d"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="e"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="f"}', values: 1x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="a"}', values: 0x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="b"}', values: 1x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="b"}', values: 0x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="c"}', values: 1x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="c"}', values: 0x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="d"}', values: 1x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="d"}', values: 1x30}
+      - {series: 'etcd_server_id{job="etcd", instance="d", server_id="d"}', values: 1x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="e"}', values: 1x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="e"}', values: 1x30}
+      - {series: 'etcd_server_id{job="etcd", instance="e", server_id="e"}', values: 1x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="f"}', values: 1x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="f"}', values: 1x30}
+      - {series: 'etcd_server_id{job="etcd", instance="f", server_id="f"}', values: 1x30}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="a", To="d"}', values: 1x30}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="a", To="e"}', values: 1x30}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="a", To="f"}', values: 1x30}
+    promql_expr_test:
+      - expr: job:etcd_tolerated_failures:count
+        eval_time: 10m
+        exp_samples: [{labels: 'job:etcd_tolerated_failures:count{job="etcd"}', value: 1}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+
+  - name: the site of the standby is lost, which costs no quorum
+    interval: 1m
+    input_series:
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="b"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="c"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="d"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="e"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="f"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="b"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="c"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="d"}', values: 0x30}
+      - {series: 'up{job="etcd", instance="e"}', values: 0x30}
+      - {series: 'up{job="etcd", instance="f"}', values: 0x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="a"}', values: 0x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="b"}', values: 1x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="b"}', values: 0x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="c"}', values: 1x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="c"}', values: 0x30}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="a", To="d"}', values: 0x30}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="a", To="e"}', values: 0x30}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="a", To="f"}', values: 0x30}
+    promql_expr_test:
+      - expr: job:etcd_tolerated_failures:count
+        eval_time: 10m
+        exp_samples: [{labels: 'job:etcd_tolerated_failures:count{job="etcd"}', value: 1}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="etcdStandbyBehind"}', value: 3}
+
+  - name: two voters are down, and the standbys do not make up for them
+    interval: 1m
+    input_series:
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="b"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="c"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="d"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="e"}', values: 1x30}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="f"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="b"}', values: 0x30}
+      - {series: 'up{job="etcd", instance="c"}', values: 0x30}
+      - {series: 'up{job="etcd", instance="d"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="e"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="f"}', values: 1x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 0x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="a"}', values: 0x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="d"}', values: 0x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="d"}', values: 1x30}
+      - {series: 'etcd_server_id{job="etcd", instance="d", server_id="d"}', values: 1x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="e"}', values: 0x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="e"}', values: 1x30}
+      - {series: 'etcd_server_id{job="etcd", instance="e", server_id="e"}', values: 1x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="f"}', values: 0x30}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="f"}', values: 1x30}
+      - {series: 'etcd_server_id{job="etcd", instance="f", server_id="f"}', values: 1x30}
+    promql_expr_test:
+      - expr: job:etcd_tolerated_failures:count
+        eval_time: 10m
+        exp_samples: [{labels: 'job:etcd_tolerated_failures:count{job="etcd"}', value: -2}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="etcdInsufficientMembers"}', value: 1}
+          - {labels: '{alertname="etcdNoLeader"}', value: 4}
+
+  # The leadership goes from a to b in the eighth minute.
+  - name: one standby lags, one is silent, one has caught up, and one member is shut out
+    interval: 1m
+    input_series:
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="a", To="silent"}', values: 0x7 stale}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="b", To="silent"}', values: _x8 0x20}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="b", To="slow"}', values: 1x30}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="b", To="well"}', values: 1x30}
+      - {series: 'etcd_swift_standby_lag_seconds{job="etcd", instance="b", To="slow"}', values: 45x30}
+      - {series: 'etcd_swift_standby_lag_seconds{job="etcd", instance="b", To="well"}', values: 45x7 0.01x20}
+      - {series: 'etcd_swift_standby_lag_revisions{job="etcd", instance="b", To="slow"}', values: 1200000x30}
+      - {series: 'etcd_swift_standby_lag_revisions{job="etcd", instance="b", To="well"}', values: 500x30}
+      - {series: 'etcd_swift_shut_out{job="etcd", instance="b"}', values: 0x30}
+      - {series: 'etcd_swift_shut_out{job="etcd", instance="old"}', values: 1x30}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: etcdStandbyBehind}
+      - eval_time: 10m
+        alertname: etcdStandbyBehind
+        exp_alerts:
+          - exp_labels: {job: etcd, To: silent, severity: warning}
+            exp_annotations:
+              summary: the standby silent of etcd does not follow the leader
+              action: &behind A takeover may lose the writes that it lacks. etcdctl cluster status says whether it is down, slow or shut out.
+          - exp_labels: {job: etcd, To: slow, severity: warning}
+            exp_annotations: {summary: the standby slow of etcd is 45s and 1200000 revisions behind, action: *behind}
+    promql_expr_test:
+      - expr: count by (instance, severity) (ALERTS{alertname="etcdMemberShutOut", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{instance="old", severity="warning"}', value: 1}

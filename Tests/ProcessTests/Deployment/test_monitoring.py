@@ -19,6 +19,7 @@ from etcdtest.pair import http
 from etcdtest.prometheus import RULES, Prometheus, promtool
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import Client
+from etcdtest.sites import Sites, wait_shut_out
 from etcdtest.waiting import until
 
 DASHBOARD = paths.ROOT / "Configs/grafana/etcd.json"
@@ -75,6 +76,9 @@ def test_every_metric_of_the_alert_rules_exists(monitored, observed):
     text = scrape(monitored) + proxy.get("/proxy/metrics")[2] + scrape(backup)
     with ConfdWithPages(cluster.members[0].address) as confd, Metad() as metad:
         text += scrape(confd.rendered()) + metad.loaded().manage("GET", "/metrics").body.decode()
+    with Cluster(["ours"]) as other:
+        leader, = Sites(other, standbys=1).start().east
+        text += until(lambda: "etcd_swift_standby_lag_seconds{" in (page := scrape(leader)) and page, "the standby among the metrics")
     assert len(named) > 12
     assert not {name for name in named if not re.search(rf"^{name}[{{ ]", text, re.M)}
 
@@ -136,6 +140,40 @@ def test_the_rules_can_be_evaluated_and_say_how_many_members_may_fail(observed):
     assert not prometheus.query('ALERTS{alertstate="firing"}')
     cluster.followers()[0].kill()
     until(lambda: tolerated() == ["0"], lambda: f"no further member may fail: {tolerated()}")
+
+
+def test_the_rules_tell_a_standby_from_the_voters(tmp_path):
+    with contextlib.ExitStack() as stack:
+        sites = Sites(stack.enter_context(Cluster(["ours"] * 3))).start()
+        targets = json.dumps([member.address for member in sites.east + sites.west])
+        prometheus = stack.enter_context(Prometheus({'["etcd0:2381", "etcd1:2381", "etcd2:2381"]': targets}))
+        prometheus.start()
+
+        def seen() -> tuple[list[str], dict[str, str]]:
+            """The voters, how many may fail, and the alerts about them, also those that still wait. Others may linger for minutes."""
+            counts = [row["value"][1] for name in ("voters", "tolerated_failures") for row in prometheus.query(f"job:etcd_{name}:count")]
+            names = "etcdInsufficientMembers|etcdNextFailureStopsWrites|etcdStandbyBehind|etcdMemberShutOut"
+            alerts = prometheus.query(f'count by (alertname) (ALERTS{{alertname=~"{names}"}})')
+            return counts, {row["metric"]["alertname"]: row["value"][1] for row in alerts}
+
+        def expect(tolerated: int, **alerts: int) -> None:
+            wanted = ["3", str(tolerated)], {name: str(count) for name, count in alerts.items()}
+            until(lambda: seen() == wanted, lambda: f"{wanted}, not {seen()}", pause=0.2)
+
+        expect(1)
+        for member in sites.east:
+            member.kill()
+        expect(-2, etcdInsufficientMembers=1)
+        sites.take_over(sites.west, "west")
+        expect(1, etcdStandbyBehind=3)
+        for member in sites.east:
+            member.spawn()
+        wait_shut_out(*sites.east)
+        expect(1, etcdStandbyBehind=3, etcdMemberShutOut=3)
+        sites.rejoin(sites.east + sites.west, tmp_path / "lost.json")
+        expect(1)
+        sites.east[0].kill()
+        expect(1, etcdStandbyBehind=1)
 
 
 def test_a_slow_request_is_logged_without_its_value(stopped):

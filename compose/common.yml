@@ -1,11 +1,11 @@
-# What the clusters of this folder have in common. Nothing here starts by itself: static.yml, discovery.yml, dns.yml and tls.yml extend these
-# services and say how the members find each other. They need Docker Compose 2.24 or later.
+# What the clusters of this folder have in common. Nothing here starts by itself: static.yml, discovery.yml, dns.yml, tls.yml and sites.yml
+# extend these services and say how the members find each other. They need Docker Compose 2.24 or later.
 #
 # No service needs rights on the machine, so a rootless engine can run them (not tested here). It enforces the limits below only with cgroup v2.
 
 # Docker passes the proxies of ~/.docker/config.json into all containers. The services reach each other without them.
 x-direct: &direct
-  NO_PROXY: etcd0,etcd1,etcd2,etcd3,proxy,discovery,metad,.etcd.test,${NO_PROXY:-}
+  NO_PROXY: etcd0,etcd1,etcd2,etcd3,etcd4,etcd5,proxy,discovery,metad,.etcd.test,${NO_PROXY:-}
 
 # A browser on this machine reaches the ports too. So no web page and no public host name gets an answer unless these two variables name it.
 # Addresses, localhost, the names of services and containers, and gRPC always work. The star is for images that know only etcd's meaning of the list.
@@ -59,6 +59,9 @@ x-settings: &settings
 services:
   # Any other program of the suite.
   program: *program
+
+  # Any other member.
+  member: {<<: *member, environment: *settings}
 
   etcd0:
     <<: *member

@@ -222,7 +222,7 @@ def test_confd_and_metad_follow_the_keys(engine, cluster, tmp_path):
     assert "server 10.0.0.7:8080;" in (output / "web.conf").read_text()
 
 
-@pytest.mark.parametrize("way", WAYS)
+@pytest.mark.parametrize("way", [*WAYS, "sites"])
 def test_metads_manage_port_is_published_on_loopback_only(engine, way):
     text = engine.do("docker", "compose", "-f", f"compose/{way}.yml", "--profile", "metad", "config", "--format", "json", ETCD_BIND_ADDRESS="0.0.0.0")
     assert {port["target"]: port["host_ip"] for port in json.loads(text)["services"]["metad"]["ports"]} == {8080: "0.0.0.0", 9611: "127.0.0.1"}

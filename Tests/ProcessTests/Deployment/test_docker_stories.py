@@ -26,7 +26,7 @@ def shell(engine, tmp_path):
         return done.stdout
 
     yield typed
-    for project in ("etcd", "etcd-tls"):
+    for project in ("etcd", "etcd-tls", "etcd-sites"):
         engine.run("docker", "compose", "--project-name", project, "down", "--volumes", "--timeout=1")
     engine.run("docker", "volume", "prune", "--force")
 
@@ -99,6 +99,76 @@ def all_four_agree(engine, shell, compose):
                 assert engine.do("curl", *words, "--json", '{"key": "YQ=="}', f"http://127.0.0.1:{port}/v3/kv/range") == status
             assert "<!doctype html>" in engine.do("curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{port}/ui/").lower()
     return True
+
+
+@pytest.mark.bounded(900)
+def test_a_site_is_lost_and_comes_back(engine, shell, tmp_path):
+    """The manual's commands. In between, east gets a write that west lacks, all containers are replaced twice, and a standby loses its volume."""
+    compose = "docker compose -f compose/sites.yml"
+    east, west = [f"etcd{number}" for number in range(3)], [f"etcd{number}" for number in range(3, 6)]
+
+    def ctl(port, *arguments):
+        return engine.run(paths.ETCDCTL, f"--endpoints=127.0.0.1:{port}", "--command-timeout=2s", *arguments)
+
+    def serves(voters):
+        """At the proxy's port, and at that of each voter."""
+        until(lambda: ctl(2379, "put", "through", "the proxy").returncode == 0, lambda: logs(engine))
+        for name in voters:
+            until(lambda name=name: ctl(f"{int(name[-1]) + 1}2379", "get", "hello").stdout == "hello\nwest\n", lambda: logs(engine))
+        members = json.loads(ctl(2379, "member", "list", "-w", "json").stdout)["members"]
+        assert {one["name"]: not one.get("isLearner") for one in members} == {name: name in voters for name in east + west}
+
+    def anew(lost_volume=""):
+        shell(f"{compose} down --timeout=0")
+        if lost_volume:
+            engine.docker("volume", "rm", f"etcd-sites_{lost_volume}")
+        shell(f"{compose} up --detach")
+
+    commands = list(stories("docs/compose.md", "Two sites"))
+    for word in ("up", "status", "kill", "takeover", "start", "rejoin", "move"):
+        assert any(word in command.split() for command, _ in commands), f"the manual has no {word}"
+    for command, pattern in commands:
+        words = command.split()
+        if "status" in words:
+            until(lambda command=command, pattern=pattern: re.fullmatch(pattern, shell(command), re.S), lambda: logs(engine))
+            continue
+        if "kill" in words:
+            assert ctl(62379, "put", "hello", "east").stdout == "OK\n", "a standby serves"
+            shell(f"{compose} kill {' '.join(west)}")
+            until(lambda: ctl(12379, "put", "only", "east").returncode == 0, "a write without the standby")
+        printed = shell(command)
+        assert re.fullmatch(pattern, printed, re.S), f"{command}\n{printed}"
+        if "kill" in words:
+            shell(f"{compose} start {' '.join(west)}")
+        elif "put" in words:
+            serves(west)
+        elif "start" in words:
+            for replaced in (False, True):
+                if replaced:
+                    anew()
+                until(lambda: "shut out" in ctl(12379, "get", "hello").stderr, lambda: logs(engine))
+                serves(west)
+        elif "rejoin" in words:
+            assert (tmp_path / "lost-writes.json").exists() and ctl(2379, "get", "only").stdout == ""
+            shell(f"{compose} run --rm etcdctl import lost-writes.json")
+    anew(lost_volume="etcd5")
+    until(lambda: ctl(62379, "get", "only").stdout == "only\neast\n", lambda: logs(engine))
+    serves(east)
+    assert ctl(2379, "get", "only").stdout == "only\neast\n"
+    shell(f"{compose} down --volumes --timeout=0")
+    assert engine.docker("ps", "--all", "--quiet") == "" and engine.docker("volume", "ls", "--quiet") == ""
+
+
+def test_with_two_sites_every_client_knows_all_members_and_the_variables_reach_them(shell):
+    variables = "ETCD_LEARNER_SERVES_CLIENTS=false ETCD_QUOTA_BACKEND_BYTES=7 ETCD_BIND_ADDRESS=0.0.0.0"
+    services = json.loads(shell(f"{variables} docker compose -f compose/sites.yml --profile '*' config --format json"))["services"]
+    members = [f"etcd{number}" for number in range(6)]
+    for name in ("proxy", "etcdctl", "admin", "backup", "confd", "metad"):
+        assert ",".join(f"http://{member}:2379" for member in members) in json.dumps(services[name]), name
+    for name in members:
+        settings = services[name]["environment"]
+        assert (settings["ETCD_LEARNER_SERVES_CLIENTS"], settings["ETCD_QUOTA_BACKEND_BYTES"]) == ("false", "7")
+        assert name in settings["NO_PROXY"].split(",") and services[name]["ports"][0]["host_ip"] == "0.0.0.0"
 
 
 @pytest.mark.parametrize("has_file", [True, False])

@@ -1,0 +1,130 @@
+# A cluster at two sites, behind one port. etcd0 to etcd2 vote at the site east. etcd3 to etcd5 add themselves as the standby at the site west:
+#
+#   docker compose -f compose/sites.yml up --detach
+#   docker compose -f compose/sites.yml run --rm etcdctl cluster status
+#   docker compose -f compose/sites.yml run --rm etcdctl site move west
+#
+# docs/compose.md tells how a site is lost, the other takes over, and the first rejoins. The members' data says who votes, so this file stays as it is.
+# The cluster has its own project, since its members are not those of static.yml.
+name: ${ETCD_PROJECT:-etcd}-sites
+include: [monitoring.yml]
+
+# Either site may be the one that is left, so every client gets all members.
+x-members: &members http://etcd0:2379,http://etcd1:2379,http://etcd2:2379,http://etcd3:2379,http://etcd4:2379,http://etcd5:2379
+
+x-serving: &serving
+  ETCD_LEARNER_SERVES_CLIENTS: ${ETCD_LEARNER_SERVES_CLIENTS:-true}
+
+x-east: &east
+  <<: *serving
+  ETCD_SITE: east
+  # Only a member without data reads these.
+  ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380}
+  ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
+
+x-west: &west
+  <<: *serving
+  ETCD_SITE: west
+  # Only a member without data reads this.
+  ETCD_JOIN: http://etcd0:2380,http://etcd1:2380,http://etcd2:2380,http://etcd3:2380,http://etcd4:2380,http://etcd5:2380
+
+# No service depends on another, so that each site starts and stops alone.
+services:
+  etcd0: {extends: {file: common.yml, service: etcd0}, environment: *east}
+  etcd1: {extends: {file: common.yml, service: etcd1}, environment: *east}
+  etcd2: {extends: {file: common.yml, service: etcd2}, environment: *east}
+
+  etcd3:
+    extends: {file: common.yml, service: member}
+    hostname: etcd3
+    volumes: ["etcd3:/etcd-data"]
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD3_PORT:-42379}:2379"]
+    environment:
+      <<: *west
+      ETCD_NAME: etcd3
+      ETCD_LEADER_PRIORITY: ${ETCD3_LEADER_PRIORITY:-0}
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd3:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd3:2380
+
+  etcd4:
+    extends: {file: common.yml, service: member}
+    hostname: etcd4
+    volumes: ["etcd4:/etcd-data"]
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD4_PORT:-52379}:2379"]
+    environment:
+      <<: *west
+      ETCD_NAME: etcd4
+      ETCD_LEADER_PRIORITY: ${ETCD4_LEADER_PRIORITY:-0}
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd4:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd4:2380
+
+  etcd5:
+    extends: {file: common.yml, service: member}
+    hostname: etcd5
+    volumes: ["etcd5:/etcd-data"]
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD5_PORT:-62379}:2379"]
+    environment:
+      <<: *west
+      ETCD_NAME: etcd5
+      ETCD_LEADER_PRIORITY: ${ETCD5_LEADER_PRIORITY:-0}
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd5:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd5:2380
+
+  proxy:
+    extends: {file: common.yml, service: proxy}
+    command:
+      - /usr/local/bin/etcd-proxy
+      - grpc
+      - --listen-addr=0.0.0.0:2379
+      - --endpoints
+      - *members
+      - --metrics-addr=http://0.0.0.0:2381
+      - --advertise-client-url=
+
+  # `site takeover` and `site rejoin` need the members' own addresses, which resolve only in the project's network.
+  etcdctl:
+    extends: {file: common.yml, service: program}
+    profiles: [admin]
+    restart: "no"
+    healthcheck: {disable: true}
+    entrypoint: [/usr/local/bin/etcdctl]
+    command: [--help]
+    environment:
+      - ETCDCTL_ENDPOINTS=http://etcd0:2379,http://etcd1:2379,http://etcd2:2379,http://etcd3:2379,http://etcd4:2379,http://etcd5:2379
+      # This is set only if it has a value; common.yml explains the form.
+      - ETCDCTL_USER${ETCDCTL_USER:+=}${ETCDCTL_USER:-}
+    # Its files outlive the container, in the folder that `admin` reads. They belong to root, unless `run` gets --user.
+    user: "0:0"
+    cap_add: [DAC_OVERRIDE]
+    security_opt: ["label:disable"]
+    working_dir: /files
+    volumes: [{type: bind, source: "${ETCD_SNAPSHOT_FOLDER:-${PWD:-..}}", target: /files}]
+    tmpfs: ["/etcd-data"]
+
+  admin:
+    extends: {file: common.yml, service: admin}
+    entrypoint:
+      - /usr/local/bin/etcd-admin
+      - --founders=etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380
+      - --joiners=etcd3=http://etcd3:2380,etcd4=http://etcd4:2380,etcd5=http://etcd5:2380
+      - --data-dirs=/members
+      - --no-wal-dir
+      - --owner=${ETCD_OWNER:-65532:65532}
+    environment: {ETCDCTL_ENDPOINTS: *members}
+    volumes: ["etcd4:/members/etcd4", "etcd5:/members/etcd5"]
+
+  backup: {extends: {file: backup.yml, service: backup}, environment: {ETCD_BACKUP_ENDPOINTS: *members}}
+  confd: {extends: {file: confd.yml, service: confd}, environment: {CONFD_NODE: *members}}
+
+  metad:
+    extends: {file: metad.yml, service: metad}
+    command:
+      - /usr/local/bin/etcd-metad
+      - --backend=etcdv3
+      - --nodes
+      - *members
+      - --prefix=${ETCD_METAD_PREFIX:-/metad}
+      - --listen=0.0.0.0:8080
+      - --listen_manage=0.0.0.0:9611
+
+volumes: {etcd0: , etcd1: , etcd2: , etcd3: , etcd4: , etcd5: , backup: , confd: }

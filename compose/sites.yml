@@ -14,8 +14,6 @@ x-members: &members http://etcd0:2379,http://etcd1:2379,http://etcd2:2379,http:/
 
 x-serving: &serving
   ETCD_LEARNER_SERVES_CLIENTS: ${ETCD_LEARNER_SERVES_CLIENTS:-true}
-  # A member that adds itself does not count the room for a standby, and waits while there are more learners than this.
-  ETCD_MAX_LEARNERS: "3"
 
 x-east: &east
   <<: *serving

@@ -252,7 +252,7 @@ let isFuzzing = Context.environment["LIBFUZZER"] != nil
 // These modules spend their time waiting for a server or a file, or run only at a start. So the size of their code matters more than its speed.
 let mostlyWaiting: Set<String> = [
     "EtcdctlCommands", "EtcdutlCommands", "Confd", "BackupService", "Doctor", "MemberFlags", "Discovery", "DiscoveryService", "CommandLine",
-    "Console", "ConfdTemplates", "Cluster", "GoTemplate", "TOML", "OpenPGP", "MemberPages", "Offline", "Kubernetes", "Exports", "Service",
+    "Console", "ConfdTemplates", "Cluster",
 ]
 let small: SwiftSetting = .unsafeFlags(["-Osize"], .when(configuration: .release))
 

@@ -64,6 +64,10 @@ for name in $shipped; do
         echo "release: $name uses these functions, which do not work in a static executable" >&2
         exit 1
     fi
+    if [ "$name" = etcd-suite ] && grep -q libswift_StringProcessing "$scratch/etcd-suite.map"; then
+        echo "release: these files link Swift's regular expressions; see EtcdBase/Collection+Search.swift:" >&2
+        find "$scratch/release/" -name '*.swift.o' -exec nm -uA {} + | grep 17_StringProcessing >&2 || true
+    fi
     if [ "$name" = etcd ]; then
         share=$(nm "$built" | awk -v wanted="$(wc -l <"$hot")" 'NR == FNR { hot[$1]; next }
             $3 in hot { delete hot[$3]; found++ } END { print int(100 * found / wanted) }' "$hot" -)

@@ -39,4 +39,5 @@ with contextlib.closing(Cluster(["ours"])) as cluster:
     old.kill()
     new.kill()
     folders = [member.data.relative_to(cluster.directory) for member in (old, new)]
-    subprocess.run(["tar", "--create", "--xz", "--sparse", "--numeric-owner", "--sort=name", "-f", archive, "-C", cluster.directory, *folders], check=True)
+    options = ["--create", "--xz", "--sparse", "--numeric-owner", "--sort=name"]
+    subprocess.run(["tar", *options, "-f", archive, "-C", cluster.directory, *folders], check=True)

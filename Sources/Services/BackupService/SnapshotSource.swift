@@ -26,13 +26,16 @@ struct SnapshotSource {
     }
 
     /// The members in the order in which to ask them for a snapshot. Followers come first: it costs its member disk and processor time, and the
-    /// leader has the most to do. Members that do not answer come last.
+    /// leader has the most to do. Members that do not answer come last. Those of a site that was taken over are left out.
     func members() -> [Endpoint] {
         guard configuration.endpoints.count > 1, let client = try? EtcdClient(configuration) else { return configuration.endpoints }
         defer { client.close() }
         client.timeout = 2
-        let ranks = configuration.endpoints.map { endpoint in
-            guard let status = try? client.status(of: endpoint), status.leader != 0, !status.isLearner else { return 2 }
+        let statuses: [MemberStatus?] = configuration.endpoints.map { try? client.status(of: $0) }
+        let newestTerm: UInt64 = statuses.compactMap { $0?.raftTerm }.max() ?? 0
+        let ranks: [Int?] = statuses.map { (status: MemberStatus?) -> Int? in
+            if let status, Sitepb.Takeover.leap(from: status.raftTerm) <= newestTerm { return nil }
+            guard let status, status.leader != 0, !status.isLearner else { return 2 }
             return status.leader == status.header.memberID ? 1 : 0
         }
         return [0, 1, 2].flatMap { rank in zip(configuration.endpoints, ranks).filter { $0.1 == rank }.map(\.0) }

@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdClientCore
 
 extension Channel {

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 import EtcdWire
 
 /// What the members have answered, by member id. The ids come from the answers' headers, because an address may lead to any member.

@@ -16,7 +16,8 @@ extension Diagnosis {
 
     mutating func checkShutOut() {
         let ids: [UInt64] = facts.members.filter(isShutOut).map(\.id)
-        guard !ids.isEmpty else { return }
+        // A site that has not heard of the takeover still serves.
+        guard !ids.isEmpty, facts.answers.split == nil else { return }
         failed.formUnion(ids)
         let cure: String =
             "When these members run and reach the other site, make them its standby. That first saves the writes that only they have. "

@@ -263,6 +263,8 @@ package final class Examination {
                 // A member that has just been removed is no second cluster.
                 for removed in facts.answers.lists[header.memberID, default: []].subtracting(listed) { facts.answers.lists[removed] = nil }
                 (facts.answers.clusterID, facts.answers.lists[header.memberID]) = (header.clusterID, listed)
+                facts.answers.confirmed.insert(header.memberID)
+                facts.answers.members = list.members
             }
             guard isObserving, let position = position(list?.header, from: address) else { return }
             facts.members[position].reads.append(.init(at: (Clock.now - began).seconds, value: (Clock.now - sent).seconds))

@@ -106,7 +106,8 @@ def test_the_old_site_is_shut_out_and_comes_back_with_its_writes_saved(apart, tm
     sites.settle()
     watching = Watching(old)
     sites.cut()
-    sites.take_over(sites.west, "west")
+    assert "a quorum of the voters answers" in sites.ctl(sites.cluster.members, "site", "takeover", "west", "--yes", code=1).stderr
+    assert "This command reaches m1, m2, m3" in sites.take_over(sites.west, "west")
     # No program can prevent this.
     old.put(b"only-east", b"1")
     old.put(b"both", b"east")
@@ -115,6 +116,12 @@ def test_the_old_site_is_shut_out_and_comes_back_with_its_writes_saved(apart, tm
         old.put(b"busy", b"%d" % number)
     assert new.put(b"both", b"west").header.revision > old.revision
     assert "both accept writes" in sites.ctl(sites.cluster.members, "cluster", "status", code=1).stderr
+    for members in (sites.east + sites.west, sites.west):
+        assert "split-cluster" in sites.ctl(members, "doctor", code=None).stdout
+    with Proxy("grpc", sites.cluster) as proxy:
+        through = proxy.start().connect()
+        until(lambda: proxy.log().count("an endpoint gets no calls") >= 3, proxy.log)
+        assert {through.call("Range", key=b"both").kvs[0].value for _ in range(12)} == {b"west"}
     output = tmp_path / "lost.json"
     assert "no news of the takeover has reached m1" in sites.ctl(sites.east, "site", "rejoin", "-o", output, "--command-timeout=1s", code=1).stderr
 
@@ -269,7 +276,8 @@ def test_with_users_the_commands_need_root_and_logins_stay_valid(sites, tmp_path
         sites.ctl(sites.east, *arguments)
     token = [("token", sites.east[0].call("Authenticate", name="root", password="secret").token)]
     for member in sites.west:
-        member.put(b"k", b"v", metadata=token)
+        # A standby may not have heard yet that authentication is on.
+        until(lambda member=member: member.answer("Put", key=b"k", value=b"v", metadata=token).code == "OK", f"a write at {member}")
     lose(sites.east)
     for flags, text in (([], "give --user root"), (["--user=root:wrong"], "authentication failed"), (["--user=app:word"], "permission denied")):
         assert text in sites.ctl(sites.west, "site", "takeover", "west", "--yes", *flags, code=1).stderr
@@ -303,6 +311,7 @@ def test_a_database_on_another_file_system_is_kept_there_and_a_snapshot_keeps_th
     revision = new.revision
     sites.ctl([new], "snapshot", "save", tmp_path / "snapshot.db")
     old.spawn()
+    wait_shut_out(old)
     sites.rejoin([new], tmp_path / "lost.json")
     assert list(old.data.glob("shut-out-*/member/wal/*.wal")) and list(other_file_system.glob("shut-out-*/lmdb"))
     old.stop()

@@ -116,13 +116,15 @@ def test_the_format_that_is_written_today_has_a_fixture(member):
 def test_a_takeover_opens_whole_at_both_sites(clusters):
     sites = Sites(clusters("ours", start=False), standbys=1)
     [old], [new] = sites.east, sites.west
-    subprocess.run(["tar", "--extract", "--no-same-owner", "-f", paths.ROOT / "Tests/Fixtures/sites-1.tar.xz", "-C", sites.cluster.directory], check=True)
+    archive = paths.ROOT / "Tests/Fixtures/sites-1.tar.xz"
+    subprocess.run(["tar", "--extract", "--no-same-owner", "-f", archive, "-C", sites.cluster.directory], check=True)
     sites.cluster.members.append(new)
     for member in (old, new):
         member.initial_cluster = f"{member.name}={member.peer_url}"
     old.spawn()
     wait_shut_out(old)
     new.start()
-    assert [(pair.key, pair.mod_revision > 10**12) for pair in new.call("Range", key=b"a", range_end=b"z").kvs] == [(b"later", True), (b"shared", False)]
+    pairs = new.call("Range", key=b"a", range_end=b"z").kvs
+    assert [(pair.key, pair.mod_revision > 10**12) for pair in pairs] == [(b"later", True), (b"shared", False)]
     assert [(one.name, one.isLearner) for one in sorted(new.call("MemberList").members, key=lambda one: one.name)] == [("m1", True), ("m2", False)]
-    assert "is shut out" in sites.ctl([new], "site", "move", "east", code=1).stderr
+    assert "m1 at site east is shut out" in sites.ctl([new], "cluster", "status", code=None).stdout

@@ -14,6 +14,18 @@ import Testing
         return sides
     }
 
+    @Test func `a site that was taken over gets no calls, also while the smaller new one elects a leader`() {
+        var sides = MemberSides()
+        for endpoint in [a, b, a] { sides.note(.init(cluster: 7, leader: 1, term: 5), of: endpoint) }
+        sides.note(.init(cluster: 7, leader: 3, term: 1_600_000_000), of: c)
+        #expect(sides.strangers == [a, b])
+        sides.note(nil, of: c)
+        sides.note(.init(cluster: 7, leader: 1, term: 6), of: a)
+        #expect(sides.strangers == [a, b])
+        for endpoint in [c, a] { sides.note(.init(cluster: 7, leader: 3, term: 1_600_000_001), of: endpoint) }
+        #expect(sides.strangers == [b])
+    }
+
     @Test func `a member that hears of an election first or last is no stranger`() {
         var sides = agreeing()
         for endpoint in [a, b, c] {

@@ -24,6 +24,7 @@ from .pair import http as ask
 from .proxy import Proxy
 from .rpc import Client
 from .server import Server, free_port
+from .sites import Sites
 from .waiting import PATIENCE, until
 
 TABLE = "promised-names.tsv"
@@ -173,6 +174,7 @@ class Services(contextlib.ExitStack):
             self.confd = stack.enter_context(ConfdWithPages(self.member.address)).rendered()
             self.metad = stack.enter_context(Metad(self.member.address, flags=["--prefix", "/metad"])).loaded()
             self.cluster = stack.enter_context(Cluster(["ours", "ours"], flags=["--metrics", "extensive"])).start()
+            self.sites = Sites(stack.enter_context(Cluster(["ours"])), standbys=1).start()
             self.push(stack.pop_all())
         return self
 
@@ -274,7 +276,8 @@ def metric_pages(services: Services) -> dict[str, str]:
 
     def shown() -> dict[str, str]:
         return {
-            "etcd": scrape(leader) + scrape(services.secure), "etcd-proxy": "".join(proxy.get("/proxy/metrics")[2] for proxy in proxies),
+            "etcd": scrape(leader) + scrape(services.secure) + scrape(services.sites.east[0]),
+            "etcd-proxy": "".join(proxy.get("/proxy/metrics")[2] for proxy in proxies),
             "etcd-discovery": scrape(services.discovery), "etcd-backup": scrape(services.backup), "etcd-confd": scrape(services.confd),
             "etcd-metad": services.metad.manage("GET", "/metrics").body.decode(),
         }
@@ -282,6 +285,7 @@ def metric_pages(services: Services) -> dict[str, str]:
     with contextlib.closing(Watching(leader)), contextlib.closing(Watching(services.grpc_proxy)):
         until(lambda: leader.metric("etcd_swift_client_watches"), "the watch among the metrics")
         until(lambda: leader.metric("etcd_swift_prefix_quota_limit_keys"), "the quota among the metrics")
+        until(lambda: services.sites.east[0].metric("etcd_swift_standby_connected"), "the standby among the metrics")
         # The caller reports those that stay away.
         with contextlib.suppress(AssertionError):
             until(lambda: promised <= _metric_names(shown()), "all recorded metrics", pause=0.2)

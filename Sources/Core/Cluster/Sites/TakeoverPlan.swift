@@ -40,6 +40,9 @@ package struct TakeoverPlan: Sendable {
         let present: [ClusterMember] = own.filter { member in states[member.id].map { !$0.shutOut && !$0.lacksData } == true }
         let absent: [ClusterMember] = own.filter { !present.contains($0) }
         guard !present.isEmpty else { return .refuse("no member of site \(site) has the cluster's data yet") }
+        guard isForced || !present.allSatisfy(\.neverLeads) else {
+            return .refuse("site \(site) has only members with --never-lead (\(present.labels)). Take over at another site, or give --force")
+        }
         guard present.count > absent.count || isForced else {
             return .refuse(
                 "most members of site \(site) do not answer or lack the data (\(absent.labels)), and they may have later writes. Start them, or "

@@ -56,6 +56,7 @@ extension Replica {
         response.header = .with { ($0.clusterID, $0.memberID) = (stamp.clusterID.rawValue, configuration.memberID.rawValue) }
         response.leader = (isElecting ? leadership.last : raft.leader).rawValue
         response.isLearner = state.isLearner
+        if sites.isInUse { response.raftTerm = raft.term.rawValue }
         if disk.isStalled || disk.isDatabaseStalled { response.errors = [CallError.diskStalled.text] }
         let start = responses.bytes.count
         response.encode(into: &responses.bytes)

@@ -110,16 +110,26 @@ extension World {
         }
     }
 
-    private func rejoin(_ node: Node, after revision: Int64? = nil) {
-        guard revision != nil || sites.saving.insert(node.slot).inserted else { return }
-        ask(.siteLost, .with { $0.afterRevision = revision ?? 0 }, node) { [unowned self] page in
+    private func rejoin(_ node: Node) {
+        guard sites.saving.insert(node.slot).inserted else { return }
+        ask(.siteState, Sitepb.SiteRequest(), node) { [unowned self] response in
+            // Only a member that has its data lists the others.
+            if response?.members.isEmpty == true { putAside(node) } else { save(node, after: 0) }
+        }
+    }
+
+    private func save(_ node: Node, after revision: Int64) {
+        ask(.siteLost, .with { $0.afterRevision = revision }, node) { [unowned self] page in
             guard let page else { return _ = sites.saving.remove(node.slot) }
             sites.saved.formUnion(page.kvs.map(\.key))
-            guard page.done else { return rejoin(node, after: page.revision) }
-            ask(.siteRejoin, Sitepb.SiteRequest(), node) { [unowned self] response in
-                sites.saving.remove(node.slot)
-                if response != nil { coverage.count(.rejoin) }
-            }
+            if page.done { putAside(node) } else { save(node, after: page.revision) }
+        }
+    }
+
+    private func putAside(_ node: Node) {
+        ask(.siteRejoin, Sitepb.SiteRequest(), node) { [unowned self] response in
+            sites.saving.remove(node.slot)
+            if response != nil { coverage.count(.rejoin) }
         }
     }
 

@@ -70,6 +70,7 @@ final class MemberConsole: TimerHandler {
             Etcdserverpb.Member.with {
                 ($0.id, $0.name, $0.isLearner) = (member.id.rawValue, member.name, member.isLearner)
                 ($0.peerURLs, $0.clientURLs) = (member.peerURLs, member.clientURLs)
+                ($0.site, $0.neverLeads) = (member.site, member.neverLeads)
             }
         }
         return (members, status.leader.rawValue, status.term.rawValue)

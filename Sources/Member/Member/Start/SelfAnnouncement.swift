@@ -181,8 +181,11 @@ struct SelfAnnouncement<Peers: RemotePeers> {
 
 extension RemoteCluster {
     init(_ listing: MemberListing) {
-        let members = listing.members.map {
-            ClusterMember(id: MemberID($0.id), name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs, isLearner: $0.isLearner)
+        let members = listing.members.map { (listed: Etcdserverpb.Member) -> ClusterMember in
+            var member: ClusterMember = ClusterMember(
+                id: MemberID(listed.id), name: listed.name, peerURLs: listed.peerURLs, clientURLs: listed.clientURLs, isLearner: listed.isLearner)
+            member.site = listed.site
+            return member
         }
         self.init(id: listing.clusterID, members: members.sorted { $0.id < $1.id })
     }

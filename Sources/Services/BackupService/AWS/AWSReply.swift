@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdHTTP
 
 /// The outcome of one attempt at a request: an answer, or why none came. Pure functions.

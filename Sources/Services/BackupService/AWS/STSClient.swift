@@ -49,7 +49,9 @@ struct STSClient {
             }
             var reply = try transport.exchange(HTTP1ClientRequest("POST", path, headers: fields, body: .bytes(body)), with: address)
             // Some servers quote a token that they refuse.
-            for (key, token) in parameters where key == "WebIdentityToken" && !reply.isSuccess { reply.text.replace(token, with: "<token>") }
+            for (key, token) in parameters where key == "WebIdentityToken" && !reply.isSuccess {
+                reply.text = reply.text.replacing(token, with: "<token>")
+            }
             return reply
         }
         guard reply.isSuccess else {

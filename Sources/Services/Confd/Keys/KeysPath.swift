@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdClientCore
 
 /// A key and all keys below it: `/app` has `/app/port`, and not `/application`.

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 
 /// The flags of `etcd-confd`, and their names as variables and in confd.toml.
 enum ConfdFlags {

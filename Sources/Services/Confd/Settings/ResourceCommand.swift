@@ -1,3 +1,4 @@
+import EtcdBase
 import Glibc
 import CommandLine
 import ConfdTemplates

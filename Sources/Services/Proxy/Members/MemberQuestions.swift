@@ -27,7 +27,8 @@ final class StatusQuestion: GRPCClientCallHandler {
             let isAway = [GRPCCode.unavailable, GRPCCode.deadlineExceeded, GRPCCode.cancelled].contains(status.code)
             return done(isAway ? Answer(state: .away) : Answer(state: .answers, callIndex: 0))
         }
-        let side: MemberSides.Side? = answer.leader == 0 ? nil : MemberSides.Side(cluster: answer.header?.clusterID ?? 0, leader: answer.leader)
+        let side: MemberSides.Side? =
+            answer.leader == 0 ? nil : MemberSides.Side(cluster: answer.header?.clusterID ?? 0, leader: answer.leader, term: answer.raftTerm)
         let callIndex: UInt64? = TrackedCall.index(inStatusResponse: response.span)
         done(Answer(state: Self.state(answer), callIndex: callIndex, isOurs: answer.version.isEmpty, side: side))
     }

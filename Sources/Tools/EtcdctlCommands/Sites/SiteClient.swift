@@ -18,13 +18,15 @@ final class SiteClient {
     let patience: Interval
     /// Of the last poll, by id.
     private(set) var found: [UInt64: Found] = [:]
+    /// Of the last poll. The sites may have different passwords.
+    private(set) var refusals: [String] = []
     private(set) var members: [Etcdserverpb.Member] = []
     private let client: EtcdClient
-    private let given: [Endpoint]
+    let given: [Endpoint]
     private let login: (user: String, password: String)
     private var chosen: Endpoint?
 
-    private static let pollTimeout: Interval = .seconds(2)
+    static let pollTimeout: Interval = .seconds(2)
 
     init(_ context: CommandContext) throws(ExitError) {
         var configuration: ClientConfiguration = try context.client().configuration
@@ -91,8 +93,8 @@ final class SiteClient {
     }
 
     /// Asks all members at once for their state. Throws if none answers.
-    func poll(until isEnough: () -> Bool = { false }) throws(ExitError) {
-        let deadline: Instant = Clock.now + Self.pollTimeout
+    func poll(within timeout: Interval = pollTimeout, until isEnough: () -> Bool = { false }) throws(ExitError) {
+        let deadline: Instant = Clock.now + timeout
         var (calls, outcomes): ([Endpoint: UnaryCall], [Endpoint: Result<Bytes, GRPCStatus>]) = ([:], [:])
         var (failures, clusterID): ([Endpoint: ClientError], UInt64?) = ([:], nil)
         var done: Set<Endpoint> = []
@@ -112,8 +114,11 @@ final class SiteClient {
                 }
             }
         }
+        refusals = failures.filter { !Self.mayPass($0.value) }.map { "\($0.key) refuses: \(reason($0.value, at: $0.key))" }.sorted()
         guard found.isEmpty else { return }
-        throw Self.failure("no member answers: " + given.map { "\($0): \(reason(failures[$0], at: $0))" }.joined(separator: "; "))
+        throw Self.failure(
+            (refusals.isEmpty ? "no member answers: " : "no member accepts the call: ")
+                + given.map { "\($0): \(reason(failures[$0], at: $0))" }.joined(separator: "; "))
     }
 
     /// An advertised URL may lead to another cluster from here.

@@ -21,6 +21,7 @@ enum SiteCommand {
         ) { (invocation: Invocation) throws(ExitError) -> Void in
             let (site, client): (String, SiteClient) = try begin(invocation)
             let request: Sitepb.SiteRequest = .with { ($0.site, $0.force) = (site, invocation.bool("force")) }
+            if !request.force { try checkTolerance(client) }
             var (steps, last): (Int, String) = (0, "")
             var deadline: Instant = Clock.now + client.patience
             while true {
@@ -56,7 +57,8 @@ enum SiteCommand {
             let (site, client): (String, SiteClient) = try begin(invocation)
             var request: Sitepb.SiteRequest = .with { ($0.site, $0.force, $0.dryRun) = (site, invocation.bool("force"), true) }
             let plan: Sitepb.SiteResponse = try client.insist(.siteTakeOver, request, at: site, until: Clock.now + client.patience)
-            client.print(plan.text)
+            let warning: String = try checkOtherSites(than: site, client)
+            client.print(plan.text + warning)
             try StandardStreams.checkOutput()
             if plan.done { return }
             if invocation.bool("dry-run") { return client.print("Dry run: nothing was changed.\n") }
@@ -67,6 +69,37 @@ enum SiteCommand {
                 throw SiteClient.failure("\(error.message). The takeover may have begun: run the same command again")
             }
         }
+    }
+
+    /// The members cannot refuse this, because a move may pass through such a state.
+    private static func checkTolerance(_ client: SiteClient) throws(ExitError) {
+        try client.poll { !client.members.isEmpty }
+        let voters: [Etcdserverpb.Member] = client.members.filter { !$0.isLearner }
+        let sizes: [Int] = Dictionary(grouping: voters, by: \.site).values.map(\.count)
+        guard !sizes.isEmpty, sizes.allSatisfy({ $0 * 2 < voters.count }) else { return }
+        throw SiteClient.failure(
+            "the cluster survives the loss of any site, and would not after a move. To move only the leader, use etcdctl move-leader; otherwise give --force"
+        )
+    }
+
+    /// This command may reach a site that the members do not. That one has to be stopped if it is among the endpoints; otherwise it gets a warning.
+    private static func checkOtherSites(than site: String, _ client: SiteClient) throws(ExitError) -> String {
+        // A site that is silent must not hold up the takeover.
+        try? client.poll(within: .milliseconds(200))
+        let led: [SiteClient.Found] = client.found.values.filter {
+            let (member, state): (Etcdserverpb.Member, Sitepb.MemberState) = (client.member($0.state.id), $0.state)
+            return member.site != site && !state.shutOut && state.leader != 0 && client.found[state.leader]?.state.leader == state.leader
+                && client.member(state.leader).site != site
+        }
+        guard let one = led.first, led.count * 2 > client.members.count(where: { $0.site == client.member(one.state.leader).site })
+        else { return "" }
+        let text: String = "\(client.labels(led.map(\.state.id))), which have a leader and serve clients"
+        guard led.contains(where: { client.given.contains($0.endpoint) }) else {
+            return "This command reaches \(text). Stop them first if you can.\n"
+        }
+        throw SiteClient.failure(
+            "a quorum of the voters answers this command: \(text). Mend the link between the sites, or stop that site. To let both sites serve, give "
+                + "only endpoints of site \(site)")
     }
 
     private static func begin(_ invocation: Invocation) throws(ExitError) -> (String, SiteClient) {

@@ -62,11 +62,17 @@ struct SiteRejoin {
         let former: [UInt64] = client.found.values.flatMap { $0.state.takeovers.last?.shutOut ?? [] }
         let silent: [UInt64] = client.members.map(\.id).filter { client.found[$0] == nil && former.contains($0) }
         guard silent.isEmpty else {
+            guard client.refusals.isEmpty else { throw refusedLogin }
             throw SiteClient.failure(
                 "no answer from \(client.labels(silent)), which may have later writes. When it runs, repeat the command with another --output. If it is "
                     + "gone for good, remove it with etcdctl member remove")
         }
         try StandardStreams.checkOutput()
+    }
+
+    private var refusedLogin: ExitError {
+        SiteClient.failure(
+            client.refusals.joined(separator: "; ") + ". Each site has its own users until it has rejoined; repeat the command with their login")
     }
 
     private static func position(_ member: Found) -> (UInt64, UInt64, UInt64) { (member.state.lastTerm, member.state.lastIndex, member.state.id) }
@@ -88,7 +94,8 @@ struct SiteRejoin {
                 throw SiteClient.failure(
                     last == 0
                         ? "no member that answers knows of a takeover, so none has to rejoin. If there was one, check the link between the sites"
-                        : "no news of the takeover has reached \(client.labels(unaware)). Check the peer ports between the sites; nothing was changed"
+                        : "no news of the takeover has reached \(client.labels(unaware)). Check the peer ports between the sites. A site that was "
+                            + "founded anew never gets it: see docs/sites.md, \"The old site is shut out\". Nothing was changed"
                 )
             }
             client.pause(.milliseconds(200))
@@ -101,7 +108,8 @@ struct SiteRejoin {
             do throws(ClientError) { return try client.call(method, request, at: member.endpoint) } catch {
                 guard SiteClient.mayPass(error), Clock.now < deadline else {
                     throw SiteClient.failure(
-                        "\(client.labels([member.state.id])): \(SiteClient.text(error))" + (SiteClient.mayPass(error) ? ". The same command does the rest" : ""))
+                        "\(client.labels([member.state.id])): \(SiteClient.text(error))"
+                            + (SiteClient.mayPass(error) ? ". The same command does the rest" : ""))
                 }
             }
             client.pause()
@@ -114,6 +122,11 @@ struct SiteRejoin {
         var waiting: [UInt64] = ids
         while !waiting.isEmpty {
             guard Clock.now < deadline else {
+                guard client.refusals.isEmpty else { throw refusedLogin }
+                let silent: [UInt64] = waiting.filter { client.found[$0] == nil }
+                guard silent.isEmpty else {
+                    throw SiteClient.failure("no answer from \(client.labels(silent)) since the rejoin began; read the member's log")
+                }
                 throw SiteClient.failure(
                     "no leader has reached \(client.labels(waiting)) yet. The member goes on by itself; its log says what it waits for")
             }
@@ -151,6 +164,9 @@ struct SiteRejoin {
             try write(Array(deleted.map { KeyText.word($0) + "\n" }.joined().utf8), to: output + ".deleted")
             client.print("It also deleted \(KeyText.count(deleted.count)), listed in \(output).deleted.\n")
         }
+        if deleted.isEmpty, Files.stamp(output + ".deleted") != nil {
+            Terminal.warn("\(output).deleted is not of this export, which has no deletions")
+        }
         if page.compactRevision > shared {
             Terminal.warn("the old site has compacted to revision \(page.compactRevision), so earlier deletions are not listed")
         }
@@ -162,7 +178,7 @@ struct SiteRejoin {
         do throws(OutputFailure) {
             guard case .file(let target) = try OutputPlace(name) else { throw .refused("\(name) is no ordinary file; name one with --output") }
             (path, part) = (target, try PartFile(for: target))
-        } catch { throw SiteClient.failure("\(error.description). Nothing was changed") }
+        } catch { throw SiteClient.failure("\(error.description.hasSuffix(".") ? error.description : error.description + ".") Nothing was changed") }
         defer { part.discard() }
         if let size = Files.stamp(path)?.bytes, size > 0, size != bytes.count || (try? Files.read(path, bytesMax: bytes.count + 1)) != Bytes(bytes) {
             throw SiteClient.failure("\(name) exists and has other content; give another --output. Nothing was changed")

@@ -177,6 +177,13 @@ def test_a_voter_in_a_third_place_never_stays_leader_and_stays_a_voter(clusters)
     leader.start()
     sites.ctl(sites.west, "site", "move", "west", "--command-timeout=60s")
     assert sites.voters(third) == {third, *sites.west}
+    for member in (first, second):
+        until(lambda member=member: third.answer("MemberPromote", ID=member.id).code == "OK", cluster.tails)
+    assert len(sites.voters(third)) == 5
+    assert "survives the loss of any site" in sites.ctl([third], "site", "move", "east", code=1).stderr
+    for member in (first, second, *sites.west):
+        member.kill()
+    assert "only members with --never-lead" in sites.ctl([third], "site", "takeover", "cloud", "--yes", "--command-timeout=60s", code=1).stderr
 
 
 @pytest.mark.parametrize("name", ["a b", "-x", "é", "x" * 64])

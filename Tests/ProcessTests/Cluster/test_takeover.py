@@ -188,6 +188,10 @@ def test_the_last_writes_before_a_power_cut_are_saved_and_the_sites_can_take_tur
 
 def test_the_most_advanced_member_leads_and_one_that_was_down_follows(sites):
     behind, down, ahead = sites.west
+    # Then all know each other.
+    for value in (b"1", b"2"):
+        sites.east[0].put(b"early", value)
+        sites.settle()
     lose([behind, down])
     sites.east[0].put(b"k", b"v")
     sites.settle()

@@ -85,11 +85,20 @@ final class SiteClient {
         if let chosen { return chosen }
         func suits(_ one: Found) -> Bool { !one.state.shutOut && !one.state.lacksData && (site == nil || member(one.state.id).site == site) }
         try poll { found.values.contains(where: suits) }
+        // A member that is behind may not know all others of its site.
+        if site != nil { pollBriefly() }
         // Any other member says why it is not possible.
-        let all: [Found] = found.values.sorted { $0.state.id < $1.state.id }
+        let all: [Found] = found.values.sorted { ($1.state.appliedIndex, $0.state.id) < ($0.state.appliedIndex, $1.state.id) }
         let endpoint: Endpoint = (all.first(where: suits) ?? all.first { member($0.state.id).site == site } ?? all[0]).endpoint
         chosen = endpoint
         return endpoint
+    }
+
+    /// A site that is silent must not hold up a takeover. So a member that answers late keeps its earlier answer.
+    func pollBriefly() {
+        let earlier: [UInt64: Found] = found
+        try? poll(within: .milliseconds(200))
+        found.merge(earlier) { new, _ in new }
     }
 
     /// Asks all members at once for their state. Throws if none answers.

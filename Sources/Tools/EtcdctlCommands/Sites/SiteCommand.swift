@@ -84,15 +84,11 @@ enum SiteCommand {
 
     /// This command may reach a site that the members do not. That one has to be stopped if it is among the endpoints; otherwise it gets a warning.
     private static func checkOtherSites(than site: String, _ client: SiteClient) throws(ExitError) -> String {
-        // A site that is silent must not hold up the takeover.
+        guard !serving(besides: site, client).isEmpty else { return "" }
+        // It may have been stopped since.
         try? client.poll(within: .milliseconds(200))
-        let led: [SiteClient.Found] = client.found.values.filter {
-            let (member, state): (Etcdserverpb.Member, Sitepb.MemberState) = (client.member($0.state.id), $0.state)
-            return member.site != site && !state.shutOut && state.leader != 0 && client.found[state.leader]?.state.leader == state.leader
-                && client.member(state.leader).site != site
-        }
-        guard let one = led.first, led.count * 2 > client.members.count(where: { $0.site == client.member(one.state.leader).site })
-        else { return "" }
+        let led: [SiteClient.Found] = serving(besides: site, client)
+        guard !led.isEmpty else { return "" }
         let text: String = "\(client.labels(led.map(\.state.id))), which have a leader and serve clients"
         guard led.contains(where: { client.given.contains($0.endpoint) }) else {
             return "This command reaches \(text). Stop them first if you can.\n"
@@ -100,6 +96,17 @@ enum SiteCommand {
         throw SiteClient.failure(
             "a quorum of the voters answers this command: \(text). Mend the link between the sites, or stop that site. To let both sites serve, give "
                 + "only endpoints of site \(site)")
+    }
+
+    /// The members of other sites that follow a leader there, if they are most of its site.
+    private static func serving(besides site: String, _ client: SiteClient) -> [SiteClient.Found] {
+        let led: [SiteClient.Found] = client.found.values.filter { (one: SiteClient.Found) -> Bool in
+            let leader: UInt64 = one.state.leader
+            let isElsewhere: Bool = client.member(one.state.id).site != site && client.member(leader).site != site
+            return isElsewhere && !one.state.shutOut && client.found[leader]?.state.leader == leader
+        }
+        guard let theirs = led.first.map({ client.member($0.state.leader).site }) else { return [] }
+        return led.count * 2 > client.members.count { $0.site == theirs } ? led : []
     }
 
     private static func begin(_ invocation: Invocation) throws(ExitError) -> (String, SiteClient) {

@@ -55,6 +55,10 @@ extension Replica {
         // A leader's heartbeats go to all members, and must not be the first that the old site hears.
         var peers: Set<MemberID> = sites.strangers.filter { raft.isLeader || monitors.connectedSince[$0] != nil }
         if let last = sites.known.last, !last.confirmed { peers.formUnion(last.voters.map { MemberID($0) }) }
+        // A voter that could not be asked may have later writes, and perhaps cannot answer.
+        if raft.isLeader, let last = sites.known.last {
+            peers.formUnion(last.voters.map { MemberID($0) }.filter { raft.memberStatus(of: $0)?.confirmedMatch == .zero })
+        }
         peers.formUnion(exchange(&sites.doubted, with: []))
         for peer in peers.sorted() where peer != configuration.memberID { greet(peer, wantsAnswer: true, into: &effects) }
     }

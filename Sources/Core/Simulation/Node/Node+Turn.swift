@@ -144,7 +144,9 @@ extension Node {
 
     private func carryOut() throws(Stop) {
         // No member of a simulated cluster is a stray, so that logs which contradict each other are a fault, whoever would go on.
-        if let text = effects.errors.first(where: { $0.contains("disputes this member's place") }) { throw .failure(text) }
+        // Only a takeover contradicts a log: that of a member which it could not ask, and which is then shut out.
+        let isTakenOver: Bool = status.term.rawValue >= Sitepb.Takeover.leap(from: 0)
+        if !isTakenOver, let text = effects.errors.first(where: { $0.contains("disputes this member's place") }) { throw .failure(text) }
         effects.errors.removeAll()
         guard !effects.isEmpty else { return }
         if let status = effects.status { statusChanged(status) }

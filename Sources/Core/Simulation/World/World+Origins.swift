@@ -47,7 +47,7 @@ extension World {
     }
 
     func checkAnswer(_ answer: Answer, of node: Node) {
-        guard answer.kind != .failure else { return }
+        guard answer.kind != .failure, sites.callsWithoutData.remove(answer.ticket) == nil else { return }
         if node.isMismatched { return violate(.state, "\(node.name) serves a client, although it began with other data than its cluster") }
         // A member that joins is in the log by an entry that follows all that was acknowledged before it started.
         guard node.founders == nil, inspect(node.slot, { $0.hasBeenMember }) == false else { return }

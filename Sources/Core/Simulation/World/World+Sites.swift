@@ -14,6 +14,8 @@ struct SiteState {
     var saved: Set<[UInt8]> = []
     /// Members whose writes are being saved, by slot.
     var saving: Set<Int> = []
+    /// The tickets of calls that a member also answers without its data.
+    var callsWithoutData: Set<UInt64> = []
     /// The move after the end of the faults has succeeded.
     var hasMoved: Bool = false
     /// The hash of each applied entry, in whichever history.
@@ -82,6 +84,7 @@ extension World {
             note("\(method) \(request.site) at \(node.name): \(response?.text.filter { $0 != "\n" } ?? answer?.text ?? "no answer")")
             answered(response)
         }
+        if method == .siteState || method == .siteRejoin { sites.callsWithoutData.insert(clients.nextOwnTicket) }
     }
 
     /// The command is interrupted after so many `calls`.

@@ -31,7 +31,7 @@ package struct Command: Sendable {
     /// The exit status after a flag that cannot be parsed.
     private(set) var badFlagStatus: Int32 = 1
     /// A prefix that it shares with one other command selects that one.
-    private var yieldsAbbreviations = false
+    private(set) var yieldsAbbreviations = false
 
     package init(
         _ name: String, arguments: String = "", _ summary: String, text: String = "", examples: String = "",

@@ -181,8 +181,11 @@ struct CommandParser {
 
     private func suggestions(_ word: String, in group: Command) -> [String] {
         let typed = word.lowercased()
-        return group.subcommands.filter { !$0.isHidden }.map(\.name).filter { name in
-            EditDistance.between(typed, name.lowercased()) <= 2 || name.lowercased().hasPrefix(typed)
+        let near: [Command] = group.subcommands.filter { (command: Command) -> Bool in
+            !command.isHidden && (EditDistance.between(typed, command.name.lowercased()) <= 2 || command.name.lowercased().hasPrefix(typed))
         }
+        // Beside etcd's own suggestion, an added command must at least begin like the word: `gte` is `get`, not `site`.
+        let hasOriginal: Bool = near.contains { !$0.yieldsAbbreviations }
+        return near.filter { !hasOriginal || !$0.yieldsAbbreviations || $0.name.first == typed.first }.map(\.name)
     }
 }

@@ -1,18 +1,10 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// Warnings stop only the build that developers make. Swift 6.2 wants `unsafe` in other places than 6.3, and C's types differ between processors.
-#if compiler(>=6.3) && arch(x86_64)
-    let warnings = WarningLevel.error
-#else
-    let warnings = WarningLevel.warning
-#endif
-
 // One list of settings for every target (CONTRIBUTING H19). `Lifetimes` lets a type hand out a borrowed span of its own storage.
 let settings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .strictMemorySafety(),
-    .treatAllWarnings(as: warnings),
     .enableExperimentalFeature("Lifetimes"),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
@@ -240,8 +232,9 @@ func path(of name: String, in root: String, _ folders: [String: [String]]) -> St
     folders.first { $0.value.contains(name) }.map { "\(root)/\($0.key)/\(name)" } ?? "\(root)/\(name)"
 }
 
-// Files beside the tests that are not Swift.
+// Files in the targets' folders that are not compiled.
 let excluded = [
+    "EtcdWire": ["Protos"], "Console": ["Web"], "wire-generator": ["generate.sh"],
     "WireTests": ["fixtures.tsv", "make_fixtures.py"], "MVCCTests": ["replay_transcript.py"], "FuzzTests": ["Corpus", "LibFuzzer.swift"],
     "SimulationTests": ["test_planted_bugs.py"],
 ]
@@ -249,15 +242,11 @@ let excluded = [
 // `.ci/fuzz.sh` makes a program of FuzzTests, for which libFuzzer has the `main`.
 let isFuzzing = Context.environment["LIBFUZZER"] != nil
 
-// These modules spend their time waiting for a server or a file, or run only at a start. So the size of their code matters more than its speed.
-let mostlyWaiting: Set<String> = [
-    "EtcdctlCommands", "EtcdutlCommands", "Confd", "BackupService", "Doctor", "MemberFlags", "Discovery", "DiscoveryService", "CommandLine",
-    "Console", "ConfdTemplates", "Cluster",
-]
-let small: SwiftSetting = .unsafeFlags(["-Osize"], .when(configuration: .release))
+// docker/Dockerfile leaves the folder `Tests` out, so that a change there compiles nothing again.
+let hasTests: Bool = Context.environment["ETCD_BUILD_WITHOUT_TESTS"] == nil
 
 // The console's web files, which a C file embeds. SwiftPM's resources would need Foundation, and files beside the program.
-let consoleFiles = Target.target(name: "CConsoleFiles", path: "Sources/CLibraries/CConsoleFiles", exclude: ["Web"])
+let consoleFiles = Target.target(name: "CConsoleFiles", path: "Sources/CLibraries/CConsoleFiles")
 
 // RE2 has only a C++ interface. This gives it one in C.
 let re2 = Target.target(name: "CRE2", path: "Sources/CLibraries/CRE2", linkerSettings: [.linkedLibrary("re2")])
@@ -267,17 +256,15 @@ let systemLibraries: [Target] = ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcd
     .map { .systemLibrary(name: $0, path: "Sources/CLibraries/\($0)") }
 
 let moduleTargets: [Target] = modules.map { module in
-    let own: [SwiftSetting] = mostlyWaiting.contains(module.name) ? [small] : []
-    return .target(
+    .target(
         name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },
-        path: path(of: module.name, in: "Sources", sourceFolders), exclude: module.name == "EtcdWire" ? ["Protos"] : [], swiftSettings: settings + own
-    )
+        path: path(of: module.name, in: "Sources", sourceFolders), exclude: excluded[module.name] ?? [], swiftSettings: settings)
 }
 
 let executableTargets: [Target] = executables.map { executable in
     .executableTarget(
         name: executable.name, dependencies: executable.dependencies.map { .init(stringLiteral: $0) },
-        path: "Sources/Executables/\(executable.name)", exclude: executable.name == "wire-generator" ? ["generate.sh"] : [], swiftSettings: settings)
+        path: "Sources/Executables/\(executable.name)", exclude: excluded[executable.name] ?? [], swiftSettings: settings)
 }
 
 // What tests share, and programs for measuring and probing the transport alone; not shipped.
@@ -304,9 +291,11 @@ let testTargets: [Target] = tests.map { test in
         swiftSettings: settings)
 }
 
+let developmentTargets: [Target] = hasTests ? supportTargets + testTargets : []
+
 let package = Package(
     name: "etcd",
     // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
     products: [.library(name: "Etcd", targets: ["Etcd"])],
-    targets: [systemLibraries, [consoleFiles, re2], moduleTargets, executableTargets, supportTargets, testTargets].flatMap { $0 }
+    targets: [systemLibraries, [consoleFiles, re2], moduleTargets, executableTargets, developmentTargets].flatMap { $0 }
 )

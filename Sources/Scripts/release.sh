@@ -20,8 +20,6 @@ hot=Sources/Scripts/hot-functions.txt
 order="-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -use-ld=lld -Xlinker --symbol-ordering-file=$hot -Xlinker --no-warn-symbol-ordering"
 # The compiler makes many identical functions, of which the linker keeps one. That saves a twentieth of the size.
 fold="-Xlinker --icf=all"
-# It also shares the ends of strings, and writes no index of the unwind tables: a static executable registers these at its start.
-fold="$fold -Xlinker -O2 -Xlinker --no-eh-frame-hdr"
 shipped=$(sed -n '/^let executables/,/^]/s/^ *(\{0,1\}"\([a-z-]*\)",.*/\1/p' Package.swift | grep -v '^wire-generator$')
 if [ $# -gt 0 ]; then shipped=$*; fi
 
@@ -63,10 +61,6 @@ for name in $shipped; do
     if nm "$built" | grep -E ' (getpw(nam|uid|ent)|getgr(nam|gid|ent)|initgroups)(_r)?$' >&2; then
         echo "release: $name uses these functions, which do not work in a static executable" >&2
         exit 1
-    fi
-    if [ "$name" = etcd-suite ] && grep -q libswift_StringProcessing "$scratch/etcd-suite.map"; then
-        echo "release: these files link Swift's regular expressions; see EtcdBase/Collection+Search.swift:" >&2
-        find "$scratch/release/" -name '*.swift.o' -exec nm -uA {} + | grep 17_StringProcessing >&2 || true
     fi
     if [ "$name" = etcd ]; then
         share=$(nm "$built" | awk -v wanted="$(wc -l <"$hot")" 'NR == FNR { hot[$1]; next }

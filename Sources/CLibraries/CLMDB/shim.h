@@ -4,7 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/// How a transaction begins in the releases that `LMDBVersion` accepts. LMDB does not publish this.
+// `Storage` reads and writes LMDB's pages without it, and uses the private field below. These releases agree in both; 1.0 differs.
+#if MDB_VERSION_FULL < MDB_VERINT(0, 9, 24) || MDB_VERSION_FULL > MDB_VERINT(0, 9, 36)
+_Static_assert(0, "lmdb.h is that of " MDB_VERSION_STRING ". Install LMDB 0.9.24 to 0.9.36, or build with docker/Dockerfile");
+#endif
+
+/// How a transaction begins in those releases. LMDB does not publish this.
 struct clmdb_transaction {
     MDB_txn *parent, *child;
     size_t next_page, number;

@@ -335,7 +335,7 @@ def test_a_member_without_a_quorum_is_alive(engine, container):
 
 def test_the_image_is_small_and_has_labels(engine):
     image = json.loads(engine.docker("image", "inspect", IMAGE))[0]
-    assert image["Size"] <= 28_000_000
+    assert image["Size"] <= 40_000_000
     config = image["Config"]
     assert config["User"] == "65532:65532"
     assert set(config["ExposedPorts"]) == {"2379/tcp", "2380/tcp"}

@@ -18,7 +18,7 @@ from etcdtest.proxy import Proxy
 from etcdtest.server import Server, free_port
 from etcdtest.waiting import PATIENCE, until
 
-WEB = paths.ROOT / "Sources/CLibraries/CConsoleFiles/Web"
+WEB = paths.ROOT / "Sources/Services/Console/Web"
 FILES = {str(path.relative_to(WEB)): path.read_bytes() for path in WEB.rglob("*") if path.is_file()}
 TYPES = {"html": "text/html; charset=utf-8", "css": "text/css; charset=utf-8", "js": "text/javascript; charset=utf-8", "svg": "image/svg+xml"}
 PAGE = {"X-Etcd-Console": "1"}
@@ -102,8 +102,9 @@ def read_only(request):
 # The files
 
 def test_the_list_of_embedded_files_is_the_folder():
-    entry = r'\{"([^"]+)", \(const unsigned char\[\]\)\{\n#embed "Web/\1" suffix\(, 0\)\n'
-    assert sorted(re.findall(entry, (WEB.parent / "files.c").read_text())) == sorted(FILES), "files.c needs one entry for each file of Web"
+    entry = r'\{"([^"]+)", \(const unsigned char\[\]\)\{\n#embed "\.\./\.\./Services/Console/Web/\1" suffix\(, 0\)\n'
+    listed = (paths.ROOT / "Sources/CLibraries/CConsoleFiles/files.c").read_text()
+    assert sorted(re.findall(entry, listed)) == sorted(FILES), "files.c needs one entry for each file of Web"
     for name, content in FILES.items():
         assert content.decode() and b"\0" not in content and name.rsplit(".")[-1] in TYPES, f"{name} is not text of a known type"
         assert not name.startswith("api/")

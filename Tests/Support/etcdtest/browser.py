@@ -4,7 +4,7 @@ A test file imports the fixtures `chromium` and `browser`, and calls `browser.op
 the browser's console, an uncaught exception, a dialog, a violation of the content security policy, and a request to another origin. The test
 fails on any of them.
 
-With `CONSOLE_FILES=Sources/CLibraries/CConsoleFiles/Web` the pages come from that folder, with the server's response headers, so that a change
+With `CONSOLE_FILES=Sources/Services/Console/Web` the pages come from that folder, with the server's response headers, so that a change
 to them needs no build.
 
 The policy forbids `eval`, which Playwright's `wait_for_function` needs. Wait with `expect`, or with `until` and `page.evaluate`.

@@ -9,7 +9,6 @@ struct LMDBFile: ~Copyable {
 
     /// Opens or creates the file and locks it against other processes.
     init(_ path: String) throws(BackendError) {
-        try LMDBVersion.linked.checkIsTested(for: path)
         let descriptor = unsafe csystem_open_or_create(path)
         guard descriptor >= 0 else { throw Self.failure(path, "opening") }
         var status = stat()
@@ -31,7 +30,6 @@ struct LMDBFile: ~Copyable {
 
     /// Opens an existing file without our lock, to read what another process may be writing.
     init(reading path: String) throws(BackendError) {
-        try LMDBVersion.linked.checkIsTested(for: path)
         let descriptor = unsafe csystem_open_for_reading(path)
         guard descriptor >= 0 else { throw Self.failure(path, "opening") }
         self.descriptor = descriptor

@@ -35,7 +35,6 @@ struct LMDBRowWriter: ~Copyable {
         (LMDBFormat.pageBytes - LMDBFormat.headerBytes) / (2 + LMDBFormat.nodeHeaderBytes + RevisionKey.byteCount + 1)
 
     init(_ path: String, _ pace: WritingPace = .full) throws(BackendError) {
-        try LMDBVersion.linked.checkIsTested(for: path)
         self.init(try NewFileWriter(path, pace))
     }
 

@@ -53,7 +53,7 @@ extension LMDBWriter {
     private func grow(by count: Int) throws(BackendError) -> Int {
         let (path, descriptor) = (environment.path, environment.descriptor)
         let first = unsafe clmdb_next_page(transaction)
-        guard first > 0 else { throw .system(path: path, operation: "writing", reason: "LMDB \(LMDBVersion.linked) is not built as expected") }
+        guard first > 0 else { throw .system(path: path, operation: "writing", reason: "the LMDB library is not built as expected") }
         let room = environment.mapBytes / LMDBFormat.pageBytes - first - 1
         guard count <= room else { throw .full(path: path, mapBytes: environment.mapBytes) }
         let end = first + max(count, min(first / 64, Self.growthPagesMax, room / 2))

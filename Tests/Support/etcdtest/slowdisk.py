@@ -1,4 +1,4 @@
-"""Slow disks for running servers: strace holds back the return of each sync."""
+"""Slow and failing disks for running servers, by strace."""
 
 import contextlib
 import pathlib
@@ -12,13 +12,17 @@ class Unavailable(Exception):
     """The reason why syncs can't be slowed down here."""
 
 
-@contextlib.contextmanager
 def slow_syncs(servers, seconds: float):
+    return injected(servers, "fsync,fdatasync", f"delay_exit={seconds * 1e6:.0f}")
+
+
+@contextlib.contextmanager
+def injected(servers, calls: str, fault: str, *options: str):
     assert shutil.which("strace"), "there is no strace program; `Sources/Scripts/setup.sh tests` installs it"
     pids = [server.process.pid for server in servers]
     command = [
-        "strace", "--follow-forks", "--quiet=all", "--output=/dev/null", "--trace=fsync,fdatasync",
-        f"--inject=fsync,fdatasync:delay_exit={seconds * 1e6:.0f}", *(f"--attach={pid}" for pid in pids)]
+        "strace", "--follow-forks", "--quiet=all", "--output=/dev/null", f"--trace={calls}", *options,
+        f"--inject={calls}:{fault}", *(f"--attach={pid}" for pid in pids)]
     with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as tracer:
         try:
             until(lambda: tracer.poll() is not None or all(map(_is_traced, pids)), "strace to attach")

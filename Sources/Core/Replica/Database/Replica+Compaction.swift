@@ -60,10 +60,9 @@ extension Replica {
 
     mutating func compactionFinished(_ revision: Int64, _ result: JobResult, into effects: inout Effects) {
         precondition(revision <= state.store.compactRevision, "the index is compacted before the database")
-        if case .compacted(let hash) = result {
-            state.store.compacted(revision, hash: hash)
-            noteCompaction(revision)
-        }
+        guard case .compacted(let hash) = result else { preconditionFailure("the driver ends the member if a compaction fails") }
+        state.store.compacted(revision, hash: hash)
+        noteCompaction(revision)
         answerCompactions(through: revision, into: &effects)
     }
 

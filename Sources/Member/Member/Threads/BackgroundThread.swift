@@ -77,7 +77,15 @@ struct BackgroundThread: ~Copyable {
         self.rowsPerSlice = rowsPerSlice
     }
 
+    /// After a failed write to the database, or when damage is found, nothing more is written and the member exits. Its next start repeats the write.
     mutating func run() {
+        do throws(BackendError) { try runUntilStopped() } catch {
+            if case .corrupt = error { return replica.post(.failed(error.reasonToEnd)) }
+            replica.post(.failed("the database could not be written: \(error)\(fullDiskHint)"))
+        }
+    }
+
+    private mutating func runUntilStopped() throws(BackendError) {
         var work: [Work] = []
         var hasJob = false
         if writer.hasUnverifiedRows { beginScrub() }
@@ -90,16 +98,12 @@ struct BackgroundThread: ~Copyable {
                 switch item {
                 case .work(.commit(let batch, let isFinal)):
                     presentSnapshot = nil
-                    do throws(BackendError) {
-                        let start = Clock.now
-                        try commit(batch)
-                        metrics.disk.commit.observe((Clock.now - start).seconds)
-                        if isFinal { try writer.sync() }
-                        replica.post(.input(.committed(batch.id)))
-                    } catch {
-                        return replica.post(.failed("the database could not be written: \(error.reasonToEnd)\(fullDiskHint)"))
-                    }
-                case .work(.start(let id, .exportForPeer(let index, let hasV2Keys))): beginExport(id, index, hasV2Keys)
+                    let start = Clock.now
+                    try commit(batch)
+                    metrics.disk.commit.observe((Clock.now - start).seconds)
+                    if isFinal { try writer.sync() }
+                    replica.post(.input(.committed(batch.id)))
+                case .work(.start(let id, .exportForPeer(let index, let hasV2Keys))): try beginExport(id, index, hasV2Keys)
                 case .work(.start(let id, let job)):
                     if case .snapshot = job, let other = jobOfSnapshot {
                         sharers[other, default: []].append(id)
@@ -110,8 +114,8 @@ struct BackgroundThread: ~Copyable {
                 }
             }
             work.removeAll(keepingCapacity: true)
-            runSlice()
-            continueScrub()
+            try runSlice()
+            try continueScrub()
             if writer.isMapShort, writer.mapBytes != largestMapBytes, !writer.hasOtherReaders, !enlargeMap() { largestMapBytes = writer.mapBytes }
             if hasJob == active.isEmpty {
                 hasJob.toggle()
@@ -125,7 +129,7 @@ struct BackgroundThread: ~Copyable {
             do throws(BackendError) { return try writer.commit(batch) } catch {
                 guard case .full = error else { throw error }
                 // A job that has a view of the database has to end first.
-                while writer.hasOtherReaders, !active.isEmpty || !queue.isEmpty { runSlice(atOnce: true) }
+                while writer.hasOtherReaders, !active.isEmpty || !queue.isEmpty { try runSlice(atOnce: true) }
                 presentSnapshot = nil
                 guard enlargeMap() else { throw error }
             }
@@ -151,14 +155,14 @@ struct BackgroundThread: ~Copyable {
     private var waitingSnapshot: UInt64? { queue.first { if case .job(.snapshot) = $0.waiting { true } else { false } }?.id }
 
     /// The view is what the commits before hold: those that come later must not be in it.
-    private mutating func beginExport(_ id: UInt64, _ index: LogIndex, _ hasV2Keys: Bool) {
+    private mutating func beginExport(_ id: UInt64, _ index: LogIndex, _ hasV2Keys: Bool) throws(BackendError) {
         do throws(BackendError) {
             var running = try RunningJob(
                 .exportForPeer(index: index, hasV2Keys: hasV2Keys), directory: directory, version: version, mapBytes: mapBytes, logger: logger)
             if case .last(let result?) = try running.step(writer, rows: rowsPerSlice) { return finish(id, result) }
             queue.append((id, .begun(running)))
         } catch {
-            fail(id, error)
+            try fail(id, error)
         }
     }
 
@@ -174,7 +178,7 @@ struct BackgroundThread: ~Copyable {
 
     private mutating func beginScrub() { scrub = scrub ?? (RowScrub(), Clock.now) }
 
-    private mutating func continueScrub() {
+    private mutating func continueScrub() throws(BackendError) {
         guard var (rows, due) = scrub, case let now = Clock.now, due <= now, nextSlice > now else { return }
         scrub = nil
         do throws(BackendError) {
@@ -183,7 +187,7 @@ struct BackgroundThread: ~Copyable {
             scrub = (rows, due)
         } catch {
             guard case .corrupt = error else { return logger.warn("failed to verify the database", ["error": .string("\(error)")]) }
-            replica.post(.failed(error.reasonToEnd))
+            throw error
         }
     }
 
@@ -214,13 +218,15 @@ struct BackgroundThread: ~Copyable {
     }
 
     /// One slice: the first of a job that may begin, or the next of the job that has been due for the longest time.
-    private mutating func runSlice(atOnce: Bool = false) {
+    private mutating func runSlice(atOnce: Bool = false) throws(BackendError) {
         let now = Clock.now
         if let place = nextToBegin {
             let (id, waiting) = queue.remove(at: place)
-            do throws(BackendError) { step(Active(id: id, running: try begin(id, waiting), begunAt: now, nextSlice: now)) } catch { fail(id, error) }
+            let running: RunningJob
+            do throws(BackendError) { running = try begin(id, waiting) } catch { return try fail(id, error) }
+            try step(Active(id: id, running: running, begunAt: now, nextSlice: now))
         } else if let place = active.indices.min(by: { active[$0].nextSlice < active[$1].nextSlice }), atOnce || active[place].nextSlice <= now {
-            step(active.remove(at: place))
+            try step(active.remove(at: place))
         }
     }
 
@@ -238,7 +244,7 @@ struct BackgroundThread: ~Copyable {
     }
 
     /// Puts the job into `active` unless this slice is its last.
-    private mutating func step(_ job: Active) {
+    private mutating func step(_ job: Active) throws(BackendError) {
         var job = job
         let start = Clock.now
         if let build = job.running.snapshot {
@@ -261,14 +267,16 @@ struct BackgroundThread: ~Copyable {
         } catch {
             job.running.noteFailure(in: metrics.disk)
             if case .defragment = job.running { defragmentation.take()?.failed(error) }
-            fail(job.id, error)
+            // The index has forgotten these rows. If they stayed, a later compaction would delete their tombstones and revive their keys.
+            if case .compaction = job.running { throw error }
+            try fail(job.id, error)
         }
     }
 
     /// A damaged database ends the member, whoever finds the damage.
-    private mutating func fail(_ id: UInt64, _ error: BackendError) {
+    private mutating func fail(_ id: UInt64, _ error: BackendError) throws(BackendError) {
         guard case .corrupt = error else { return finish(id, .failed("\(error)")) }
-        replica.post(.failed(error.reasonToEnd))
+        throw error
     }
 
     /// `result`: nil if there was one before.

@@ -90,6 +90,8 @@ class Relay:
         self.stalls: tuple[bytes, threading.Event] | None = None
         # Changes each piece of the server's answers.
         self.rewrite: Callable[[bytes], bytes] | None = None
+        # The first bytes of each connection that has ended.
+        self._ended: list[bytes] = []
         self._connections: set[_Connection] = set()
         self.listen()
 
@@ -117,6 +119,10 @@ class Relay:
             _shut(one.caller, one.server)
         return len(broken)
 
+    def count_connections(self, containing: bytes) -> int:
+        """How many connections there have been whose first requests contain this text."""
+        return sum(containing in head for head in [*self._ended, *(one.head for one in self._connections.copy())])
+
     def close(self) -> None:
         self.refuse()
         self.break_connections()
@@ -134,6 +140,7 @@ class Relay:
                 connection.run()
             finally:
                 self._connections.remove(connection)
+                self._ended.append(connection.head)
 
 
 class Links:

@@ -36,10 +36,11 @@ struct ForwardedLeaseCalls {
 
     func isWithLeader(_ number: UInt64) -> Bool { waiting[number].map { $0.nextTry == nil } ?? false }
 
+    /// `nextStep` has to follow. That schedules the call, so a new call causes no look at all the others.
     mutating func add(_ call: ForwardedLeaseCall) throws(CallError) -> UInt64 {
         guard waiting.count < countMax else { throw .grpc(.requestTooManyRequests) }
         next += 1
-        set(next - 1, call, nextTry: call.arrival)
+        waiting[next - 1] = Waiting(call: call, nextTry: call.arrival)
         return next - 1
     }
 

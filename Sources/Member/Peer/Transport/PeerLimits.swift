@@ -28,6 +28,9 @@ package struct PeerLimits: Sendable {
     package var clockDifferenceMax = Interval.seconds(1)
 
     package var callTimeout = Interval.seconds(5)
+    /// Questions of one kind that all others together have under way to one member. Each has a connection for one round trip. Two kinds come in
+    /// bursts, renewals and questions for a time to live, and a member may accept only 256 connections of peers.
+    package var callConnectionsMax: Int = 96
     /// limits.tsv, "/leases body".
     package var leaseRequestBytesMax = 64 << 10
     package var callResponseBytesMax = 100 << 20

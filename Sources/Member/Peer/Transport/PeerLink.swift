@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
 import Raft
+import Replica
 
 /// One other member, as seen from the transport: its URLs, whether messages reach it, and its streams. Loop's thread.
 ///
@@ -34,6 +35,7 @@ final class PeerLink {
     private var readers: [StreamReader] = []
     private var readersUp = 0
     private(set) var pipeline: Pipeline!
+    var calls: [RequestMethod: PeerCallQueue] = [:]
     var snapshotSender: SnapshotSender?
     private(set) var probe: PeerProbe!
 

@@ -61,8 +61,15 @@ extension PeerTransport {
 
     /// Asks a member; the delegate's `answered` gets the answer.
     package func call(_ call: PeerCall) {
+        let queue = peers[call.to]?.calls[call.question] ?? PeerCallQueue(self)
+        peers[call.to]?.calls[call.question] = queue
+        queue.add(call)
+    }
+
+    /// Sends a question whose turn has come.
+    func perform(_ call: PeerCall, done: @escaping (Result<PeerAnswer, HTTP1ClientFailure>) -> Void) {
         guard let peer = peers[call.to], !peer.urls.isEmpty else {
-            return delegate.answered(call.id, .unreachable("member \(call.to.hex) is not known"))
+            return done(.failure(HTTP1ClientFailure(.connect, "member \(call.to.hex) is not known")))
         }
         var request = PeerTransport.request(call, identity)
         request.deadline = limits.callTimeout
@@ -70,18 +77,15 @@ extension PeerTransport {
         let isRepeatable = call.question != .peerPromote
         client.send(request, to: peer.urlsInOrder, bodyBytesMax: limits.callResponseBytesMax, isRepeatable: isRepeatable) {
             [weak self] result in
-            let answer: PeerAnswer =
-                switch result {
-                // A member of another cluster may have the address and the id, and must not shut this one out.
-                case .success(let response)
-                where call.question == .peerState && response.status == 200 && self?.isOfCluster(response, call.to) != true:
-                    .unreachable("the member at this address has other data")
-                case .success(let response) where response.status == 200: .body(response.body)
-                case .success(let response): .status(response.status, PeerTransport.line(response.body))
-                case .failure(let failure): .unreachable(failure.reason)
-                }
-            self?.delegate.answered(call.id, answer)
+            if let self { done(result.map { self.answer(to: call, in: $0) }) }
         }
+    }
+
+    private func answer(to call: PeerCall, in response: PooledHTTPClient.Response) -> PeerAnswer {
+        guard response.status == 200 else { return .status(response.status, PeerTransport.line(response.body)) }
+        // A member of another cluster may have the address and the id, and must not shut this one out.
+        if call.question == .peerState, !isOfCluster(response, call.to) { return .unreachable("the member at this address has other data") }
+        return .body(response.body)
     }
 
     private func isOfCluster(_ response: PooledHTTPClient.Response, _ id: MemberID) -> Bool {

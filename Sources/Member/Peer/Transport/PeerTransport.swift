@@ -91,6 +91,7 @@ package final class PeerTransport: TimerHandler {
         receivedDatabases = ReceivedDatabaseMetrics(metrics)
         var clientLimits = HTTP1ClientLimits()
         clientLimits.connectTimeout = limits.dialTimeout
+        clientLimits.idleConnectionsMax += 2 * limits.callConnectionsMax
         client = PooledHTTPClient(loop, limits: clientLimits, dialer: dialer)
         receiverNews = Mailbox(waker: loop.waker)
         // Registered before the server, so that output is flushed in the turn in which it was written.

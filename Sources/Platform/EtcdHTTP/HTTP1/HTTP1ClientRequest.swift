@@ -92,6 +92,8 @@ package struct HTTP1ClientLimits: Sendable {
     package var connectTimeout = Interval.seconds(5)
     /// An open connection without an exchange.
     package var idleTimeout = Interval.seconds(60)
+    /// How many of those `PooledHTTPClient` keeps for one URL.
+    package var idleConnectionsMax: Int = 4
     package var headBytesMax = 64 << 10
     package var headFieldsMax = 256
 

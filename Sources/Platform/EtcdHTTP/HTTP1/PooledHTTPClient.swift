@@ -20,7 +20,6 @@ package final class PooledHTTPClient {
     package let context: HTTP1ClientContext
     private var idle: [TransportURL: [HTTP1ClientConnection]] = [:]
     private var running: [ObjectIdentifier: Exchange] = [:]
-    private static let idleMaxPerURL = 4
 
     package init(_ loop: EventLoop, limits: HTTP1ClientLimits = HTTP1ClientLimits(), dialer: Dialer = .plain) {
         context = HTTP1ClientContext(loop, limits: limits, dialer: dialer)
@@ -77,7 +76,7 @@ package final class PooledHTTPClient {
     private func keep(_ connection: HTTP1ClientConnection) {
         guard connection.isIdle else { return }
         idle[connection.url, default: []].removeAll { !$0.isIdle }
-        if idle[connection.url, default: []].count < PooledHTTPClient.idleMaxPerURL {
+        if idle[connection.url, default: []].count < context.limits.idleConnectionsMax {
             idle[connection.url, default: []].append(connection)
         } else {
             connection.close()
@@ -149,6 +148,8 @@ package final class PooledHTTPClient {
             if let response, response.status >= 400, failure.kind == .closed {
                 return end(.success(Response(status: response.status, headers: response.headers, body: Bytes(body.freeze()))))
             }
+            // The other kept connections are probably lost too, and each would take a time-out to show it.
+            client.forget([connection.url])
             // The server may have processed the request, even if it closed a kept connection without an answer.
             guard failure.kind == .connect || isRepeatable else { return end(.failure(failure)) }
             tryNext(failure)

@@ -1,8 +1,8 @@
 # What you can do with this project. Every target installs what it lacks (Debian packages through apt, a Python venv and the
-# reference etcd under .build) and says so.
+# reference etcd under .build) and says so. Without apt it names what is missing.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-arm64 test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate kubernetes-fields references screenshots library-docs check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-system test-released test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-arm64 test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate kubernetes-fields references screenshots library-docs check-generated clean setup
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
@@ -10,6 +10,7 @@ CLUSTER := command -v python3 >/dev/null || Sources/Scripts/setup.sh packages; p
 PYTEST := $(PYTHON) -m pytest -c Tests/pytest.ini --rootdir Tests
 # The processor of a release.
 ARCH ?= $(shell dpkg --print-architecture)
+SWIFT_IMAGE_TOOL ?= $(wildcard ../shared/tools/swift-image)
 BAD_DAY := PYTHONPATH=Tests/Support:Tests/BadDayTests $(PYTHON) -m badday
 
 help: ## show this text
@@ -54,21 +55,29 @@ image: ## build the container images etcd-swift:latest and etcd-swift:compat fro
 	@Sources/Scripts/release.sh etcd-suite
 	@$(CLUSTER) image
 
-test: ## install what is missing, check, build and run all tests (SEED=n repeats the random cases)
-	@Sources/Scripts/setup.sh packages programs docker
+test: ## checks, unit tests, a short simulation, the comparison with the official etcd and the three stories, with one debug build (SEED=n: other random cases)
+	@echo "make test takes about 20 minutes on two cores, and 7 once it has built."
+	@Sources/Scripts/setup.sh packages tools
 	@python3 .ci/run-tests.py
 
-test-quick: ## the tests that find most mistakes, with the debug build: a few minutes after a change to one module
-	@Sources/Scripts/setup.sh packages tests
-	@python3 .ci/run-tests.py quick
+test-quick: test
+
+test-system: ## the other tests, with the optimized build: crashes, full disks, partitions, containers, packages, the console, the library, bad days; needs root, and installs Docker, systemd and Chromium
+	@echo "make test-system takes about 50 minutes on two cores."
+	@Sources/Scripts/setup.sh packages programs docker
+	@python3 .ci/run-tests.py system
+
+test-released: release ## run the process and library tests of an earlier commit, unchanged, against today's programs (RELEASED=commit; ONLY="confd or proxy": the tests that pytest's -k selects)
+	@Sources/Scripts/setup.sh tests docker
+	@$(PYTHON) Tests/ReleasedTests/run.py "$${RELEASED:-d961d0b9}" -k "$$ONLY"
 
 test-races: ## run members under ThreadSanitizer (its own build)
 	@Sources/Scripts/setup.sh packages tests
 	@.ci/races.sh
 
 test-swift: ## run only the unit tests
-	@Sources/Scripts/setup.sh packages tests
-	@Sources/Scripts/build.sh tests --build-tests -debug-info-format none
+	@Sources/Scripts/setup.sh packages tools reference
+	@.ci/debug-build.sh
 	swift test --skip-build --disable-xctest
 
 test-conformance: release ## compare ours with the official etcd and etcdctl
@@ -79,9 +88,9 @@ test-proxy: release ## compare ours with the official etcd again, with etcd-prox
 	@Sources/Scripts/setup.sh tests
 	for mode in grpc http gateway; do THROUGH=$$mode $(PYTEST) Tests/ConformanceTests || exit 1; done
 
-test-dist: dist ## install the release in minimal Debian machines and follow the manual; also takeover from Debian's etcd, upgrade, purge, lintian and the images
-	@Sources/Scripts/setup.sh tests docker lintian
-	RELEASE_FOR="$(ARCH)" PACKAGES=.build/packages $(PYTEST) --noconftest -o "pythonpath=Support ProcessTests" Tests/ProcessTests/Deployment/test_release.py Tests/DistTests
+test-dist: dist ## install the release in minimal Debian machines and follow the manual; also takeover from Debian's etcd, upgrade, purge, lintian, the images, and `docker compose up` in a fresh clone (SWIFT_IMAGE_TOOL=program: makes the Dockerfile's base where no registry has it)
+	@Sources/Scripts/setup.sh tests docker lintian slirp4netns
+	RELEASE_FOR="$(ARCH)" PACKAGES=.build/packages SWIFT_IMAGE_TOOL="$(SWIFT_IMAGE_TOOL)" $(PYTEST) --noconftest -o "pythonpath=Support ProcessTests ProcessTests/Deployment" Tests/ProcessTests/Deployment/test_release.py Tests/DistTests
 
 test-arm64: ## on x86-64: build for arm64, and run its unit tests, the stories and a cluster of both processors under emulation (its own builds)
 	@Sources/Scripts/setup.sh packages tests for-arm64
@@ -147,10 +156,9 @@ release: ## build all executables, static and stripped, into .build/dist
 	@Sources/Scripts/setup.sh packages
 	@Sources/Scripts/release.sh
 
-# Debug information holds the checkout's path, and would reach the stripped executable through its build id.
 dist: ## build a release into .build/packages: archive, .deb, both images, SPDX list, notices, checksums (ARCH=amd64 or arm64; MAINTAINER="Name <address>" for the .deb; SIGNING_KEY=fingerprint signs the checksums)
 	@Sources/Scripts/setup.sh packages "for-$(ARCH)"
-	@RELEASE_FOR="$(ARCH)" BUILD_FLAGS="-debug-info-format none $$BUILD_FLAGS" Sources/Scripts/release.sh etcd-suite
+	@RELEASE_FOR="$(ARCH)" Sources/Scripts/release.sh etcd-suite
 	@rm -rf .build/packages
 	@RELEASE_FOR="$(ARCH)" python3 Sources/Scripts/dist/build.py .build/packages
 
@@ -177,8 +185,8 @@ soak: release ## load one member for 30 minutes, and check that memory stays fla
 	@Sources/Scripts/setup.sh tests
 	@$(PYTHON) Tests/Benchmark/soak.py --minutes $${MINUTES:-30}
 
-check: ## check the format of Swift, lint and types of Python, and the syntax of shell
-	@Sources/Scripts/setup.sh packages venv
+check: ## check the format of Swift, lint and types of Python, and lint of shell and JavaScript
+	@Sources/Scripts/setup.sh packages tools venv
 	@.ci/format.sh check
 
 fix: ## format what `make check` complains about
@@ -186,8 +194,8 @@ fix: ## format what `make check` complains about
 	@.ci/format.sh fix
 
 generate: ## make Sources/Core/EtcdWire/Generated from Sources/Core/EtcdWire/Protos
-	@Sources/Scripts/setup.sh packages
-	@Sources/Scripts/build.sh wire-generator --product wire-generator
+	@Sources/Scripts/setup.sh packages tools
+	@.ci/debug-build.sh --product wire-generator
 	Sources/Executables/wire-generator/generate.sh
 
 kubernetes-fields: ## renew the table of the fields of Kubernetes' objects from the packages of Debian sid
@@ -205,12 +213,12 @@ screenshots: release ## take the screenshots of the console in docs/images again
 
 library-docs: ## make the DocC pages of the Swift library in .build/library-docs
 	@Sources/Scripts/setup.sh packages
-	@Sources/Scripts/build.sh library -debug-info-format none --target Etcd
+	@.ci/debug-build.sh --target Etcd
 	.ci/library-docs.sh .build/debug .build/library-docs
 
 check-generated: ## fail if Sources/Core/EtcdWire/Generated is not what the .proto files make
-	@Sources/Scripts/setup.sh packages
-	@Sources/Scripts/build.sh wire-generator --product wire-generator
+	@Sources/Scripts/setup.sh packages tools
+	@.ci/debug-build.sh --product wire-generator
 	Sources/Executables/wire-generator/generate.sh --check
 
 setup: ## install all that the other targets need

@@ -22,7 +22,7 @@ emulated() {
 }
 
 process() {
-    BUILD_FLAGS="-debug-info-format none ${BUILD_FLAGS:-}" Sources/Scripts/release.sh etcd-suite
+    Sources/Scripts/release.sh etcd-suite
     programs=$root/.build/dist-arm64
     for name in etcd etcdctl etcdutl etcd-admin etcd-backup etcd-discovery etcd-proxy etcd-confd etcd-metad; do
         ln -sf etcd-suite "$programs/$name"
@@ -37,7 +37,7 @@ unit() {
     # Debian has the module _Testing_Foundation without its library. The tests use nothing of it, so an empty one does.
     printf '!<arch>\n' >"$libraries/aarch64-linux-gnu/lib_Testing_Foundation.a"
     # shellcheck disable=SC2086
-    Sources/Scripts/build.sh tests-arm64 --scratch-path .build/tests-arm64 --build-tests -debug-info-format none ${BUILD_FLAGS:-} \
+    Sources/Scripts/build.sh tests-arm64 --scratch-path .build/tests-arm64 --build-tests ${BUILD_FLAGS:-} \
         -Xlinker "--dynamic-linker=$libraries/ld-linux-aarch64.so.1"
     selection=$#
     set -- env LD_LIBRARY_PATH="$libraries/aarch64-linux-gnu" \

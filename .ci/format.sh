@@ -14,12 +14,13 @@ checked_python_files() {
 }
 case ${1:-} in
 check)
-    swift_files | xargs -0 swift format lint --configuration .swift-format --strict
+    swift_files | xargs -0 swift format lint --parallel --configuration .swift-format --strict
     python_files | xargs -0 python3 -c 'import ast, sys; [ast.parse(open(f).read(), f) for f in sys.argv[1:]]'
     checked_python_files | xargs -r .build/venv/bin/ruff check --quiet --config .ci/ruff.toml
     checked_python_files | grep -v '^Tests/' | MYPYPATH=Tests/Support:Sources/Scripts/cluster xargs -r .build/venv/bin/mypy --no-error-summary \
         --disallow-untyped-defs --follow-imports=silent --cache-dir .build/mypy
     for script in .ci/*.sh .ci/run Sources/Scripts/*.sh docker/*.sh Sources/Executables/wire-generator/generate.sh; do sh -n "$script"; done
+    .ci/lint-scripts.sh
     echo "check: no complaints"
     ;;
 fix)

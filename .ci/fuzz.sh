@@ -9,7 +9,7 @@ set -eu
 cd "$(dirname "$0")/.."
 scratch=.build/fuzz
 fuzz=$scratch/debug/fuzz
-LIBFUZZER=1 Sources/Scripts/build.sh fuzz --scratch-path "$scratch" --sanitize=fuzzer --product fuzz
+LIBFUZZER=1 Sources/Scripts/build.sh fuzz --scratch-path "$scratch" --sanitize=fuzzer -debug-info-format dwarf --product fuzz
 [ "${1:-}" != build ] || exit 0
 
 # libFuzzer shows where the process ended, and keeps the input. Swift's own report would take its place.

@@ -9,7 +9,7 @@ mkdir -p "$scratch"
 clang -O1 -fPIC -c .ci/races-mutex.c -o "$scratch/mutex.o"
 wrapped=$(nm "$scratch/mutex.o" | sed -n 's/.* T __wrap_/-Xlinker --wrap=/p')
 # shellcheck disable=SC2086
-Sources/Scripts/build.sh races -c release --scratch-path "$scratch" --sanitize=thread -Xlinker "$PWD/$scratch/mutex.o" $wrapped --product etcd
+Sources/Scripts/build.sh races -c release --scratch-path "$scratch" --sanitize=thread -debug-info-format dwarf -Xlinker "$PWD/$scratch/mutex.o" $wrapped --product etcd
 reports=$PWD/$scratch/reports
 rm -rf "$reports"
 mkdir -p "$reports"

@@ -1,4 +1,4 @@
-"""Runs every suite, goes on after a failure of a test, and closes with one line that counts all tests. With `quick` it runs those of `make test-quick`.
+"""Runs the suites of `make test`, or with `system` those of `make test-system`. It goes on after a failed test, and its last line counts all tests.
 
 Suites that mostly wait run side by side, and builds take the processor time that they leave; each draws its own ports (etcdtest.server.free_port).
 What two of them print is never mixed: one prints at once, the other when the first is done. Exit status 0 only if every step
@@ -16,6 +16,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 PYTHON = str(ROOT / ".build/venv/bin/python")
+COUNTS = "{} passed, {} failed, {} skipped"
 
 
 class Step:
@@ -80,39 +81,52 @@ def sim_counts(output: str) -> tuple[int, int, int]:
 # `nice` is only for systems that refuse the other: under root, SwiftPM gives its compilers the usual niceness again.
 IDLE = ["chrt", "--idle", "0"]
 YIELDING = IDLE if subprocess.run([*IDLE, "true"], capture_output=True).returncode == 0 else ["nice", "-n", "19"]
-# Nobody debugs these builds, and the compiler saves time by that.
-LEAN = ["-debug-info-format", "none"]
 # All that is shipped but the simulator, of which the tests have a build with planted bugs.
 PROGRAMS = ["etcd-suite", "etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-discovery", "etcd-backup", "etcd-proxy", "etcd-confd", "etcd-metad"]
 
-UNIT_BUILD = ["sh", "Sources/Scripts/build.sh", "tests", "--build-tests", *LEAN]
-UNIT_TESTS = ["swift", "test", "--skip-build", "--disable-xctest"]
+# The random cases are the same in each run, unless SEED names others.
+SEED = os.environ.get("SEED") or "488148249"
+DEBUG = ["env", f"ETCD_PROGRAMS={ROOT}/.build/debug"]
 CRASH_TESTS = ["Tests/ProcessTests/Member/test_crash.py", "Tests/ProcessTests/Member/test_kill.py"]
 
 # One stage after the other. The lanes of a stage run side by side, the steps of a lane one after the other.
 STAGES = [
     [
-        # Its modules are compiled one after the other for the most part, each on one core.
-        [Step("release", ["env", f"BUILD_FLAGS={' '.join(LEAN)}", "sh", "Sources/Scripts/release.sh", *PROGRAMS], needed=True)],
+        [Step("build", ["sh", ".ci/debug-build.sh"], needed=True)],
         [
             # Debian's packages are there by now: none may change under a compiler.
-            Step("setup", ["sh", "Sources/Scripts/setup.sh", "tests"], needed=True),
-            Step("check", [*YIELDING, "sh", ".ci/format.sh", "check"], needed=True),
+            Step("setup", ["sh", "Sources/Scripts/setup.sh", "reference"], needed=True),
+            Step("check", ["sh", ".ci/format.sh", "check"]),
+        ],
+    ],
+    [
+        [pytest_step("conformance", "Tests/ConformanceTests", "-n", "4", "-m", "not system", "--durations=5", before=DEBUG)],
+        [Step("unit tests", ["swift", "test", "--skip-build", "--disable-xctest"], swift_counts)],
+        [
+            Step("generated code", ["sh", "Sources/Executables/wire-generator/generate.sh", "--check"]),
+            pytest_step("three stories", "Tests/ProcessTests/Deployment/test_stories.py::test_the_three_stories", before=DEBUG),
+            Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "short"], sim_counts),
+        ],
+    ],
+]
+NOT_RUN = """`make test-system` adds tests of the optimized programs: crashes, full disks, partitions, mixed clusters, the tools and services, the library,
+containers, packages, the console in a browser, bad days and longer simulations. It needs root, and installs Docker, systemd and Chromium."""
+
+SYSTEM_STAGES = [
+    [
+        [Step("release", ["sh", "Sources/Scripts/release.sh", *PROGRAMS], needed=True)],
+        [Step("setup", ["sh", "Sources/Scripts/setup.sh", "tests"], needed=True)],
+    ],
+    [
+        [pytest_step("process", "Tests/ProcessTests", "-n", "5", "-m", "not timed", "--durations=15")],
+        [
+            # In one process, because its tests share the build of an application. The bad day uses that too.
+            pytest_step("library", "Tests/LibraryTests"),
+            pytest_step("conformance, the rest", "Tests/ConformanceTests", "-m", "system"),
         ],
         [Step("simulator", [*YIELDING, "sh", ".ci/sim.sh", "build"])],
     ],
     [
-        [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],
-        [pytest_step("conformance", "Tests/ConformanceTests", "-n", "2", "--durations=5")],
-        # In one process, because its tests share the build of an application.
-        [pytest_step("library", "Tests/LibraryTests")],
-        [
-            Step("build", [*YIELDING, *UNIT_BUILD], needed=True),
-            Step("generated code", ["sh", "Sources/Executables/wire-generator/generate.sh", "--check"]),
-        ],
-    ],
-    [
-        [Step("unit tests", UNIT_TESTS, swift_counts)],
         [
             # `make test-long` has most other commands of etcdctl so too.
             pytest_step("conformance with TLS and users", "Tests/ConformanceTests/test_ctl_auth.py", before=["env", "SECURE=1"]),
@@ -130,25 +144,6 @@ STAGES = [
     ],
     # Alone: an idle priority does not give way to containers, which are in other control groups.
     [[pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed")]],
-]
-
-# These suites take half of the time of all unit tests.
-SLOW_SUITES = "FuzzTests|PeerSnapshotTests|SnapshotPipeTests|HostilePeerTests|SharedWatchesModelTests|KeyIndexTests|DamageTests|WorldTests"
-# The debug build has all programs, and a change to one module compiles little more than that.
-DEBUG_PROGRAMS = [
-    "env", "ETCD_UNDER_TEST=.build/debug/etcd", "ETCDCTL_UNDER_TEST=.build/debug/etcdctl", "ETCDUTL_UNDER_TEST=.build/debug/etcdutl",
-    "ETCD_PROXY_UNDER_TEST=.build/debug/etcd-proxy", "ETCD_BACKUP_UNDER_TEST=.build/debug/etcd-backup",
-    "ETCD_DISCOVERY_UNDER_TEST=.build/debug/etcd-discovery", "ETCD_CONFD_UNDER_TEST=.build/debug/etcd-confd",
-    "ETCD_METAD_UNDER_TEST=.build/debug/etcd-metad", "ROUNDS=3"]
-QUICK_CONFORMANCE = ["put", "range", "delete", "txn", "compact", "watch", "gateway", "users", "v2_keys", "ctl_offline"]
-QUICK_PROCESS = ["Member/test_stored_formats", "Project/test_promised_names", "Member/test_crash", "Cluster/test_cluster_start"]
-QUICK_STAGES = [
-    [[Step("build", UNIT_BUILD, needed=True)], [Step("check", ["sh", ".ci/format.sh", "check"])]],
-    [
-        [Step("unit tests", [*UNIT_TESTS, "--skip", SLOW_SUITES], swift_counts)],
-        [pytest_step("conformance", *(f"Tests/ConformanceTests/test_{name}.py" for name in QUICK_CONFORMANCE), "-n2", before=DEBUG_PROGRAMS)],
-        [pytest_step("process", *(f"Tests/ProcessTests/{name}.py" for name in QUICK_PROCESS), before=DEBUG_PROGRAMS)],
-    ],
 ]
 
 
@@ -191,6 +186,7 @@ class Results:
         self.totals = [0, 0, 0]
         self.broken: list[str] = []
         self.complaints: list[str] = []
+        self.ran: list[str] = []
         self.stopped = False
         self.lock = threading.Lock()
 
@@ -211,7 +207,7 @@ def run(step: Step, say) -> tuple[int, str]:
     passing = PassingTests()
     process = subprocess.Popen(
         step.command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-        env={**os.environ, "PYTHONUNBUFFERED": "1"}, text=True, errors="replace")
+        env={**os.environ, "PYTHONUNBUFFERED": "1", "SEED": SEED}, text=True, errors="replace")
     for line in process.stdout:
         output.append(line)
         if not passing.has(line):
@@ -228,6 +224,8 @@ def run_lane(steps: list[Step], say, results: Results) -> None:
         if step.count and counts[0] + counts[1] == 0:
             say(f"=== {step.name}: ran no test\n")
             status = status or 1
+        outcome = COUNTS.format(*counts) if step.count else "failed" if status else "ok"
+        results.ran.append(f"  {step.name:32}{time.monotonic() - began:6.0f} s   {outcome}")
         results.add(step, status, counts, output)
         if results.stopped:
             return
@@ -251,18 +249,21 @@ def run_stage(lanes: list[list[Step]], results: Results) -> None:
         thread.join()
 
 
-def main(stages=STAGES) -> int:
-    results = Results()
+def main(stages, not_run: str = "") -> int:
+    results, began = Results(), time.monotonic()
     for lanes in stages:
         if not results.stopped:
             run_stage(lanes, results)
+    print(f"\nThis ran in {(time.monotonic() - began) / 60:.1f} minutes, with SEED={SEED}:", *results.ran, not_run, sep="\n")
     if results.broken:
         # Whoever reads only the end of a long log finds the reasons there.
         print("\n" + "\n".join(line[:1000] for line in results.complaints[:50]))
         print(f"\nfailed: {', '.join(results.broken)}")
-    print("{} passed, {} failed, {} skipped".format(*results.totals))
+    print(COUNTS.format(*results.totals))
     return 1 if results.broken else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(QUICK_STAGES if sys.argv[1:] == ["quick"] else STAGES))
+    if not re.fullmatch(r"[1-9][0-9]{0,17}", SEED):
+        sys.exit(f'SEED is "{SEED}": give a positive number of up to 18 digits, or leave it out')
+    sys.exit(main(SYSTEM_STAGES) if sys.argv[1:] == ["system"] else main(STAGES, NOT_RUN))

@@ -31,7 +31,7 @@ def pytest_configure(config):
         signal.signal(signal.SIGINT, signal.default_int_handler)
     for program in (paths.OURS, paths.REFERENCE):
         if not pathlib.Path(program).exists():
-            raise pytest.UsageError(f"{program} does not exist; `make test` builds or unpacks it")
+            raise pytest.UsageError(f"{program} does not exist; run `make release setup`, or after `make test` set ETCD_PROGRAMS=.build/debug")
 
 
 def pytest_collection_modifyitems(items):

@@ -11,11 +11,12 @@ WORKDIR /source
 # The C libraries are those of a release.
 COPY Sources/Scripts/setup.sh Sources/Scripts/
 RUN Sources/Scripts/setup.sh "for-$(dpkg --print-architecture)"
-COPY Package.swift Makefile ./
+# Only what the compiler reads, so that no other change compiles anything again. .dockerignore leaves out the rest of Sources.
+COPY Package.swift ./
 COPY Sources Sources
-COPY Tests Tests
-COPY docker docker
-RUN export RELEASE_FOR="$(dpkg --print-architecture)" && Sources/Scripts/release.sh etcd-suite && docker/tree.sh /image
+RUN ETCD_BUILD_WITHOUT_TESTS=1 RELEASE_FOR="$(dpkg --print-architecture)" Sources/Scripts/release.sh etcd-suite && rm -rf .build/static-*
+COPY docker/tree.sh docker/compat.sh docker/
+RUN RELEASE_FOR="$(dpkg --print-architecture)" docker/tree.sh /image
 
 FROM build AS compat-files
 RUN RELEASE_FOR="$(dpkg --print-architecture)" docker/compat.sh /image

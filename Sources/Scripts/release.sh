@@ -38,6 +38,7 @@ name_commit() {
     done
 }
 
+[ -d "$scratch" ] || echo "release: the first build takes about 12 minutes on two cores, and less on more"
 mkdir -p "$dist"
 for name in $shipped; do
     built=$scratch/release/$name

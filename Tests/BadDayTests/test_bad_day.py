@@ -1,4 +1,4 @@
-"""The bad days of `make test`: as few seeds as have every operation. They are the same in each run, unless SEED names another first one."""
+"""The bad days of `make test-system`: as few seeds as have every operation. They are the same in each run, unless SEED names another first one."""
 
 import os
 import subprocess

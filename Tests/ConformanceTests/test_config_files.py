@@ -126,6 +126,7 @@ def test_the_settings_of_the_first_start_do_not_matter_later():
                 server.start().stop()
 
 
+@pytest.mark.system
 def test_a_member_that_listens_everywhere_advertises_the_address_of_the_default_route():
     network = ("ip link set lo up && ip link add v0 type veth peer name v1 && ip address add 10.9.0.2/24 dev v0 && ip link set v0 up && "
                'ip link set v1 up && ip route add default via 10.9.0.1 && exec "$@"')

@@ -12,7 +12,7 @@ import pytest
 
 from differences import DIFFERENCES
 from etcdtest import ctl, paths
-from etcdtest.pair import Side
+from etcdtest.pair import WITH_USERS, Side
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE, until
 
@@ -32,7 +32,7 @@ def server():
     made = []
 
     def make(program=paths.REFERENCE):
-        side = Side("reference", Server(program, flags=["--bcrypt-cost=4"]).start())
+        side = Side("reference", Server(program, flags=WITH_USERS).start())
         made.append(side)
         return side
     yield make

@@ -11,6 +11,7 @@ from etcdtest import ctl
 from etcdtest.ctl import clean, on_terminal
 from etcdtest.waiting import PATIENCE
 
+pytestmark = pytest.mark.system
 
 # These commands write under full load or for a minute, so all four run at the same time.
 

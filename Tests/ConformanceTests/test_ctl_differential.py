@@ -374,6 +374,7 @@ def test_one_endpoint_of_two_is_enough(both):
             assert (done.returncode, done.stdout.decode()) == (0, expected), done.stderr
 
 
+@pytest.mark.system
 def test_completion_scripts_are_read_by_their_shells(both):
     for shell in ("bash", "zsh", "fish"):
         done = ctl.run("ours", both.ours, ["completion", shell], endpoints="")

@@ -150,6 +150,7 @@ def test_a_download_that_is_ended_by_its_user_leaves_no_file(large, tmp_path, nu
     proxy.close()
 
 
+@pytest.mark.system
 def test_a_snapshot_for_which_there_is_no_room_leaves_no_file(large, tmp_path):
     if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", str(tmp_path)], capture_output=True).returncode != 0:
         pytest.skip("a tmpfs can't be mounted here (needs root)")

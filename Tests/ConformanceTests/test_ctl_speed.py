@@ -32,6 +32,7 @@ def measured(client, side):
     return min(spans), statistics.median(used)
 
 
+@pytest.mark.system
 def test_etcdctl_starts_and_answers_in_under_10_ms(both):
     if both.ours.server.security:
         pytest.skip("the bound is for a connection in the clear, without a login")

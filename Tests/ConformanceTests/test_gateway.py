@@ -8,7 +8,7 @@ import json
 import pytest
 
 from etcdtest.contract import table
-from etcdtest.pair import Pair, connect, context_of, http as ask
+from etcdtest.pair import WITH_USERS, Pair, connect, context_of, http as ask
 from etcdtest.websocket import CLOSE, PING, PONG, TEXT, WebSocket
 
 # Fields that depend on identity, place or time, and those that only 3.6 has.
@@ -95,7 +95,7 @@ class Gateways:
 
 @pytest.fixture(scope="module")
 def gateways(nameless):
-    pair = Pair(flags=["--bcrypt-cost", "4", "--unsafe-no-fsync"], security=nameless).start()
+    pair = Pair(flags=[*WITH_USERS, "--unsafe-no-fsync"], security=nameless).start()
     yield Gateways(pair)
     pair.close()
 

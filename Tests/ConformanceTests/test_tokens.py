@@ -7,7 +7,7 @@ import pytest
 
 from differences import DIFFERENCES
 from etcdtest import paths
-from etcdtest.pair import Pair
+from etcdtest.pair import WITH_USERS, Pair
 from etcdtest.server import Server
 from etcdtest.users import Users
 from etcdtest.waiting import until
@@ -16,7 +16,7 @@ KEYS = {
     "RS": ["RSA", "-pkeyopt", "rsa_keygen_bits:2048"], "PS": ["RSA", "-pkeyopt", "rsa_keygen_bits:2048"],
     "ES256": ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"],
     "ES512": ["EC", "-pkeyopt", "ec_paramgen_curve:P-521"]}
-FLAGS = ["--bcrypt-cost=4", "--unsafe-no-fsync"]
+FLAGS = [*WITH_USERS, "--unsafe-no-fsync"]
 
 
 def make_key(path, method):

@@ -6,7 +6,7 @@ import pytest
 
 from differences import DIFFERENCES
 from etcdtest import ops
-from etcdtest.pair import SEED, Pair, answer
+from etcdtest.pair import WITH_USERS, SEED, Pair, answer
 from etcdtest.rpc import UNARY, authpb
 from etcdtest.users import READ, READWRITE, WRITE, Users, permission
 
@@ -14,7 +14,7 @@ from etcdtest.users import READ, READWRITE, WRITE, Users, permission
 @pytest.fixture(scope="module")
 def _pair(nameless):
     # A login at the default cost takes 60 ms.
-    pair = Pair(flags=["--bcrypt-cost", "4", "--unsafe-no-fsync"], security=nameless).start()
+    pair = Pair(flags=[*WITH_USERS, "--unsafe-no-fsync"], security=nameless).start()
     yield pair
     pair.close()
 
@@ -156,7 +156,7 @@ def test_a_changed_password_ends_the_tokens_of_the_user(users):
 def test_signed_tokens(tmp_path):
     """Each server accepts the tokens of the other: members of a cluster share the key."""
     (tmp_path / "secret").write_text("a secret for the signatures of tokens")
-    pair = Pair(flags=["--bcrypt-cost", "4", "--auth-token", f"jwt,sign-method=HS256,priv-key={tmp_path}/secret,ttl=10m"]).start()
+    pair = Pair(flags=[*WITH_USERS, "--auth-token", f"jwt,sign-method=HS256,priv-key={tmp_path}/secret,ttl=10m"]).start()
     try:
         users = Users(pair)
         users.enable()

@@ -57,7 +57,7 @@ TABLE = ONE_SITE | {name: (kind, {"sites": True, "official": False, "eager_spare
 FAULTS_AT_SITES = ["kill", "restart-alone", "freeze", "firewall", "close-peer-port", "close-way-to-peers", "close-client-port"]
 # The seeds from this one on have two sites.
 FIRST_SITE_SEED = 2_000_000_000
-# For `make test`. Most days have two of these operations, which saves time.
+# For `make test-system`. Most days have two of these operations, which saves time.
 SITE_PAIRS = [
     ("move", "takeover-at-both"), ("move-interrupted", "rejoin"), ("takeover-interrupted", "rejoin-at-both"), ("takeover", "rejoin-interrupted"),
     ("kill", "takeover-twice"), ("move-at-both", "freeze")]

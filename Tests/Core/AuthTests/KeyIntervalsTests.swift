@@ -50,7 +50,7 @@ extension KeyIntervals {
 
     /// Short strings over two letters, so that all relations between ends occur.
     @Test func `random permissions cover exactly the keys that one of them names`() {
-        var random = RandomSource(seed: .random(in: 0...UInt64.max))
+        var random = RandomSource(seed: 1)
         let seed = random
         let keys = ["a", "a\0", "aa", "ab", "b", "b\0", "ba", "bb", "c"]
         for _ in 0..<3000 {

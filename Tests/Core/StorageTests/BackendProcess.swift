@@ -1,4 +1,5 @@
 import Glibc
+import Synchronization
 import Testing
 
 /// Official etcd programs for comparison, in the directory ETCD_REFERENCE_BIN or where `make` installs them.
@@ -88,10 +89,13 @@ func writeFile(_ path: String, _ bytes: [UInt8]) {
     }
 }
 
-/// A TCP port on the loopback interface that was free a moment ago, below the range used for outgoing connections.
+private let nextPort = Atomic(Int.random(in: 5000..<9000))
+
+/// A TCP port on the loopback interface that was free a moment ago. It is given out once, and is below those of outgoing connections and of the
+/// Python tests, which run at the same time.
 func freePort() -> Int {
     while true {
-        let port = Int.random(in: 10_000..<32_000)
+        let port = nextPort.add(1, ordering: .relaxed).oldValue
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
         defer { close(descriptor) }
         var address = sockaddr_in()

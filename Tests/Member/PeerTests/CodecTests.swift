@@ -96,7 +96,7 @@ struct CodecTests {
     }
 
     @Test func `damaged messages are errors or other messages, never a trap`() {
-        var random = SystemRandomNumberGenerator()
+        var random = RandomSource(seed: 1)
         for message in CodecTests.messages {
             let whole = RaftpbCodec.encode(message).array
             for length in 0..<whole.count { _ = try? RaftpbCodec.decode(Bytes(Array(whole[..<length]))) }

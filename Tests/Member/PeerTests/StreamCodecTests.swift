@@ -133,7 +133,7 @@ struct StreamCodecTests {
     }
 
     @Test func `garbage ends a stream without a trap`() {
-        var random = SystemRandomNumberGenerator()
+        var random = RandomSource(seed: 1)
         for _ in 0..<2000 {
             let bytes = (0..<Int.random(in: 1...200, using: &random)).map { _ in
                 Bool.random(using: &random) ? 0 : UInt8.random(in: 0...255, using: &random)

@@ -17,7 +17,7 @@ from etcdtest.ops import compare, delete, put
 from etcdtest.pair import SEED
 from etcdtest.rpc import Client, watch
 from etcdtest.server import Server
-from etcdtest.waiting import PATIENCE
+from etcdtest.waiting import PATIENCE, until
 from history import Event, History, Violation
 
 ROUNDS = int(os.environ.get("ROUNDS", "25"))
@@ -238,8 +238,10 @@ def same_hash(server: Server, before: tuple[int, int, int]) -> bool:
 
 def load_and_kill(server: Server, history: History, choices: random.Random) -> None:
     writers = [Writer(n, server, history, choices.getrandbits(64)) for n in range(WRITERS)]
+    earlier = history.acknowledged
     for writer in writers:
         writer.start()
+    until(lambda: history.acknowledged > earlier + 1 or not any(writer.is_alive() for writer in writers), "the first writes", pause=0.005)
     time.sleep(choices.uniform(0.05, 0.9))
     running = server.running()
     server.kill()
@@ -277,6 +279,10 @@ def test_nothing_acknowledged_is_lost_by_kill_9(tmp_path):
                 raise AssertionError(f"round {number + 1} (SEED={SEED}): {error}\n{server.log_tail(5)}") from error
         server.start()
         final = verify(server, history)
+        # A compaction under load may have come between all other pairs of hashes.
+        server.kill()
+        server.start()
+        hashes += same_hash(server, final)
         print(f"{history.acknowledged} operations acknowledged, revision {final[0]}, {hashes} hashes compared")
         assert history.acknowledged > ROUNDS, "there was hardly any load"
         assert hashes > 0

@@ -17,6 +17,10 @@ from .server import Server
 from .through import THROUGH, Proxied
 from .waiting import PATIENCE, until
 
+# For servers that get users. If a periodic commit comes between two changes of users, etcd 3.5 can later read an outdated row from its buffer, and
+# refuse root. With a commit for each change, its answers do not depend on time.
+WITH_USERS = ["--bcrypt-cost=4", "--backend-batch-limit=1"]
+
 
 @dataclasses.dataclass
 class Answer:
@@ -102,7 +106,7 @@ class Pair(Compared):
     def __init__(self, flags=(), ours_flags=(), reference=None, ours=None, security=None, as_root=False):
         super().__init__()
         self.security, self.as_root = security, as_root
-        self.flags = [*flags, *(["--bcrypt-cost=4"] if as_root else [])]
+        self.flags = [*flags, *(WITH_USERS if as_root else [])]
         self.ours_flags = list(ours_flags)
         self.programs = {"reference": reference or paths.REFERENCE, "ours": ours or paths.OURS}
         # True if the servers' histories differ in what each chose (lease ids, the order of simultaneous calls). Then their hashes

@@ -1,5 +1,3 @@
-import EtcdBase
-
 /// A region, and the host names of Amazon's services in it. Pure functions.
 struct AWSRegion: Equatable {
     /// As it is signed.

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdHTTP
 
 /// The outcome of one attempt at a request: an answer, or why none came. Pure functions.

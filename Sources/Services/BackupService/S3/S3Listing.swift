@@ -1,5 +1,3 @@
-import EtcdBase
-
 /// Joins the pages of one ListObjectsV2. A listing that may lack objects is an error: an old backup would pass for the newest. Does no I/O.
 struct S3Listing {
     /// Their names lack the prefix.

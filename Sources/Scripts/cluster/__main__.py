@@ -14,17 +14,15 @@ import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "Tests/Support"))
 
 import images  # noqa: E402
 from certificates import Certificates  # noqa: E402
 from console import output, quietly, run, say, show, wait  # noqa: E402
 from containers import Containers, compose_file, has_engine  # noqa: E402
-from etcdtest.topology import WAYS, Place, Topology, choose, initial_cluster, settings  # noqa: E402
 from past import Past  # noqa: E402
 from processes import Processes, relative  # noqa: E402
+from topology import ROOT, WAYS, Place, Topology, choose, initial_cluster, settings  # noqa: E402
 from writes import Writes  # noqa: E402
 
 PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-discovery", "etcd-proxy", "etcd-suite")
@@ -159,8 +157,8 @@ class Cluster:
     # Building
 
     def build(self) -> None:
-        """Builds the executables if one is missing or older than the sources, and the image. Those in ETCD_DIST are taken as they are."""
-        if not os.environ.get("ETCD_DIST"):
+        """Builds the executables if one is missing or older than the sources, and the image. Given ones are taken as they are."""
+        if not given_programs():
             built = [self.programs / name for name in PROGRAMS]
             sources = [ROOT / "Package.swift", *(file for file in (ROOT / "Sources").rglob("*") if file.is_file() and file.suffix != ".pyc")]
             missing = not all(program.exists() for program in built)
@@ -510,6 +508,12 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         images.build_all(self.topology.image)
 
 
+def given_programs() -> str | None:
+    """The folder with executables that the user has built."""
+    values = settings(os.environ)
+    return values.get("ETCD_DIST") or values.get("ETCD_PROGRAMS")
+
+
 def is_local(asked: str, begun: str) -> bool:
     """Whether the members are local processes. `begun` is the engine of the cluster that exists: another one can't use its data."""
     if asked not in ("", "local", "docker"):
@@ -557,7 +561,7 @@ def main(arguments: list[str]) -> None:
         topology = choose_topology(values, file or founded)
     except ValueError as problem:
         sys.exit(str(problem))
-    cluster = Cluster(topology, pathlib.Path(values.get("ETCD_DIST") or ".build/dist").resolve(), directory, local)
+    cluster = Cluster(topology, pathlib.Path(given_programs() or ".build/dist").resolve(), directory, local)
     verbs = {
         "up": cluster.up,
         "status": cluster.print_status,

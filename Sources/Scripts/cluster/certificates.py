@@ -3,13 +3,13 @@
 import pathlib
 
 from console import run
-from etcdtest.certificates import Identity, Security
-from etcdtest.topology import DOMAIN, Topology
+from topology import DOMAIN, Topology
 
 
 class Certificates:
     def __init__(self, directory: pathlib.Path):
         self.directory = directory / "certificates"
+        self.authority = self.directory / "ca.pem"
 
     def make(self, etcdutl: pathlib.Path, topology: Topology) -> None:
         """For local processes. Containers have those of compose/tls.yml."""
@@ -29,14 +29,11 @@ class Certificates:
         for name in ("ca.pem", "root.pem", "root-key.pem"):
             copy(name, self.directory / name)
 
-    def _identity(self, name: str) -> Identity:
-        return Identity(name, self.directory / f"{name}.pem", self.directory / f"{name}-key.pem", 0)
+    def files(self, name: str) -> tuple[pathlib.Path, pathlib.Path]:
+        """The certificate and its key."""
+        return self.directory / f"{name}.pem", self.directory / f"{name}-key.pem"
 
-    def security(self, name: str) -> Security:
-        """Of a member, or of the discovery service."""
-        return Security(self._identity("ca"), self._identity(name), client=self._identity("root"))
-
-    def variables(self) -> dict[str, str]:
-        """For etcdctl."""
-        client = self._identity("root")
-        return Security(self._identity("ca"), client, client).variables
+    def variables(self, prefix: str = "ETCDCTL") -> dict[str, str]:
+        """For a client."""
+        certificate, key = self.files("root")
+        return {f"{prefix}_CACERT": str(self.authority), f"{prefix}_CERT": str(certificate), f"{prefix}_KEY": str(key)}

@@ -1,13 +1,13 @@
 """Runs programs as a user would at a terminal: each command is printed on standard error before it runs.
 
 What the user has to know ends the program as a sentence, by `sys.exit(text)`. A command that fails has said why itself, and ends the
-program with its status. Both are `SystemExit`, which `etcdtest.waiting.until` lets pass.
+program with its status.
 """
 
+import contextlib
 import subprocess
 import sys
-
-from etcdtest.waiting import until
+import time
 
 
 def say(text: str) -> None:
@@ -40,7 +40,12 @@ def output(command, **options) -> str | None:
 
 def wait(seconds: float, condition, otherwise: str):
     """Repeats the condition until it is true; ends the program with the text `otherwise` if that takes too long."""
-    try:
-        return until(condition, otherwise, deadline=seconds, pause=0.1)
-    except AssertionError:
-        sys.exit(otherwise)
+    end = time.monotonic() + seconds
+    while True:
+        # A file or an answer may not be complete yet.
+        with contextlib.suppress(OSError, ValueError, KeyError):
+            if found := condition():
+                return found
+        if time.monotonic() > end:
+            sys.exit(otherwise)
+        time.sleep(0.1)

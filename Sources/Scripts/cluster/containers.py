@@ -12,8 +12,8 @@ from typing import Any
 import images
 from certificates import Certificates
 from console import output, quietly, run, say, show
-from etcdtest.topology import ROOT, Place, Topology
 from past import Past
+from topology import ROOT, Place, Topology
 
 
 def has_engine() -> bool:

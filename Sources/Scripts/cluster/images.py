@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 from console import output, quietly, run, say
-from etcdtest.topology import ROOT
+from topology import ROOT
 
 REPOSITORY, TREE = "etcd-swift", ROOT / ".build/image"
 # An image with this tag runs as root and has a shell (docs/images.md).

@@ -7,16 +7,14 @@ import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import sys
 
 from certificates import Certificates
-from console import quietly, run, say, show
-from etcdtest.certificates import Security
-from etcdtest.server import Server
-from etcdtest.topology import Place, Topology, console_variables, failover_variables, initial_cluster, settings, static_bootstrap
-from etcdtest.waiting import until
+from console import quietly, run, say, show, wait
 from past import Past
 from records import Records
+from topology import Place, Topology, console_variables, failover_variables, initial_cluster, settings, static_bootstrap, tls_flags
 
 # Of the discovery service, and of the cluster until it is restored from a backup.
 TOKEN = "etcd-swift"
@@ -24,27 +22,31 @@ TOKEN = "etcd-swift"
 REMOVED = "permanently removed from the cluster"
 
 
-class Process(Server):
-    """A member that outlives the program that started it. A file in its directory holds its process id."""
+class Process:
+    """A server that outlives the program that started it. A file in its directory holds its process id."""
 
-    def __init__(self, binary: pathlib.Path, place: Place, directory: pathlib.Path, security: Security | None):
-        super().__init__(
-            binary, label=place.name, name=place.name, directory=directory, ports=(place.client_port, place.peer_port), security=security)
-        self.ours = self.binary
-        self.pid_path = directory / "pid"
-        self.bootstrap: list[str] = []
+    def __init__(self, directory: pathlib.Path):
+        self.name = directory.name
+        self.directory = directory
+        self.data, self.log_path, self.pid_path = directory / "data", directory / "log", directory / "pid"
+        self.log_offset = 0
 
-    def founding_flags(self) -> list[str]:
-        return self.bootstrap
-
-    def start_with(self, bootstrap: list[str], program="") -> None:
-        self.bootstrap = bootstrap
-        self.binary = pathlib.Path(program).resolve() if program else self.ours
+    def start(self, program: pathlib.Path, flags: list, variables: dict[str, str], prefix: tuple[str, ...] = ()) -> None:
+        """Does nothing if it runs. `prefix` goes before the command, and is not shown."""
+        if self.running():
+            return
         self.directory.mkdir(parents=True, exist_ok=True)
-        variables = (f"{name}={value}" for name, value in self.environment.items())
-        show([*variables, self.binary.name, *self.arguments()[len(self.prefix) + 1:]])
-        self.spawn(detached=True)
-        self.pid_path.write_text(f"{self.process.pid}\n")
+        show([*(f"{name}={value}" for name, value in variables.items()), program.name, *flags])
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("ETCD")} | variables
+        with open(self.log_path, "ab") as log:
+            self.log_offset = log.tell()
+            process = subprocess.Popen(
+                [*prefix, program, *flags], stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment, cwd=self.directory,
+                start_new_session=True)
+        self.pid_path.write_text(f"{process.pid}\n")
+
+    def log_tail(self, lines: int) -> str:
+        return "\n".join(self.log_path.read_bytes()[self.log_offset:].decode(errors="replace").splitlines()[-lines:])
 
     def pid(self) -> int | None:
         """None if the member does not run. Its id may belong to another process by now: ours is the one that runs in its directory."""
@@ -65,46 +67,11 @@ class Process(Server):
         os.kill(pid, number)
 
         try:
-            until(lambda: not self.running(), "the end of the member", deadline=30)
-        except AssertionError:
-            say(f"{self.name} (process {pid}) did not stop within 30 s; ending it")
+            wait(30, lambda: not self.running(), f"{self.name} (process {pid}) did not stop within 30 s; ending it")
+        except SystemExit as late:
+            say(str(late))
             os.kill(pid, signal.SIGKILL)
         self.pid_path.unlink(missing_ok=True)
-
-
-class Discovery(Process):
-    """The service through which the founders find each other."""
-
-    def __init__(self, binary: pathlib.Path, port: int, directory: pathlib.Path, size: int, security: Security | None):
-        super().__init__(binary, Place("discovery", port, port, False), directory, security)
-        self.size = size
-
-    def arguments(self) -> list[str]:
-        words = [str(self.binary), "--listen-urls", self.endpoint, "--data-dir", str(self.data), "--tokens", f"{TOKEN}={self.size}"]
-        if self.security:
-            words += ["--cert-file", str(self.security.identity.certificate), "--key-file", str(self.security.identity.key)]
-        return words
-
-
-class Proxy(Process):
-    """The one address for clients."""
-
-    def __init__(self, binary: pathlib.Path, topology: Topology, directory: pathlib.Path, security: Security | None):
-        super().__init__(binary, Place("proxy", topology.port, topology.port, False, topology.scheme), directory, None)
-        self.topology = topology
-        self.environment |= console_variables(settings(os.environ), "ETCD_PROXY")
-        # With this, the gateway asks the members how they are.
-        if security and security.client:
-            files = {"CACERT": security.authority.certificate, "CERT": security.client.certificate, "KEY": security.client.key}
-            self.environment |= {f"ETCD_PROXY_{name}": str(file) for name, file in files.items()}
-
-    def arguments(self) -> list[str]:
-        # As in compose/tls.yml, TLS passes through.
-        mode = "gateway" if self.topology.scheme == "https" else "grpc"
-        members = ",".join(f"127.0.0.1:{place.client_port}" for place in self.topology.founders)
-        # Clients that ask for the members get the real ones.
-        listing = ["--advertise-client-url="] if mode == "grpc" else []
-        return [str(self.binary), mode, "--listen-addr", self.address, "--endpoints", members, *listing]
 
 
 class Processes:
@@ -112,27 +79,18 @@ class Processes:
         self.topology = topology
         self.directory = directory
         self.certificates = Certificates(directory)
-        self.etcdutl = programs / "etcdutl"
-        self.members = {
-            place: Process(programs / "etcd", place, directory / place.name, self._security(place.name)) for place in topology.places}
+        self.programs = programs
+        self.members = {place: Process(directory / place.name) for place in topology.places}
         self.records = Records(topology, directory)
-        for place, member in self.members.items():
-            member.prefix = self.records.prefix
-            member.environment |= failover_variables(settings(os.environ), place) | console_variables(settings(os.environ), "ETCD")
-        self.discovery = None
-        if topology.bootstrap == "discovery":
-            security = self._security("discovery")
-            self.discovery = Discovery(
-                programs / "etcd-discovery", topology.discovery_port, directory / "discovery", len(topology.founders), security)
-            if security:
-                for place in topology.founders:
-                    # The authority of the service's certificate, as in compose/tls-discovery.yml.
-                    self.members[place].environment["SSL_CERT_FILE"] = str(security.authority.certificate)
-        self.proxy = Proxy(programs / "etcd-proxy", topology, directory / "proxy", self._security("root"))
-        self._etcdctl, self._suite = programs / "etcdctl", programs / "etcd-suite"
+        self.discovery = Process(directory / "discovery") if topology.bootstrap == "discovery" else None
+        self.proxy = Process(directory / "proxy")
+        self.has_tls = topology.scheme == "https"
+        self._etcdctl = programs / "etcdctl"
 
-    def _security(self, name: str) -> Security | None:
-        return self.certificates.security(name) if self.topology.scheme == "https" else None
+    def _tool(self, name: str) -> list:
+        """`make up` builds it only as a part of etcd-suite."""
+        suite = self.programs / "etcd-suite"
+        return [suite, name] if suite.exists() else [self.programs / name]
 
     def introduce(self) -> None:
         say(f"without Docker: the members are local processes, data under {relative(self.directory)}")
@@ -144,7 +102,7 @@ class Processes:
         return False
 
     def program(self, name: str) -> pathlib.Path:
-        sys.exit(f"there is no program {name} in .build/dist; `make release` builds it")
+        sys.exit(f"there is no program {name} in {relative(self.programs)}; `make release` builds it")
 
     def etcdctl(self) -> list[str]:
         """What asks single members."""
@@ -178,7 +136,7 @@ class Processes:
 
     def fetch_backup(self, moment: str, file: str) -> None:
         """From where ETCD_BACKUP_TO says."""
-        run([self._suite, "etcd-backup", "fetch", "--at", moment, file])
+        run([*self._tool("etcd-backup"), "fetch", "--at", moment, file])
 
     def admin(self, *arguments: str, snapshot: str = "") -> None:
         """Runs a command of etcd-admin. `snapshot` is a file, and becomes its last argument."""
@@ -192,8 +150,8 @@ class Processes:
         joiners = initial_cluster((place.name, self.peer_url(place)) for place in self.topology.joiners)
         endpoints = ",".join(map(self.client_url, self.topology.founders))
         flags = [f"--endpoints={endpoints}", f"--founders={self._initial_cluster()}", f"--joiners={joiners}", f"--data-dirs={links}", "--no-wal-dir"]
-        words = ["etcd-admin", *flags, *arguments, *([snapshot] if snapshot else [])]
-        run([self._suite, *words], shown=words)
+        words = [*flags, *arguments, *([snapshot] if snapshot else [])]
+        run([*self._tool("etcd-admin"), *words], shown=["etcd-admin", *words])
 
     def save_snapshot(self, place: Place, file: str) -> None:
         words = [f"--endpoints={self.client_url(place)}", "snapshot", "save", file]
@@ -208,17 +166,45 @@ class Processes:
         """`program` is the members', if it is another than ours."""
         if program and not os.path.isfile(program):
             sys.exit(f"there is no file {program}. Without Docker, FROM is an etcd program of this machine: make upgrade FROM=/usr/bin/etcd")
-        if self.topology.scheme == "https":
-            self.certificates.make(self.etcdutl, self.topology)
+        if self.has_tls:
+            self.certificates.make(self.programs / "etcdutl", self.topology)
         self.records.serve()
-        if self.discovery and not self.discovery.running():
-            self.discovery.start_with([])
+        if self.discovery:
+            self._start_discovery(self.discovery)
         flags = self.topology.founding_flags(self._initial_cluster(), Past(self.directory).token(TOKEN))
         for place in self.topology.founders:
-            if not self.members[place].running():
-                self.members[place].start_with(flags, program)
-        if not self.proxy.running():
-            self.proxy.start_with([])
+            self._start_member(place, flags, program)
+        self._start_proxy()
+
+    def _start_member(self, place: Place, bootstrap: list[str], program: str = "") -> None:
+        member, client, peer, values = self.members[place], self.client_url(place), self.peer_url(place), settings(os.environ)
+        flags = ["--name", place.name, "--data-dir", member.data, "--listen-client-urls", client, "--advertise-client-urls", client,
+                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, *bootstrap]
+        variables = failover_variables(values, place) | console_variables(values, "ETCD")
+        if self.has_tls:
+            flags += tls_flags(*self.certificates.files(place.name), self.certificates.authority)
+            if self.discovery and place.founder:
+                # The authority of the service's certificate, as in compose/tls-discovery.yml.
+                variables["SSL_CERT_FILE"] = str(self.certificates.authority)
+        member.start(pathlib.Path(program).resolve() if program else self.programs / "etcd", flags, variables, tuple(self.records.prefix))
+
+    def _start_discovery(self, service: Process) -> None:
+        flags = ["--listen-urls", self.topology.discovery_url, "--data-dir", service.data, "--tokens", f"{TOKEN}={len(self.topology.founders)}"]
+        if self.has_tls:
+            certificate, key = self.certificates.files(service.name)
+            flags += ["--cert-file", certificate, "--key-file", key]
+        service.start(self.programs / "etcd-discovery", flags, {})
+
+    def _start_proxy(self) -> None:
+        members = ",".join(f"127.0.0.1:{place.client_port}" for place in self.topology.founders)
+        flags = ["--listen-addr", f"127.0.0.1:{self.topology.port}", "--endpoints", members]
+        variables = console_variables(settings(os.environ), "ETCD_PROXY")
+        if self.has_tls:
+            # As in compose/tls.yml, TLS passes through. With the certificate, the gateway asks the members how they are.
+            self.proxy.start(self.programs / "etcd-proxy", ["gateway", *flags], variables | self.certificates.variables("ETCD_PROXY"))
+        else:
+            # Clients that ask for the members get the real ones.
+            self.proxy.start(self.programs / "etcd-proxy", ["grpc", *flags, "--advertise-client-url="], variables)
 
     def start(self, place: Place) -> None:
         """A member that has data, or one that `member add` has announced beside the founders."""
@@ -233,7 +219,7 @@ class Processes:
 
     def start_joining(self, place: Place, cluster: str) -> None:
         self.records.serve()
-        self.members[place].start_with(static_bootstrap(cluster, "existing", TOKEN))
+        self._start_member(place, static_bootstrap(cluster, "existing", TOKEN))
 
     # Ending
 

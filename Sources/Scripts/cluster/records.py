@@ -3,13 +3,12 @@ the members have it as their only server."""
 
 import os
 import pathlib
-import shutil
 import signal
 import sys
 
-from console import say
-from etcdtest.dns import Names
-from etcdtest.topology import DOMAIN, Topology
+import dnsmasq
+from console import say, wait
+from topology import DOMAIN, Topology
 
 
 class Records:
@@ -26,7 +25,7 @@ class Records:
 
     @property
     def prefix(self) -> list[str]:
-        return Names.prefix_for(self.directory / "resolv.conf") if self.in_use() else []
+        return dnsmasq.prefix(self.directory) if self.in_use() else []
 
     def running(self) -> int | None:
         try:
@@ -47,12 +46,13 @@ class Records:
             return
         if os.geteuid() != 0:
             sys.exit("BOOTSTRAP=dns needs root: the members get a DNS server of their own")
-        if not shutil.which("dnsmasq") and not os.path.exists("/usr/sbin/dnsmasq"):
+        if not os.path.exists(dnsmasq.PROGRAM):
             sys.exit("BOOTSTRAP=dns needs dnsmasq, of Debian's package dnsmasq-base")
-        names = Names(self.address, self.directory)
-        services = self._services()
-        names.serve([(f"{place.name}.{DOMAIN}", "127.0.0.1") for place in self.topology.places], services)
-        self.pid_path.write_text(f"{names.process.pid}\n")
+        dnsmasq.prepare(self.address, self.directory)
+        services, log = self._services(), self.directory / "log"
+        server = dnsmasq.start(self.address, log, [(f"{place.name}.{DOMAIN}", "127.0.0.1") for place in self.topology.places], services)
+        self.pid_path.write_text(f"{server.pid}\n")
+        wait(90, lambda: "started" in log.read_text(), f"dnsmasq has not started on {self.address}; its log is {log}")
         say(f"the records of {DOMAIN} are served by {self.address}: dig @{self.address} {services[0][0]} SRV")
 
     def stop(self) -> None:

@@ -1,7 +1,4 @@
-"""Certificates made by the `openssl` program when they are needed: for tests, and for `make up TLS=1` (Sources/Scripts/cluster).
-
-The make verbs run with the system's Python, so grpc is imported only where a channel is made.
-"""
+"""Certificates made by the `openssl` program when they are needed."""
 
 import dataclasses
 import functools
@@ -11,6 +8,8 @@ import shutil
 import ssl
 import subprocess
 import tempfile
+
+from .topology import tls_flags
 
 
 def _openssl(*arguments) -> None:
@@ -97,12 +96,7 @@ class Security:
 
     @functools.cached_property
     def flags(self) -> list[str]:
-        flags = ["--cert-file", str(self.identity.certificate), "--key-file", str(self.identity.key)]
-        flags += ["--peer-cert-file", str(self.identity.certificate), "--peer-key-file", str(self.identity.key)]
-        flags += ["--peer-trusted-ca-file", str(self.authority.certificate), "--peer-client-cert-auth"]
-        if self.client:
-            flags += ["--trusted-ca-file", str(self.authority.certificate), "--client-cert-auth"]
-        return flags
+        return tls_flags(self.identity.certificate, self.identity.key, self.authority.certificate, checks_clients=bool(self.client))
 
     @property
     def variables(self) -> dict[str, str]:

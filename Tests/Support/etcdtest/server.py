@@ -1,8 +1,4 @@
-"""One etcd process on the loopback interface with its own directory and ports; stopped by its process id.
-
-The tests' servers and clusters are built on it, and so are the local members of the make verbs (Sources/Scripts/cluster). Those run with the
-system's Python, so this file uses the standard library alone.
-"""
+"""One etcd process on the loopback interface with its own directory and ports; stopped by its process id."""
 
 import fcntl
 import json
@@ -116,8 +112,7 @@ class Server:
             *self.founding_flags(), *(self.security.flags if self.security else ()), *self.flags,
         ]
 
-    def spawn(self, detached=False) -> None:
-        """A detached server belongs to no terminal: it goes on when the program that started it is interrupted or ends."""
+    def spawn(self) -> None:
         environment = {k: v for k, v in os.environ.items() if not k.startswith("ETCD")}
         environment.update(self.environment)
         if "SHARED_TURNS" in os.environ:
@@ -125,8 +120,7 @@ class Server:
         self.log_offset = self.log_path.stat().st_size if self.log_path.exists() else 0
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
-                self.arguments(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment, cwd=self.directory,
-                start_new_session=detached)
+                self.arguments(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment, cwd=self.directory)
 
     def start(self, deadline=PATIENCE) -> "Server":
         self.spawn()

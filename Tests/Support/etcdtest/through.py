@@ -39,10 +39,10 @@ class Proxied(Server):
     def listen_url(self) -> str:
         return f"{self.scheme}://{self.host}:{self.own_port}"
 
-    def spawn(self, detached=False) -> None:
-        super().spawn(detached)
+    def spawn(self) -> None:
+        super().spawn()
         if not self.proxy.running():
-            self.proxy.spawn(detached)
+            self.proxy.spawn()
 
     def wait_ready(self, deadline=PATIENCE) -> None:
         self.proxy.wait_ready(deadline)

@@ -1,6 +1,6 @@
 """What a cluster consists of: its members and the proxy before them, their ports on this machine, how they find each other, and its compose file.
 
-The make verbs (Sources/Scripts/cluster) take a topology as their argument, and the tests ask it where the members are. Standard library alone.
+The verbs take a topology as their argument, and the tests ask it where the members are. So it imports no other file of this folder.
 """
 
 import dataclasses
@@ -48,6 +48,13 @@ def static_bootstrap(cluster: str, state: str, token: str) -> list[str]:
     return ["--initial-cluster", cluster, "--initial-cluster-state", state, "--initial-cluster-token", token]
 
 
+def tls_flags(certificate: pathlib.Path, key: pathlib.Path, authority: pathlib.Path, checks_clients: bool = True) -> list[str]:
+    """Of a member that shows the same certificate to clients and to other members."""
+    flags = ["--cert-file", str(certificate), "--key-file", str(key), "--peer-cert-file", str(certificate), "--peer-key-file", str(key)]
+    flags += ["--peer-trusted-ca-file", str(authority), "--peer-client-cert-auth"]
+    return flags + (["--trusted-ca-file", str(authority), "--client-cert-auth"] if checks_clients else [])
+
+
 # Whose DNS records list the founders, with the bootstrap "dns".
 DOMAIN = "etcd.test"
 # Ways to start a cluster, by the names of the compose files. Each stands for what `make up` takes: BOOTSTRAP, and TLS.
@@ -90,6 +97,10 @@ class Topology:
         return f"{self.scheme}://127.0.0.1:{self.port}"
 
     @property
+    def discovery_url(self) -> str:
+        return f"{self.scheme}://127.0.0.1:{self.discovery_port}"
+
+    @property
     def founders(self) -> tuple[Place, ...]:
         return tuple(place for place in self.places if place.founder)
 
@@ -103,7 +114,7 @@ class Topology:
             case "dns":
                 return ["--discovery-srv", DOMAIN, "--initial-cluster-token", token]
             case "discovery":
-                return ["--discovery", f"{self.scheme}://127.0.0.1:{self.discovery_port}/{token}"]
+                return ["--discovery", f"{self.discovery_url}/{token}"]
             case _:
                 return static_bootstrap(cluster, "new", token)
 

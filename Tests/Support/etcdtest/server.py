@@ -1,6 +1,5 @@
 """One etcd process on the loopback interface with its own directory and ports; stopped by its process id."""
 
-import fcntl
 import json
 import os
 import pathlib
@@ -24,16 +23,15 @@ def free_port() -> int:
     the port at the moment when a server starts or restarts.
     """
     ephemeral = int(pathlib.Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
-    locks = pathlib.Path(tempfile.gettempdir()) / "etcd-test-ports"
-    locks.mkdir(exist_ok=True)
     while True:
         port = random.SystemRandom().randrange(*((10_000, ephemeral) if ephemeral > 15_000 else (20_000, 65_000)))
-        if port in _given_ports:
+        # The members of `make up` have such ports, and may start at any time.
+        if port in _given_ports or port % 10_000 in (2379, 2380):
             continue
-        # Locked as long as this process lives.
-        held = open(locks / str(port), "w")
+        # Held as long as this process lives. A name in the abstract namespace leaves no file that would belong to one user.
+        held = socket.socket(socket.AF_UNIX)
         try:
-            fcntl.flock(held, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            held.bind(f"\0etcd-test-port-{port}")
             with socket.socket() as probe:
                 probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
                 probe.bind(("127.0.0.1", port))

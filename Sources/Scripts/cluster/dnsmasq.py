@@ -8,9 +8,12 @@ from collections.abc import Iterable
 PROGRAM = shutil.which("dnsmasq") or "/usr/sbin/dnsmasq"
 
 
-def prepare(address: str, directory: pathlib.Path) -> None:
+def prepare(address: str, directory: pathlib.Path) -> pathlib.Path:
+    """Writes the programs' resolv.conf, and returns it."""
     directory.mkdir(parents=True, exist_ok=True)
-    (directory / "resolv.conf").write_text(f"nameserver {address}\noptions timeout:1 attempts:1\n")
+    settings = directory / "resolv.conf"
+    settings.write_text(f"nameserver {address}\noptions timeout:1 attempts:1\n")
+    return settings
 
 
 def prefix(directory: pathlib.Path) -> list[str]:

@@ -21,7 +21,7 @@ class Names:
         pid = os.getpid()
         self.address = address or f"127.{30 + _made % 50}.{pid // 250 % 250}.{pid % 250 + 1}"
         self.directory = pathlib.Path(directory or tempfile.mkdtemp(prefix="etcd-dns-"))
-        dnsmasq.prepare(self.address, self.directory)
+        self.settings = dnsmasq.prepare(self.address, self.directory)
         self.process: subprocess.Popen | None = None
 
     @property

@@ -1,0 +1,1 @@
+../../../Sources/Scripts/cluster/topology.py

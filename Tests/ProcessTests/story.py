@@ -3,6 +3,7 @@ a learner joins and is promoted, and everything is restored from a snapshot. In 
 disk."""
 
 import json
+import pathlib
 import re
 
 from etcdtest import paths
@@ -40,6 +41,10 @@ class Cluster:
 
     def lose_disk(self, member: int) -> None:
         """Stops a member, deletes its data, and starts it again with the same settings as before."""
+        raise NotImplementedError
+
+    def delete_data(self, member: int) -> None:
+        """Of a member of a cluster that is down."""
         raise NotImplementedError
 
     def log(self, member: int) -> str:
@@ -122,6 +127,41 @@ def the_leader_is_killed_and_no_acknowledged_write_is_lost(cluster):
     assert counts and int(counts.group(1)) >= 60, chaos.stdout
     assert re.search(r"the longest pause between two writes was \d+ ms", chaos.stdout), chaos.stdout
     assert f"the client got {int(counts.group(2)) - int(counts.group(1)) or 'no'} error" in chaos.stdout, chaos.stdout
+
+
+def no_verb_loses_the_last_copy(cluster: Cluster, directory: pathlib.Path) -> None:
+    """Starts the cluster, and removes it. `directory` is its ETCD_RUN."""
+    def holders(value: str) -> set[str]:
+        logs = directory.glob("cluster/before/admin-*/*/member/wal/*.wal")
+        return {log.parts[-4] for log in logs if value.encode() in log.read_bytes()}
+
+    cluster.verb("up")
+    cluster.verb("learner")
+    cluster.ctl(0, "put", "key", "only the learner has this")
+    until(lambda: "only the learner" in cluster.ctl(3, "get", "key", "--consistency=s"), "the learner has the key")
+    cluster.verb("down")
+    for member in range(3):
+        cluster.delete_data(member)
+    cluster.verb("up")
+    assert re.search(r"etcd3 .*\| +true \|", cluster.verb("learner").stdout)
+
+    snapshot, damaged = directory / "backup.db", directory / "damaged.db"
+    cluster.verb("snapshot", FILE=str(snapshot))
+    cluster.ctl(1, "put", "key", "the replaced member had this")
+    latest = cluster.everything(1)
+    cluster.verb("replace", MEMBER="etcd1")
+    damaged.write_bytes(snapshot.read_bytes()[:-32] + bytes(32))
+    cluster.verb("restore", code=1, FILE=str(damaged))
+    until(lambda: cluster.everything(1) == latest, "the members serve after a refused restore")
+    before = re.search(r"is kept in (\S+);", cluster.verb("restore", FILE=str(snapshot)).stdout).group(1)
+    assert cluster.ctl(1, "get", "key") == ""
+    assert cluster.verb("restore", FILE=before).stdout.count("| started |") == 4
+    assert cluster.everything(1) == latest
+
+    cluster.verb("down", VOLUMES="1")
+    assert [path.name for path in (directory / "cluster").iterdir()] == ["before"]
+    assert holders("only the learner has this") == {"etcd3"}
+    assert holders("the replaced member had this") == {"etcd1"}
 
 
 def check_upgrade(done) -> None:

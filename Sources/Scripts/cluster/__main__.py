@@ -3,6 +3,8 @@
 With a Docker engine they drive the containers of a compose file, without one (or with ETCD_ENGINE=local) the same topology as local
 processes. The first `make up` decides that for a cluster. Each command that is run is printed before. This program runs with the system's
 Python and its standard library.
+
+The verbs start and stop members, and make copies. What replaces a member's data is etcd-admin, which moves the earlier data aside.
 """
 
 import json
@@ -20,14 +22,12 @@ import images  # noqa: E402
 from certificates import Certificates  # noqa: E402
 from console import output, quietly, run, say, show, wait  # noqa: E402
 from containers import Containers, compose_file, has_engine  # noqa: E402
-from past import Past  # noqa: E402
+from past import KEPT, Past  # noqa: E402
 from processes import Processes, relative  # noqa: E402
-from topology import ROOT, WAYS, Place, Topology, choose, initial_cluster, settings  # noqa: E402
+from topology import ROOT, WAYS, Place, Topology, choose, settings  # noqa: E402
 from writes import Writes  # noqa: E402
 
 PROGRAMS = ("etcd", "etcdctl", "etcdutl", "etcd-discovery", "etcd-proxy", "etcd-suite")
-# Refusals of a change of the members that pass by themselves. Members take one only after they have been connected for five seconds.
-NO_LEADER, UNHEALTHY = "no leader", "unhealthy cluster"
 WRITES_BEFORE_THE_KILL, WRITES_AFTER_THE_KILL = 20, 40
 
 
@@ -103,7 +103,7 @@ class Cluster:
         members = self.ask_for_members()
         return {
             place: f"{place.name} is no longer a member: it was removed, or a spare has taken its place. `make replace MEMBER={place.name}` "
-                   f"deletes its data and adds it again, as a {'learner' if self.has_all_voters(members) else 'voter'}"
+                   f"deletes its data and adds it again, as a {'learner' if self.has_all_voters(members) else 'voter'}. A copy of the data is kept"
             for place in self.topology.founders if members and not self.listed(place, members)}
 
     def has_all_voters(self, members: list[dict]) -> bool:
@@ -131,28 +131,6 @@ class Cluster:
     def need_members(self) -> None:
         if not self.voters():
             sys.exit("no member is up; start the cluster with `make up`")
-
-    def change_members(self, *arguments: str, while_refused=(), without: Place | None = None) -> str:
-        """Runs an etcdctl command that changes the members, again for a minute while it is refused for a reason that passes."""
-        command = [*self.engine.etcdctl(), f"--endpoints={self.endpoints(without)}", "--command-timeout=30s", *arguments]
-        show(self._shown(command))
-        end = time.monotonic() + 60
-        attempt = 0
-        while True:
-            attempt += 1
-            done = quietly(command, capture_output=True)
-            if done.returncode == 0:
-                say(done.stdout.rstrip())
-                return done.stdout
-            passing = any(reason in done.stderr for reason in (NO_LEADER, *while_refused))
-            late = time.monotonic() > end
-            if attempt == 1 or late or not passing:
-                print("\n".join(line for line in done.stderr.splitlines() if '"level":"warn"' not in line), file=sys.stderr, flush=True)
-            if late or not passing:
-                sys.exit(1)
-            if attempt == 1:
-                say("that may pass; trying again")
-            time.sleep(0.5)
 
     # Building
 
@@ -247,10 +225,11 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
                 sys.exit(f"{place.name} runs already; `make status` shows it")
             self.need_members()
             if not self.listed(place, self.list_members()):
-                if self.engine.has_data(place):
-                    say(f"{place.name} is not in this cluster, and starts without data")
-                    self.engine.remove_data(place)
-                self.engine.admin("add-learner", place.name)
+                if self.engine.is_blank(place):
+                    self.engine.admin("add-learner", place.name)
+                else:
+                    say(f"{place.name} is not in this cluster, and starts without data; what it has is moved aside")
+                    self._renew(place)
             self.engine.start(place)
             self.wait_started(place)
         self.print_status()
@@ -289,10 +268,7 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         self.engine.introduce()
         if not os.path.isdir(file):
             file = self._checked_snapshot(file, moment)
-        if isinstance(self.engine, Containers) and not os.path.isdir(file):
-            self._restore_volumes(self.engine, file)
-        else:
-            self._replace_data(file)
+        self._replace_data(file)
         self._start_founders()
         self.wait_healthy(*self.topology.founders)
         self._start_joined()
@@ -303,11 +279,18 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         place = self._named(name, "make restore MEMBER=etcd1 FILE=backup.db")
         if not file and not moment:
             sys.exit(f"name a file: make restore MEMBER={place.name} FILE=backup.db. Without one, `make replace MEMBER={place.name}` does it")
-        self.engine.admin("restore-member", place.name, snapshot=self._checked_snapshot(file, moment))
+        self._renew(place, self._checked_snapshot(file, moment))
         self.engine.start(place)
         self.wait_started(place, without=place)
         self.wait_healthy(place)
         self.print_status()
+
+    def _renew(self, place: Place, snapshot: str = "") -> None:
+        """Makes it a new member of the cluster, and leaves it stopped."""
+        self.engine.admin("restore-member", place.name, snapshot=snapshot)
+        say(f"what {place.name} had is in the folder {KEPT} of its data directory")
+        # It has let go of its data, but may not have ended yet.
+        self.engine.stop(place)
 
     def _named(self, name: str, example: str) -> Place:
         place = self.topology.place(name) or self.topology.place(f"etcd{name}")
@@ -323,40 +306,40 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         self._etcdutl("snapshot", "status", file, stdout=subprocess.DEVNULL)
         return file
 
-    def _restore_volumes(self, engine: Containers, file: str) -> None:
-        kept = engine.restore(file, self.past)
-        self._tell_kept(self.past.interrupted or kept, kept)
-        if self.past.interrupted:
-            self.past.all_is_replaced()
-        for place in self.topology.joiners:
-            if (kept / place.name / "member").is_dir():
-                say(f"{place.name} was a member of the old cluster; `make learner` adds it to the new one")
-            engine.remove_data(place)
-
     def _replace_data(self, file: str) -> None:
-        """Of local processes, or with a folder that a restore has kept."""
-        restored = self.directory / "restored"
-        shutil.rmtree(restored, ignore_errors=True)
-        restored.mkdir(parents=True)
-        if os.path.isdir(file):
-            self._take_kept(pathlib.Path(file), restored)
-        else:
-            self._make_cluster(file, restored)
-        for place in reversed(self.engine.running()):
+        """With that of a snapshot, or of a folder that a restore has kept. Leaves the members stopped, unless etcd-admin refuses."""
+        sources = self._kept_in(pathlib.Path(file)) if os.path.isdir(file) else {}
+        running = self.engine.running()
+        for place in reversed(self.topology.places):
             self.engine.stop(place)
         kept = self._keep_data()
         # What all members had before a restore that was interrupted. They may have taken writes since then, so that is no reason to keep nothing now.
         before = self.past.interrupted or kept
         self.past.replacing_begins(before)
+        if sources:
+            offered = f"offered-{kept.name}"
+            done = self.engine.put_back(offered, sources, check=False, stdout=subprocess.PIPE)
+            self.engine.admin("discard", offered, check=False, stdout=subprocess.DEVNULL)
+        else:
+            done = self.engine.admin("restore", snapshot=file, check=False, stdout=subprocess.PIPE)
+        if done.returncode != 0:
+            # Unless a signal has ended it. If it had begun to replace data, its own marks keep the members from starting.
+            if before == kept and 0 < done.returncode < 128:
+                self.past.replacing_ends()
+                shutil.rmtree(kept)
+                for place in running:
+                    self.engine.start_again(place)
+            sys.exit(done.returncode)
+        if sources:
+            self.past.copy_token(pathlib.Path(file), self.directory)
+        self.past.replacing_ends()
         self._tell_kept(before, kept)
-        self.past.copy_token(restored, self.directory)
-        for place in self.topology.places:
-            if not place.founder and not (restored / place.name).exists() and self.engine.has_data(place):
+        # The folder `kept` has the same data, and outlives the volumes.
+        if aside := re.search(r"^The earlier data is kept as (\S+):", done.stdout, re.M):
+            self.engine.admin("discard", aside.group(1), stdout=subprocess.DEVNULL)
+        for place in self.topology.joiners:
+            if (kept / place.name / "member").is_dir() and place not in sources:
                 say(f"{place.name} was a member of the old cluster; `make learner` adds it to the new one")
-            self.engine.replace_data(place, restored / place.name)
-        self.engine.forget_founders()
-        self.past.all_is_replaced()
-        shutil.rmtree(restored)
 
     def _tell_kept(self, before: pathlib.Path, kept: pathlib.Path) -> None:
         say(f"what the members had before is kept in {relative(before)}; `make restore FILE={relative(before)}` puts it back. Delete it when you need "
@@ -364,21 +347,14 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
         if kept != before:
             say(f"that is from before the restore that was interrupted; what they have had since then is kept in {relative(kept)}")
 
-    def _make_cluster(self, file: str, target: pathlib.Path) -> None:
-        """A data directory for each founder of a new cluster. The token is new, so that no member of the old cluster is taken for one of the new."""
-        cluster = initial_cluster((place.name, self.engine.peer_url(place)) for place in self.topology.founders)
-        token = f"etcd-swift-{int(time.time())}"
-        for place in self.topology.founders:
-            self._etcdutl(
-                "snapshot", "restore", file, "--name", place.name, "--initial-cluster", cluster, "--initial-cluster-token", token,
-                "--initial-advertise-peer-urls", self.engine.peer_url(place), "--data-dir", str(target / place.name))
-        self.past.write_token(target, token)
-
-    def _take_kept(self, folder: pathlib.Path, target: pathlib.Path) -> None:
-        """What the members had before an earlier restore."""
-        if not any((folder / place.name / "member").is_dir() for place in self.topology.founders):
+    def _kept_in(self, folder: pathlib.Path) -> dict[Place, pathlib.Path]:
+        """The data directories that the members had before an earlier restore. That of a founder that had lost its own is empty."""
+        found = {place: folder.resolve() / place.name for place in self.topology.places if (folder / place.name / "member").is_dir()}
+        if not any(place.founder for place in found):
             sys.exit(f"{folder} holds no data of these members; a restore has printed where it keeps what they had before")
-        run(["cp", "--archive", f"{folder}/.", target])
+        empty = self.directory / "empty"
+        empty.mkdir(exist_ok=True)
+        return dict.fromkeys(self.topology.founders, empty) | found
 
     def _keep_data(self) -> pathlib.Path:
         """Copies what the stopped members have."""
@@ -405,15 +381,20 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
             sys.exit("no other member is up; start the cluster with `make up`")
         members = self.list_members(without=lost)
         member = self.listed(lost, members)
-        role = ["--learner"] if (member.get("isLearner") if member else self.has_all_voters(members)) else []
-        if member:
-            self.change_members("member", "remove", f"{member['ID']:x}", while_refused=[UNHEALTHY], without=lost)
-        self.engine.remove_data(lost)
-        answer = self.change_members(
-            "member", "add", lost.name, f"--peer-urls={self.engine.peer_url(lost)}", *role, while_refused=[UNHEALTHY], without=lost)
-        self.engine.start_joining(lost, re.search(r'^ETCD_INITIAL_CLUSTER="(.*)"$', answer, re.M).group(1))
+        votes, others = sum(not one.get("isLearner") for one in members), self.statuses(self.voters(without=lost))
+        if len(others) * 2 <= votes:
+            sys.exit(f"without {lost.name}, {len(others)} of {votes} voting members answer, which is no quorum; `make up` starts the others")
+        # A member of the official etcd, or one that hangs, does not stop when etcd-admin asks it to.
+        self.engine.stop(lost)
+        self.engine.hand_over_data(lost)
+        removal = f"member remove {member['ID']:x}, then " if member else ""
+        show([f"# the next command includes: {removal}member add {lost.name}"])
+        self._renew(lost)
+        self.engine.start(lost)
         self.wait_started(lost, without=lost)
-        self.wait_healthy()
+        if not member and not lost.founder and not self.has_all_voters(members):
+            self.engine.admin("promote", lost.name)
+        self.wait_healthy(lost)
         self.print_status()
 
     def chaos(self) -> None:

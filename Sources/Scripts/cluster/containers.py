@@ -2,7 +2,6 @@
 
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 import sys
@@ -12,7 +11,7 @@ from typing import Any
 import images
 from certificates import Certificates
 from console import output, quietly, run, say, show
-from past import Past
+from past import KEPT, Past
 from topology import ROOT, Place, Topology
 
 
@@ -57,11 +56,17 @@ class Containers:
         environment = os.environ | {"ETCD_RUN": str(self.directory.parent), "PWD": str(ROOT)} | variables
         return quietly(["docker", "compose", *words], env=environment, **({"check": not quiet} | options))
 
-    def admin(self, *arguments: str, snapshot: str = "", **options: Any) -> subprocess.CompletedProcess:
+    def admin(self, *arguments: str, snapshot: str = "", mounts: tuple[str, ...] = (), **options: Any) -> subprocess.CompletedProcess:
         """Runs a command of etcd-admin. `snapshot` is a file of this machine, and becomes its last argument."""
+        self._finish_handovers()
         file = pathlib.Path(snapshot).resolve()
         names, variables = ([f"./{file.name}"], {"ETCD_SNAPSHOT_FOLDER": str(file.parent)}) if snapshot else ([], {})
-        return self.compose("run", "--rm", "-T", "admin", *arguments, *names, variables=variables, stdin=subprocess.DEVNULL, **options)
+        return self.compose("run", "--rm", "-T", *mounts, "admin", *arguments, *names, variables=variables, stdin=subprocess.DEVNULL, **options)
+
+    def put_back(self, name: str, sources: dict[Place, pathlib.Path], **options: Any) -> subprocess.CompletedProcess:
+        """Offers etcd-admin these data directories as what is kept under `name`, and has it put them back."""
+        mounts = tuple(f"--volume={source}:/members/{place.name}/{KEPT}/{name}:ro" for place, source in sources.items())
+        return self.admin("put-back", name, mounts=mounts, **options)
 
     def container(self, place: Place) -> str:
         return f"{self.topology.project}-{place.name}-1"
@@ -124,6 +129,13 @@ class Containers:
     def has_data(self, place: Place) -> bool:
         return output(["docker", "volume", "inspect", self.volume(place)]) is not None
 
+    def is_blank(self, place: Place) -> bool:
+        """The service admin makes an empty volume for each member that has none."""
+        return not self.has_data(place) or self._owner(place) is None
+
+    def _exists(self, place: Place) -> bool:
+        return output(["docker", "container", "inspect", self.container(place)]) is not None
+
     def collect_certificates(self) -> None:
         """For clients outside of the containers. They may have changed since the last verb."""
         founder = self.container(self.topology.places[0])
@@ -157,32 +169,6 @@ class Containers:
         os.sync()
         part.replace(file)
 
-    def restore(self, file: str, past: Past) -> pathlib.Path:
-        """Gives the founders the data of a snapshot, and leaves them stopped. Returns a folder with what all members had.
-
-        That is moved out of the volumes, so that it outlives them.
-        """
-        running = self.running()
-        for place in reversed(running):
-            self.stop(place)
-        done = self.admin("restore", snapshot=file, check=False, stdout=subprocess.PIPE)
-        kept = re.search(r"is kept as (\S+):", done.stdout)
-        if done.returncode != 0:
-            for place in running:
-                self.start_again(place)
-            sys.exit(done.returncode)
-        before = past.new_folder()
-        if not kept:
-            return before
-        for place in self.topology.places:
-            self._create(place)
-            self._take_out(place, before / place.name, folder=f"/etcd-data/.before-restore/{kept.group(1)}")
-            shutil.rmtree(self.handover / place.name, ignore_errors=True)
-        past.copy_token(self.directory, before)
-        os.sync()
-        self.admin("discard", kept.group(1), stdout=subprocess.DEVNULL)
-        return before
-
     # Starting
 
     def start_founders(self, image="") -> None:
@@ -210,13 +196,6 @@ class Containers:
 
     upgrade = start
 
-    def start_joining(self, place: Place, cluster: str) -> None:
-        """A member without data is told the members of the cluster, which it joins."""
-        self.compose("up", "--detach", place.name, variables={
-            # Not by the way in which the cluster was founded.
-            **{name: "" for name in self.topology.founding_variables},
-            "ETCD_INITIAL_CLUSTER": cluster, "ETCD_INITIAL_CLUSTER_STATE": "existing"})
-
     def start_again(self, place: Place) -> None:
         run(["docker", "start", self.container(place)], stdout=subprocess.DEVNULL)
 
@@ -225,19 +204,28 @@ class Containers:
         copy = self.handover / place.name
         if not copy.exists() and not self.has_data(place):
             return
-        self._create(place)
-        if self._owner(place) not in (None, self._user(self.topology.image, "image")[0]):
-            self.stop(place)
-            self._take_out(place, copy)
-        elif not copy.exists():
+        is_foreign = self._owner(place) not in (None, self._user(self.topology.image, "image")[0])
+        if not is_foreign and not copy.exists():
             return
+        self.stop(place)
+        # The member may have run since an interruption, so neither the copy nor the volume is given up for the other.
+        if is_foreign and copy.exists():
+            copy.rename(Past(self.directory).new_folder() / place.name)
+        self._take_out(place, copy if is_foreign else Past(self.directory).new_folder() / place.name)
+        os.sync()
         self._fill(place, copy)
         kept = Past(self.directory).new_folder() / place.name
         copy.rename(kept)
         say(f"the data of {place.name} belongs to the user of {self.topology.image} now; {kept} has it as it was")
 
+    def _finish_handovers(self) -> None:
+        for place in self.topology.places:
+            if (self.handover / place.name).exists():
+                self.hand_over_data(place)
+
     def _owner(self, place: Place) -> str | None:
         """The user to whom the member's data belongs; None if there is none."""
+        self._create(place)
         with subprocess.Popen(
                 ["docker", "cp", f"{self.container(place)}:/etcd-data/member", "-"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as copy:
             try:
@@ -255,75 +243,50 @@ class Containers:
     # Ending
 
     def stop(self, place: Place) -> None:
-        run(["docker", "stop", "--time", "30", self.container(place)], stdout=subprocess.DEVNULL)
+        if self._exists(place):
+            run(["docker", "stop", "--time", "30", self.container(place)], stdout=subprocess.DEVNULL)
 
     def kill(self, place: Place) -> None:
         run(["docker", "kill", "--signal", "KILL", self.container(place)], stdout=subprocess.DEVNULL)
 
-    def remove_data(self, place: Place) -> None:
-        shutil.rmtree(self.handover / place.name, ignore_errors=True)
-        self._save_kept(place)
-        self._remove(place.name)
-
     def _save_kept(self, place: Place) -> None:
         """What `admin restore` has kept in the member's volume may be the only copy."""
-        if not self.has_data(place):
-            return
+        if not self._exists(place) and not self.has_image():
+            return say(f"without the image {self.topology.image}, nothing that etcd-admin has kept is saved from {self.volume(place)}")
         self._create(place)
         copy = self.directory / "kept"
         shutil.rmtree(copy, ignore_errors=True)
         copy.mkdir()
-        output(["docker", "cp", f"{self.container(place)}:/etcd-data/.before-restore/.", copy])
+        done = quietly(["docker", "cp", f"{self.container(place)}:/etcd-data/{KEPT}/.", copy], capture_output=True)
+        if done.returncode != 0 and not any(text in done.stderr for text in ("Could not find the file", "No such container:path")):
+            sys.exit(f"{done.stderr}what restores have kept of {place.name} cannot be copied, so nothing was removed")
         Past(self.directory).adopt_kept(copy, place.name)
         shutil.rmtree(copy, ignore_errors=True)
 
-    def _remove(self, service: str) -> None:
-        """Its container and its volume."""
-        container, volume = f"{self.topology.project}-{service}-1", f"{self.topology.project}_{service}"
-        if output(["docker", "container", "inspect", container]) is not None:
-            run(["docker", "rm", "--force", container], stdout=subprocess.DEVNULL)
-        if output(["docker", "volume", "inspect", volume]) is not None:
-            run(["docker", "volume", "rm", volume], stdout=subprocess.DEVNULL)
-
-    def forget_founders(self) -> None:
-        """The discovery service forgets the cluster. Otherwise, members without data could found the same one again."""
-        if self.topology.bootstrap == "discovery":
-            self._remove("discovery")
-
     def _create(self, place: Place) -> None:
         """The container, if there is none. Those of the other founders come with it, because each call takes half a second."""
-        if output(["docker", "container", "inspect", self.container(place)]) is None:
+        if not self._exists(place):
             self.compose(*self._profile(place), "create", "--no-recreate", *([] if place.founder else [place.name]), quiet=True, capture_output=True)
 
     def copy_data(self, place: Place, target: pathlib.Path) -> None:
         """Of a stopped member, which keeps it."""
-        copy = self.handover / place.name
-        if copy.exists():
-            run(["cp", "--archive", copy, target])
-        else:
-            self._create(place)
-            self._take_out(place, target)
+        self._finish_handovers()
+        self._create(place)
+        self._take_out(place, target)
 
-    def replace_data(self, place: Place, data: pathlib.Path) -> None:
-        """Gives the stopped member this data instead of its own, or none if the folder has none."""
-        self.remove_data(place)
-        # A member whose volume was lost has left an empty folder.
-        if (data / "member").is_dir():
-            self._fill(place, data)
-
-    def _take_out(self, place: Place, target: pathlib.Path, folder: str = "/etcd-data") -> None:
+    def _take_out(self, place: Place, target: pathlib.Path) -> None:
         """Copies the data of the stopped member. `target` is there only when it is complete."""
         part = target.with_name(f"{target.name}.part")
         shutil.rmtree(part, ignore_errors=True)
         part.mkdir(parents=True)
-        run(["docker", "cp", f"{self.container(place)}:{folder}/.", part], stdout=subprocess.DEVNULL)
-        shutil.rmtree(target, ignore_errors=True)
+        run(["docker", "cp", f"{self.container(place)}:/etcd-data/.", part], stdout=subprocess.DEVNULL)
         part.rename(target)
 
     def _fill(self, place: Place, data: pathlib.Path) -> None:
         """Gives the stopped member a new volume with this data."""
         name = self.container(place)
-        self._remove(place.name)
+        run(["docker", "rm", "--force", name], stdout=subprocess.DEVNULL)
+        run(["docker", "volume", "rm", self.volume(place)], stdout=subprocess.DEVNULL)
         self._create(place)
         # The files have to belong to the image's user, whatever user made them here.
         user, group = self._user(name)
@@ -339,6 +302,9 @@ class Containers:
         self.compose("--profile", "learner", "logs", "--tail", lines)
 
     def down(self, volumes: bool) -> None:
+        if volumes:
+            for place in filter(self.has_data, self.topology.places):
+                self._save_kept(place)
         self.compose("--profile", "*", "down", "--remove-orphans")
         if volumes:
             label = f"label=com.docker.compose.project={self.topology.project}"

@@ -7,6 +7,9 @@ import time
 
 from console import say
 
+# The folder of a data directory into which etcd-admin moves what it replaces.
+KEPT = ".before-restore"
+
 
 class Past:
     def __init__(self, directory: pathlib.Path):
@@ -48,7 +51,7 @@ class Past:
             target = self.before / f"admin-{kept.parent.name}" / member
             if not target.exists():
                 target.parent.mkdir(parents=True, exist_ok=True)
-                kept.parent.rename(target)
+                shutil.move(kept.parent, target)
                 os.sync()
                 say(f"what a restore had kept of {member} is in {target} now")
 
@@ -74,9 +77,6 @@ class Past:
         if (source / self._restored.name).exists():
             shutil.copy(source / self._restored.name, target)
 
-    def write_token(self, folder: pathlib.Path, token: str) -> None:
-        (folder / self._restored.name).write_text(f"ETCD_INITIAL_CLUSTER_TOKEN={token}\n")
-
     @property
     def interrupted(self) -> pathlib.Path | None:
         """What the members had before a restore that was interrupted while it replaced their data."""
@@ -87,5 +87,5 @@ class Past:
         # It has to be known after a power loss too, and so before any data is replaced.
         os.sync()
 
-    def all_is_replaced(self) -> None:
+    def replacing_ends(self) -> None:
         self._replacing.unlink()

@@ -5,21 +5,23 @@
 
 import os
 import pathlib
-import shutil
 import signal
 import subprocess
 import sys
+from typing import Any
 
 from certificates import Certificates
 from console import quietly, run, say, show, wait
-from past import Past
+from past import KEPT, Past
 from records import Records
 from topology import Place, Topology, console_variables, failover_variables, initial_cluster, settings, static_bootstrap, tls_flags
 
-# Of the discovery service, and of the cluster until it is restored from a backup.
+# Of the discovery service, and of the cluster unless restored.env has another.
 TOKEN = "etcd-swift"
 # Among the last lines of a member that ends because it no longer belongs to the cluster.
 REMOVED = "permanently removed from the cluster"
+# A copy of a link would keep no data.
+COPY = ("cp", "--archive", "--dereference")
 
 
 class Process:
@@ -120,6 +122,12 @@ class Processes:
     def has_data(self, place: Place) -> bool:
         return self.members[place].data.is_dir()
 
+    def is_blank(self, place: Place) -> bool:
+        return not (self.members[place].data / "member").exists()
+
+    def hand_over_data(self, place: Place) -> None:
+        """All programs run as the same user."""
+
     def collect_certificates(self) -> None:
         """They are made where the clients look for them."""
 
@@ -138,20 +146,34 @@ class Processes:
         """From where ETCD_BACKUP_TO says."""
         run([*self._tool("etcd-backup"), "fetch", "--at", moment, file])
 
-    def admin(self, *arguments: str, snapshot: str = "") -> None:
+    def admin(self, *arguments: str, snapshot: str = "", **options: Any) -> subprocess.CompletedProcess:
         """Runs a command of etcd-admin. `snapshot` is a file, and becomes its last argument."""
         links = self.directory / "data-dirs"
         links.mkdir(exist_ok=True)
         for place, member in self.members.items():
             if place.founder:
                 member.data.mkdir(mode=0o700, parents=True, exist_ok=True)
-            if not (links / place.name).is_symlink():
-                (links / place.name).symlink_to(member.data)
+            # A link that is there leads to another cluster if this folder is a copy.
+            (links / place.name).unlink(missing_ok=True)
+            (links / place.name).symlink_to(member.data)
         joiners = initial_cluster((place.name, self.peer_url(place)) for place in self.topology.joiners)
         endpoints = ",".join(map(self.client_url, self.topology.founders))
         flags = [f"--endpoints={endpoints}", f"--founders={self._initial_cluster()}", f"--joiners={joiners}", f"--data-dirs={links}", "--no-wal-dir"]
         words = [*flags, *arguments, *([snapshot] if snapshot else [])]
-        run([*self._tool("etcd-admin"), *words], shown=["etcd-admin", *words])
+        # Restored founders keep their ids, which follow from the token, or from the URL at which they have met.
+        token = Past(self.directory).token(TOKEN)
+        variables = {"ETCD_INITIAL_CLUSTER_TOKEN": f"{self.topology.discovery_url}/{token}" if self.discovery else token}
+        return run([*self._tool("etcd-admin"), *words], shown=["etcd-admin", *words], env=os.environ | variables, **options)
+
+    def put_back(self, name: str, sources: dict[Place, pathlib.Path], **options: Any) -> subprocess.CompletedProcess:
+        """Offers etcd-admin these data directories as what is kept under `name`, and has it put them back."""
+        for place, source in sources.items():
+            target = self.members[place].data / KEPT / name
+            self.members[place].data.mkdir(mode=0o700, parents=True, exist_ok=True)
+            target.mkdir(parents=True)
+            if (copied := run([*COPY, f"{source}/.", target], check=False)).returncode != 0:
+                return copied
+        return self.admin("put-back", name, **options)
 
     def save_snapshot(self, place: Place, file: str) -> None:
         words = [f"--endpoints={self.client_url(place)}", "snapshot", "save", file]
@@ -209,17 +231,14 @@ class Processes:
     def start(self, place: Place) -> None:
         """A member that has data, or one that `member add` has announced beside the founders."""
         more = [] if place.founder else [place]
-        self.start_joining(place, self._initial_cluster(*more))
+        self.records.serve()
+        self._start_member(place, static_bootstrap(self._initial_cluster(*more), "existing", TOKEN))
 
     start_again = start
 
     def upgrade(self, place: Place) -> None:
         self.stop(place)
         self.start(place)
-
-    def start_joining(self, place: Place, cluster: str) -> None:
-        self.records.serve()
-        self._start_member(place, static_bootstrap(cluster, "existing", TOKEN))
 
     # Ending
 
@@ -229,29 +248,9 @@ class Processes:
     def kill(self, place: Place) -> None:
         self.members[place].end(signal.SIGKILL)
 
-    def remove_data(self, place: Place) -> None:
-        self.stop(place)
-        Past(self.directory).adopt_kept(self.members[place].data / ".before-restore", place.name)
-        show(["rm -r", self.members[place].data])
-        shutil.rmtree(self.members[place].data, ignore_errors=True)
-
-    def forget_founders(self) -> None:
-        """The discovery service forgets the cluster. Otherwise, members without data could found the same one again."""
-        if self.discovery:
-            self.discovery.end(signal.SIGTERM)
-            shutil.rmtree(self.discovery.data, ignore_errors=True)
-
     def copy_data(self, place: Place, target: pathlib.Path) -> None:
         """Of a stopped member, which keeps it."""
-        run(["cp", "--archive", self.members[place].data, target])
-
-    def replace_data(self, place: Place, data: pathlib.Path) -> None:
-        """Gives the stopped member this data instead of its own, or none if there is no such folder."""
-        if self.has_data(place):
-            self.remove_data(place)
-        if data.exists():
-            self.members[place].directory.mkdir(parents=True, exist_ok=True)
-            data.rename(self.members[place].data)
+        run([*COPY, f"{self.members[place].data}/.", target])
 
     def logs(self, lines: str) -> None:
         for member in filter(None, (self.discovery, self.proxy, *self.members.values())):
@@ -267,6 +266,8 @@ class Processes:
         if self.discovery:
             self.discovery.end(signal.SIGTERM)
         if volumes:
+            for member in self.members.values():
+                Past(self.directory).adopt_kept(member.data / KEPT, member.name)
             Past(self.directory).forget()
             say("all members are stopped and their data is removed")
         else:

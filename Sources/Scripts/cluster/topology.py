@@ -118,11 +118,6 @@ class Topology:
             case _:
                 return static_bootstrap(cluster, "new", token)
 
-    @property
-    def founding_variables(self) -> tuple[str, ...]:
-        """Of the compose file, which have the founders find each other in another way than by --initial-cluster."""
-        return {"dns": ("ETCD_DISCOVERY_SRV",), "discovery": ("ETCD_DISCOVERY",)}.get(self.bootstrap, ())
-
     def place(self, name: str) -> Place | None:
         return next((place for place in self.places if place.name == name), None)
 

@@ -77,8 +77,11 @@ class ComposeCluster(story.Cluster):
 
     def lose_disk(self, member):
         self.compose("rm", "--stop", "--force", f"etcd{member}")
-        self.engine.docker("volume", "rm", f"{self.topology.project}_etcd{member}")
+        self.delete_data(member)
         self.compose("up", "--detach", f"etcd{member}")
+
+    def delete_data(self, member: int) -> None:
+        self.engine.docker("volume", "rm", f"{self.topology.project}_etcd{member}")
 
     def log(self, member):
         of_one = [f"etcd{member}"] if member != "" else []
@@ -148,6 +151,12 @@ def test_the_stories_in_containers(engine, cluster):
         kept = cluster.everything(0)
         engine.reboot()
         until(lambda: cluster.everything(None) == kept, "the cluster is back after a reboot")
+
+
+@pytest.mark.bounded(1000)
+@pytest.mark.parametrize("cluster", ["static"], indirect=True)
+def test_no_verb_loses_the_last_copy(cluster):
+    story.no_verb_loses_the_last_copy(cluster, cluster.directory)
 
 
 @pytest.fixture

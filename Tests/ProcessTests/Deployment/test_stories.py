@@ -4,6 +4,7 @@ run."""
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 
@@ -55,9 +56,12 @@ class LocalCluster(story.Cluster):
         process = int((self.folder(member) / "pid").read_text())
         os.kill(process, signal.SIGKILL)
         until(lambda: not os.path.exists(f"/proc/{process}/exe"), "the member has ended")
-        subprocess.run(["rm", "-r", str(self.folder(member) / "data")], check=True)
+        self.delete_data(member)
         # The member ends by itself, before or after the verb checks.
         subprocess.run([*story.VERBS, "up"], env=self.environment, capture_output=True, timeout=400, cwd=self.directory)
+
+    def delete_data(self, member: int) -> None:
+        subprocess.run(["rm", "-r", str(self.folder(member) / "data")], check=True)
 
     def log(self, member):
         return (self.folder(member) / "log").read_text()
@@ -80,6 +84,18 @@ def test_the_three_stories(cluster, tmp_path):
     assert f"The console is at {cluster.url}/ui\n" in up.stdout
     assert [http(f"{url}/ui/")[0] for url in (cluster.url, cluster.endpoint(0))] == [200, 200]
     story.run(cluster, tmp_path)
+
+
+@pytest.mark.bounded(1000)
+def test_no_verb_loses_the_last_copy(cluster, tmp_path):
+    story.no_verb_loses_the_last_copy(cluster, tmp_path)
+
+
+def test_the_verbs_need_only_the_programs_and_the_compose_folder(cluster, tmp_path, monkeypatch):
+    for folder in ("Sources/Scripts/cluster", "compose"):
+        shutil.copytree(paths.ROOT / folder, tmp_path / "tree" / folder)
+    monkeypatch.setattr(story, "VERBS", ["python3", "-E", str(tmp_path / "tree/Sources/Scripts/cluster")])
+    assert cluster.verb("up", ETCD_DIST="", ETCD_PROGRAMS=str(paths.OURS.parent)).stdout.count("| started |") == 3
 
 
 @pytest.mark.bounded(1000)
@@ -217,6 +233,7 @@ def test_verbs_in_any_order_report_what_is_missing(cluster, tmp_path):
     until(lambda: not os.path.exists(f"/proc/{process}/exe"), "the member has ended")
     assert "etcd2 is not running; `make up` starts it" in verb("status").stdout
 
+    assert "1 of 3 voting members answer" in verb("replace", code=1, MEMBER="etcd1").stderr
     assert "2 of 3 voting members run" in verb("chaos", code=1).stderr
     assert verb("up").stdout.count("127.0.0.1") >= 6
     # What was kept may be the only copy.

@@ -24,7 +24,7 @@ package enum ConfdProgram {
                     Under the name `confd` it follows confd 0.16 where its own rules are stricter.
 
                     Flags may have one dash or two. Most can be given as a variable (--log-level is CONFD_LOG_LEVEL) or in confd.toml (log_level).
-                    A flag overrides the variable, and the variable overrides the file.
+                    A flag overrides the variable, and the variable overrides the file. As `confd`, the file overrides most variables.
                     """,
                 examples: """
                     etcd-confd --backend etcdv3 --node 10.0.0.1:2379 --watch
@@ -38,11 +38,14 @@ package enum ConfdProgram {
         // A file of settings may be a pipe that nobody writes to.
         Signals.unblock()
         let settings: ConfdSettings
-        do throws(UsageError) { settings = try ConfdSettings(input, Variables(ProcessEnvironment.all), followsOriginal: followsOriginal) } catch {
+        let variables: Variables = Variables(ProcessEnvironment.all)
+        do throws(UsageError) { settings = try ConfdSettings.read(input, variables, followsOriginal: followsOriginal) } catch {
             return ServiceProgram.refuse(error)
         }
-        // Commands, the application and the template function getenv are not to see it. For confd 0.16 it is a variable like any other.
-        if !followsOriginal { unsafe unsetenv(ConfdFlags.variable("password")) }
+        // Commands, the application and the template function getenv are not to see the login. A user of confd 0.16 may have the variable
+        // for a template instead.
+        let password: String = ConfdFlags.variable("password")
+        if !followsOriginal || settings.backend.kind.hasNodes && variables[password] == settings.backend.password { unsafe unsetenv(password) }
         // Before the logger starts its thread. Children of a process that ignores SIGCHLD leave no exit status.
         signal(SIGCHLD, SIG_DFL)
         if settings.task == .render { Signals.block(and: ConfdService.furtherSignals(settings)) }

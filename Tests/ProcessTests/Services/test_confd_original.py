@@ -11,6 +11,7 @@ import pytest
 from confd_fixtures import Keys, etcd, keys, ours_only  # noqa: F401
 from etcdtest import paths
 from etcdtest.confd import Confd
+from etcdtest.transfer import Store
 
 
 @pytest.fixture
@@ -54,14 +55,40 @@ def test_settings_that_the_original_lacks_cannot_stop_it(confd: Confd, strict: C
     assert "debounce is ignored" in log and "require_keys is ignored" in log
 
 
-def test_the_variable_with_the_password_is_not_hidden(confd: Confd, strict: Confd) -> None:
+def test_a_password_that_is_no_login_is_not_hidden(confd: Confd, strict: Confd) -> None:
     file = confd.resource("a", '{{getenv "CONFD_PASSWORD"}},{{getv "/confd/password" ""}}', keys=["/confd"])
     for program, text in ((confd, "p,p"), (strict, ",")):
         program.once(CONFD_PASSWORD="p")
         assert file.read_text() == text
 
 
-def test_nothing_is_replaced_in_a_reload_command(confd: Confd, strict: Confd) -> None:
+def test_the_password_of_its_login_is_hidden(confd: Confd) -> None:
+    file = confd.resource("a", '[{{getenv "CONFD_PASSWORD"}}]', keys=["/a"], reload_cmd="env > ran")
+    with Store("ours", "--bcrypt-cost=4") as store:
+        store.run("user", "add", "root:pass-4711")
+        store.run("auth", "enable")
+        confd.backend = ["-backend", "etcdv3", "-node", store.endpoint]
+        confd.once(CONFD_USERNAME="root", CONFD_PASSWORD="pass-4711")
+    assert file.read_text() == "[]" and "pass-4711" not in (confd.directory / "ran").read_text()
+
+
+@pytest.mark.parametrize("command", ["cp {{.dest}} 'ran'", 'cp "{{ .src }}" ran', ["cp", "{{.dest}}", "ran"]])
+def test_a_reload_command_can_name_its_file(confd: Confd, command: str | list[str]) -> None:
+    confd.resource("a", "text", reload_cmd=command)
+    confd.once()
+    assert (confd.directory / "ran").read_text() == "text"
+
+
+def test_resources_behind_a_link_to_a_directory_are_read(confd: Confd) -> None:
+    file, folder = confd.resource("a", "text"), confd.directory / "conf.d"
+    folder.rename(confd.directory / "shared")
+    folder.mkdir()
+    (folder / "link").symlink_to("../shared")
+    confd.once()
+    assert file.read_text() == "text"
+
+
+def test_nothing_is_replaced_in_a_reload_command_that_has_the_braces_in_single_quotes(confd: Confd, strict: Confd) -> None:
     file = confd.resource("a", "text", reload_cmd="echo '{{.dest}}' > ran")
     for program, text in ((confd, "{{.dest}}\n"), (strict, f"{file}\n")):
         program.once()
@@ -108,11 +135,14 @@ def test_each_file_is_reloaded_before_the_next_is_written(confd: Confd, strict: 
         (confd.directory / "ran").unlink()
 
 
-@pytest.mark.parametrize("text, original, own", [("504", 0o770, 0o504), ("644", 0o204, 0o644), ("416", 0o640, 0o640), ("0640", 0o640, 0o640)])
-def test_a_mode_without_a_leading_zero_is_decimal(confd: Confd, strict: Confd, text: str, original: int, own: int) -> None:
+@pytest.mark.parametrize("text, original, own, warns", [
+    ("504", 0o770, 0o504, True), ("416", 0o640, 0o640, False), ("493", 0o755, 0o755, False), ("420", 0o644, 0o644, False),
+    ("0640", 0o640, 0o640, False), ("04755", 0o4755, 0o4755, False),
+    *((text, int(text, 8), int(text, 8), True) for text in ("400", "440", "444", "500", "510", "600", "644", "755", "2755"))])
+def test_a_mode_is_decimal_only_where_that_is_sensible(confd: Confd, strict: Confd, text: str, original: int, own: int, warns: bool) -> None:
     file = confd.resource("a", "text", mode=text)
     for program, mode in ((strict, own), (confd, original)):
-        assert (f"which is read as 0{mode:o}" in program.once()) == (original != own)
+        assert (f"which is read as 0{mode:o}" in program.once()) == warns
         assert stat.S_IMODE(file.stat().st_mode) == mode
 
 
@@ -133,9 +163,16 @@ def test_a_link_is_replaced_and_its_target_stays(confd: Confd) -> None:
     assert not link.is_symlink() and (link.read_text(), target.read_text()) == ("new", "old")
 
 
-def test_the_variables_of_a_script_are_not_settings(confd: Confd, strict: Confd) -> None:
+def test_a_variable_counts_where_no_flag_or_file_has_the_setting(confd: Confd, strict: Confd) -> None:
     file, variables = confd.resource("a", '{{getv "/shop"}}', keys=["/shop"]), {"SHOP": "1", "CONFD_PREFIX": "/other", "OTHER_SHOP": "2"}
-    assert "CONFD_PREFIX is ignored" in confd.once(**variables) and file.read_text() == "1"
+    assert "is ignored" not in confd.once(**variables) and file.read_text() == "2"
+    confd.once("-prefix", "/", **variables)
+    assert file.read_text() == "1"
+    own = confd.resource("b", '{{getv "/shop" ""}}', keys=["/shop"], prefix="/own")
+    assert "CONFD_PREFIX is ignored" in confd.once(OWN_SHOP="3", **variables) and (file.read_text(), own.read_text()) == ("2", "3")
+    confd.settings.write_text('prefix = "/"\n')
+    confd.once(**variables)
+    assert file.read_text() == "1"
     strict.once(**variables)
     assert file.read_text() == "2"
     confd.backend = ["env"]

@@ -53,7 +53,7 @@ struct FileUpdate: Sendable {
     }
 
     private func compare(_ contents: [UInt8], _ wanted: DestinationFile.Attributes, with destination: DestinationFile) throws(FileError) -> Finding {
-        // A decimal mode can keep the owner from reading the file, which confd then replaces each time.
+        // A mode can keep the owner from reading the file, which confd then replaces each time.
         let isUnreadable = settings.followsOriginal && (try? FileDescriptor(destination.path).descriptor) == nil
         let old = destination.attributes == nil || isUnreadable ? nil : try Files.read(destination.path).array
         if old == contents, destination.attributes == wanted { return .unchanged(destination) }

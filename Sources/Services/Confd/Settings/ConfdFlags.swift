@@ -81,7 +81,7 @@ enum ConfdFlags {
     /// Those that variables and confd.toml can set.
     static let settable = backend + general
 
-    /// The flags whose variables count under the name `confd`. Its users' scripts have variables such as CONFD_PREFIX for their own purposes.
+    /// The flags that have variables in confd 0.16. Its users' scripts may have others, such as CONFD_PREFIX, for their own purposes.
     static let withVariableInOriginal: Set<String> = ["client-ca-keys", "client-cert", "client-key", "username", "password"]
 
     /// The flags that confd 0.16 has too.

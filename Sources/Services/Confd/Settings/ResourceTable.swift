@@ -80,19 +80,26 @@ struct ResourceTable {
         return number.flatMap { UInt32(exactly: $0) }
     }
 
-    /// Warns where the two readings differ, and the user may have meant the other.
+    /// Warns where the name of the program matters, or confd 0.16 would give another mode.
     mutating func mode(_ key: String) throws(UsageError) -> UInt32? {
-        let reading = followsOriginal ? Self.originalMode : Self.ownMode
+        let reading: (String) -> UInt32? = followsOriginal ? Self.modeAsConfd : Self.ownMode
         guard let mode = try read(key, "octal digits in quotes, such as \"0644\"", { $0.string.flatMap(reading) }) else { return nil }
-        let text = entry(key)?.value.string ?? ""
-        guard Self.ownMode(text) != Self.originalMode(text), followsOriginal || !text.hasPrefix("0") else { return mode }
-        let advice = text.hasPrefix("0") ? "only etcd-confd sets the bits above 0777" : "write it in octal with a leading zero, as in \"0644\""
+        let text: String = entry(key)?.value.string ?? ""
+        guard !text.hasPrefix("0"), Self.ownMode(text) != UInt32(text) else { return mode }
+        let advice: String = "write it in octal with a leading zero, as in \"0644\""
         notes.append(mistake(key, "is \(GoText.quote(text)), which is read as 0\(String(mode, radix: 8)); \(advice)").message)
         return mode
     }
 
-    /// Digits without a leading zero are decimal, and only the permissions count.
-    private static func originalMode(_ text: String) -> UInt32? { GoInteger.signed(text).flatMap { UInt32(exactly: $0) }.map { $0 & 0o777 } }
+    /// For confd 0.16, digits without a leading zero are decimal, and only the permissions count. That holds where the result is sensible: the
+    /// owner may read, nobody may do more than the owner, and whoever may write has all the owner's rights.
+    private static func modeAsConfd(_ text: String) -> UInt32? {
+        guard let number = GoInteger.signed(text).flatMap({ UInt32(exactly: $0) }) else { return nil }
+        let owner: UInt32 = number >> 6 & 7
+        func isSensible(_ rights: UInt32) -> Bool { rights == owner || rights & ~(owner & 5) == 0 }
+        guard owner & 4 != 0, isSensible(number >> 3 & 7), isSensible(number & 7) else { return ownMode(text) }
+        return number <= 0o777 ? number : ownMode(text) ?? number & 0o777
+    }
 
     /// Digits without a leading zero are octal, as for chmod, unless that makes no sense: YAML tools turn 0640 into 416, and 0416 would let
     /// everybody write.

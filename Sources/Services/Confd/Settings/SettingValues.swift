@@ -21,15 +21,10 @@ struct SettingValues {
         }
     }
 
-    mutating func add(_ variables: Variables, isOriginalForm: Bool) {
-        for flag in ConfdFlags.settable {
-            let variable = ConfdFlags.variable(flag.name)
-            guard let text = variables[variable], !isSet(flag.name) else { continue }
-            if isOriginalForm, !ConfdFlags.withVariableInOriginal.contains(flag.name) {
-                warnings.append("\(variable) is ignored, as by confd 0.16; give -\(flag.name), or call this program etcd-confd")
-            } else {
-                supply(flag.name, text, origin: variable)
-            }
+    mutating func add(_ variables: Variables, where counts: (String) -> Bool = { _ in true }) {
+        for flag in ConfdFlags.settable where counts(flag.name) {
+            let variable: String = ConfdFlags.variable(flag.name)
+            if let text = variables[variable] { supply(flag.name, text, origin: variable) }
         }
     }
 

@@ -80,7 +80,11 @@ struct TemplateResource: Sendable {
     private mutating func readKeys(_ table: inout ResourceTable, _ settings: ConfdSettings, isFork: Bool) throws(UsageError) {
         let own = try table.string("prefix") ?? ""
         let rule = settings.prefixRule ?? (isFork ? .join : .replace)
-        let root = KeysPath(settings.prefix.isEmpty || rule == .join ? settings.prefix + "/" + own : settings.prefix)
+        let global: String = rule == .giveWay && KeysPath(own) != KeysPath("/") ? "" : settings.prefix
+        if global != settings.prefix {
+            warnings.append("\(path): CONFD_PREFIX is ignored, because this resource has a prefix; --prefix-rule replace or join changes that")
+        }
+        let root: KeysPath = KeysPath(global.isEmpty || rule == .join ? global + "/" + own : global)
         prefix = root
         if settings.prefixRule == nil, !settings.prefix.isEmpty, KeysPath(own) != KeysPath("/") {
             let effect = rule == .join ? "is joined with" : "replaces"
@@ -106,7 +110,11 @@ struct TemplateResource: Sendable {
         do throws(ConfdError) {
             _ = try check?.expanded(fields, name: "check_cmd")
             // kelseyhightower/confd replaces nothing in it, so that its users may have braces there for another program.
-            if isFork || (!settings.followsOriginal && reload?.namesFile == true) { reload = try reload?.expanded(fields, name: "reload_cmd") }
+            if isFork || (!settings.followsOriginal && reload?.namesFile == true) {
+                reload = try reload?.expanded(fields, name: "reload_cmd")
+            } else if let command = reload, command.withoutSingleQuoted.namesFile {
+                reload = (try? command.expanded(fields, name: "reload_cmd")) ?? command
+            }
         } catch { throw UsageError("\(path): \(error)") }
         checkTimeout = try table.duration("check_cmd_timeout") ?? settings.checkTimeout
         reloadTimeout = try table.duration("reload_cmd_timeout") ?? settings.reloadTimeout

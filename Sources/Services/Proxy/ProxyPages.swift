@@ -75,7 +75,7 @@ final class ProxyPages: HTTPService {
         }
         var text = ByteBuffer()
         text.append("{\"endpoints\":[")
-        for (index, member) in directory.members.filter(\.state.takesCalls).enumerated() {
+        for (index, member) in directory.standings.filter(\.state.takesCalls).enumerated() {
             if index > 0 { text.append(",") }
             text.append(jsonString: reverse.url(member.endpoint)?.text ?? member.endpoint.text)
         }

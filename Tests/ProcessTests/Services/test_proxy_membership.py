@@ -76,6 +76,8 @@ def test_all_modes_follow_a_voter_that_replaces_another(clusters, authority, pro
         proxies = [stack.enter_context(made(mode, [first.address], *(flags if root or mode != "gateway" else []))).start() for mode in MODES]
         proxies.append(stack.enter_context(Proxy("gateway", cluster, *(flags if root else []))).start())
         for proxy in proxies:
+            until(lambda proxy=proxy: "following the cluster's list" in proxy.log(), proxy.log_tail)
+            until(lambda proxy=proxy: not root or "is a learner" in proxy.log(), proxy.log_tail)
             until(lambda proxy=proxy: in_use(proxy, security) == {first.id}, proxy.log_tail)
         patiently(lambda: first.call("MemberPromote", ID=spare.id))
         for proxy in proxies:
@@ -83,6 +85,30 @@ def test_all_modes_follow_a_voter_that_replaces_another(clusters, authority, pro
         cluster.remove(first)
         for proxy in proxies:
             until(lambda proxy=proxy: in_use(proxy, security) == {spare.id}, proxy.log_tail)
+
+
+@pytest.mark.parametrize("has_users", [False, True])
+def test_all_modes_leave_the_chosen_members_only_while_none_of_them_serves(clusters, has_users):
+    cluster = clusters("ours", "ours", "ours", flags=["--bcrypt-cost=4"])
+    first, second = cluster.followers()
+    everyone = {member.id for member in cluster.members}
+    if has_users:
+        enable_users(first)
+    with contextlib.ExitStack() as stack:
+        of_one, of_two = ([stack.enter_context(made(mode, given)).start() for mode in MODES]
+                          for given in ([first.address], [first.address, second.address]))
+
+        def use(proxies, ids):
+            for proxy in proxies:
+                until(lambda proxy=proxy: "the members have changed" in proxy.log() and in_use(proxy) == ids, proxy.log_tail)
+        use(of_one, {first.id})
+        use(of_two, {first.id, second.id})
+        first.kill()
+        use(of_one, everyone - {first.id})
+        use(of_two, {second.id})
+        first.spawn()
+        use(of_one, {first.id})
+        use(of_two, {first.id, second.id})
 
 
 @pytest.mark.parametrize("kind", ["ours", "3.5.16"])

@@ -25,11 +25,13 @@ final class MemberDirectory: TimerHandler {
         case away = "does not answer"
         /// It gets no calls even if no other member can take them (`MemberSides`).
         case stranger = "has another cluster or leader than the other members"
+        /// It could take calls, but so can one that the operator has chosen. Only `standings` has this state.
+        case reserve
 
         var takesCalls: Bool {
             switch self {
             case .unknown, .answers, .leads, .follows: true
-            case .learner, .leaderless, .stalled, .away, .stranger: false
+            case .learner, .leaderless, .stalled, .away, .stranger, .reserve: false
             }
         }
 
@@ -38,6 +40,8 @@ final class MemberDirectory: TimerHandler {
     }
 
     private(set) var members: [(endpoint: Endpoint, state: State)] = []
+    /// `members`, with the reserves marked.
+    var standings: [(endpoint: Endpoint, state: State)] { members.map { reserves.contains($0.endpoint) ? ($0.endpoint, .reserve) : $0 } }
     /// Is called with the endpoints of all members when they have changed.
     var onChange: (([Endpoint]) -> Void)?
     /// Is called when `members` has changed in any way.
@@ -53,6 +57,11 @@ final class MemberDirectory: TimerHandler {
     private var given: [Endpoint]
     /// An operator has taken these out of DNS, so the cluster's list does not bring them back.
     private var withdrawn: [Endpoint] = []
+    /// The voters that the flags omit, as of the cluster's first complete list. If there are any, the given members are the operator's choice.
+    /// Otherwise they stand for the whole cluster, also when that grows.
+    private var omitted: Set<Endpoint> = []
+    private var hasCompleteList: Bool = false
+    private var reserves: Set<Endpoint> = []
 
     private let channel: Channel
     private let source: MemberSource
@@ -124,7 +133,9 @@ final class MemberDirectory: TimerHandler {
         guard !members.isEmpty else { return [] }
         let first = members.firstIndex { $0.endpoint == preferred } ?? Int(Entropy.number() % UInt64(members.count))
         let rotated = members[first...] + members[..<first]
-        let ordered = (rotated.filter(\.state.takesCalls) + rotated.filter { !$0.state.takesCalls && $0.state != .stranger }).map(\.endpoint)
+        let able: [Endpoint] = rotated.filter(\.state.takesCalls).map(\.endpoint)
+        let unable: [Endpoint] = rotated.filter { !$0.state.takesCalls && $0.state != .stranger }.map(\.endpoint)
+        let ordered: [Endpoint] = able.filter { !reserves.contains($0) } + able.filter(reserves.contains) + unable
         preferred = ordered.first
         return ordered
     }
@@ -177,8 +188,11 @@ final class MemberDirectory: TimerHandler {
         guard let index = members.firstIndex(where: { $0.endpoint == endpoint }), members[index].state != state else { return }
         let earlier = members[index].state
         members[index].state = state
-        channel.leaveOut(endpoint, !state.takesCalls, isBarred: state == .stranger)
-        count()
+        // The list of the v2 API shows a learner as a voter.
+        if state == .learner { omitted.remove(endpoint) }
+        count(changed: [endpoint])
+        // The first list has waited for a fit member.
+        if source.followsIfAdvertised, ofCluster.isEmpty, state.isFit, !earlier.isFit, !isRefreshing { refresh(Clock.now) }
         if state == .stranger { logger.warn("an endpoint gets no calls", ["endpoint": .string(endpoint.text), "reason": .string(state.rawValue)]) }
         if state.takesCalls != earlier.takesCalls {
             if state.takesCalls { generation += 1 }
@@ -190,8 +204,16 @@ final class MemberDirectory: TimerHandler {
         adoptListed()
     }
 
-    private func count() {
-        let count = members.count { $0.state.takesCalls }
+    /// Decides on the reserves, and tells the channel and the metrics who gets calls. `changed`: the members that have a new state.
+    private func count(changed: Set<Endpoint> = []) {
+        let able: Set<Endpoint> = Set(members.filter(\.state.takesCalls).map(\.endpoint))
+        let earlier: Set<Endpoint> = reserves
+        reserves = !omitted.isEmpty && able.contains(where: isGiven) ? able.filter { !isGiven($0) } : []
+        if !earlier.isSubset(of: reserves) { generation += 1 }
+        for (endpoint, state) in standings where changed.contains(endpoint) || reserves.contains(endpoint) != earlier.contains(endpoint) {
+            channel.leaveOut(endpoint, !state.takesCalls, isBarred: state == .stranger)
+        }
+        let count: Int = able.count - reserves.count
         known.set(Double(members.count))
         usable.set(Double(count))
         emptySince = count > 0 ? nil : emptySince ?? Clock.now
@@ -272,9 +294,18 @@ final class MemberDirectory: TimerHandler {
         guard source.followsIfAdvertised || source.records != nil else { return use(ofCluster: list.voters) }
         // An endpoint that no member advertises may be a tunnel, or a proxy with a namespace. This proxy must not go around it.
         let serving: [Endpoint] = members.filter(\.state.takesCalls).map(\.endpoint)
-        guard !ofCluster.isEmpty || !source.followsIfAdvertised || !serving.isEmpty && serving.allSatisfy(list.advertises) else { return }
-        use(ofCluster: list.endpoints(known: members.map(\.endpoint), like: given))
+        let isAdvertised: Bool = members.contains(where: \.state.isFit) && serving.allSatisfy(list.advertises)
+        guard !ofCluster.isEmpty || !source.followsIfAdvertised || isAdvertised else { return }
+        let found: [Endpoint] = list.endpoints(known: members.map(\.endpoint), like: given)
+        if !hasCompleteList, source.records == nil {
+            omitted.formUnion(found.filter { one in !isGiven(one) && !members.contains { $0.endpoint == one } })
+            hasCompleteList = !list.isIncomplete
+            if hasCompleteList { logger.info("following the cluster's list of members", ["not-given": .strings(omitted.map(\.text).sorted())]) }
+        }
+        use(ofCluster: found)
     }
+
+    private func isGiven(_ endpoint: Endpoint) -> Bool { given.contains { isSame($0, endpoint) } }
 
     private func use(ofCluster found: [Endpoint]) {
         guard !found.isEmpty else { return }

@@ -14,7 +14,8 @@ struct MemberSource: Sendable {
     var peers: Peers?
     /// How often the cluster is asked for its members; zero: never.
     var refreshInterval = Interval.zero
-    /// Nobody has asked for that. So the cluster's list counts only if the endpoints are addresses that members advertise.
+    /// Nobody has asked for that. So the cluster's list counts only if the endpoints are addresses that members advertise, and
+    /// voters that they omit are only a reserve.
     var followsIfAdvertised: Bool = false
 
     struct Peers: Sendable {

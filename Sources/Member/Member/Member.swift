@@ -147,8 +147,8 @@ package final class Member {
             isEnabled: flags.enableGRPCGateway, corsOrigins: flags.corsOrigins, hostWhitelist: flags.hostWhitelist,
             bodyLimitV2: flags.enableV2 ? KeysRequest.bodyLimit : nil,
             pageAccessV2: PageAccessV2(namesAllOrigins: flags.namesAllOrigins, isV2Requested: flags.isV2Open),
-            sites: flags.refusesForeignSites
-                ? SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames) : nil)
+            sites: SiteRules.Scope(refusesForeignSites: flags.refusesForeignSites, hasConsole: flags.enableUI)
+                .map(SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames).applied))
         gateway.logsInByCertificate = flags.logsInJSONByCertificate
         let pages = MemberRoutes(metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil)
         var clients: [ClientLoop] = []

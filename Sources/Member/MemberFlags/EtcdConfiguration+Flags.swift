@@ -202,7 +202,7 @@ extension EtcdConfiguration {
         enableUI = flags.bool("enable-ui")
         givenOrigins = flags.isSet("cors") ? flags.list("cors").map(\.withoutOuterWhitespace) : []
         givenHosts = flags.isSet("host-whitelist") ? flags.list("host-whitelist").map(\.withoutOuterWhitespace) : []
-        refusesForeignSites = enableUI || flags.bool("refuse-foreign-sites")
+        refusesForeignSites = flags.bool("refuse-foreign-sites")
         isUIReadOnly = flags.bool("ui-read-only")
         knownHostNames = (listenClientURLs + listenClientHTTPURLs + advertiseClientURLs).filter { !$0.isUnix }.map(\.host)
         knownHostNames += flags.list("host-whitelist").map(\.withoutOuterWhitespace).filter { $0 != "*" }

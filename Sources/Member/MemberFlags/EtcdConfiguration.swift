@@ -168,7 +168,6 @@ package struct EtcdConfiguration: Sendable {
     /// `--cors` and `--host-whitelist` as they were given: empty by default, and with their stars.
     package var givenOrigins: [String] = []
     package var givenHosts: [String] = []
-    /// By its own flag, or by `--enable-ui`.
     package var refusesForeignSites: Bool = false
     package var enableUI = false
     package var isUIReadOnly = false

@@ -34,7 +34,7 @@ extension EtcdFlags {
             "Host names that HTTP requests without TLS may be sent to (not given: all, except with refuse-foreign-sites)."),
         .init(
             "refuse-foreign-sites", .bool, "false", "Clients",
-            "Refuse web pages and public host names that cors and host-whitelist do not name; enable-ui implies it; ours alone."),
+            "Refuse web pages and public host names that cors and host-whitelist do not name; enable-ui does so for browsers; ours alone."),
         .init("enable-ui", .bool, "false", "Clients", "Serve the console for browsers at /ui on the client URLs; ours alone."),
         .init("ui-read-only", .bool, "false", "Clients", "Refuse all changes made in the console; the API is not affected; ours alone."),
         .init(

@@ -40,7 +40,7 @@ enum ProxyFlags {
     private static let connecting = [
         CommandFlag(
             "endpoints-auto-sync-interval", nil, .duration, "0s",
-            "how often to ask the cluster for its members; 0: never; not given: 5s, if members advertise the endpoints"),
+            "how often to ask the cluster for its members; 0: never; not given: 5s, and voters that --endpoints omits are only a reserve"),
         CommandFlag("cacert", nil, .string, "", "authorities that may sign the members' certificates; also ETCD_PROXY_CACERT"),
         CommandFlag("cert", nil, .string, "", "certificate with which the proxy connects to members; also ETCD_PROXY_CERT"),
         CommandFlag("key", nil, .string, "", "private key of --cert; also ETCD_PROXY_KEY"),
@@ -99,7 +99,7 @@ enum ProxyFlags {
             "cors", nil, .strings, "*", "origins of web pages that may send requests (not given: those that the members allow); also ETCD_PROXY_CORS"),
         CommandFlag(
             "refuse-foreign-sites", nil, .bool, "false",
-            "refuse web pages and public host names that are not named; --enable-ui implies it; also ETCD_PROXY_REFUSE_FOREIGN_SITES"),
+            "refuse web pages and public host names that are not named; --enable-ui does so for browsers; also ETCD_PROXY_REFUSE_FOREIGN_SITES"),
     ]
 
     /// `given`, with the flags that only the environment sets. A Compose file uses the variables, which an earlier build ignores. The gateway

@@ -31,9 +31,11 @@ final class ProxyGate: RequestGate {
         let isForeign: Bool = source.isForeign && !isForConsole
         var namedOrigin: String?
         if let members, isForeign || !isSecure && !source.hasLocalHost {
+            // No page can have rebound a name that the operator has given to the proxy, so members judge it as a program's.
+            let mayBeRebound: Bool = source.isOfBrowser && !SiteRules.names(named.hostNames ?? [], source.hostName)
             let question: MemberVerdicts.Question = MemberVerdicts.Question(
-                host: source.host, origin: isForeign == source.isForeign ? source.origin : nil, site: isForeign ? source.site : nil,
-                isSecure: isSecure)
+                host: source.host, origin: isForeign || mayBeRebound && !source.isForeign ? source.origin : nil, site: isForeign ? source.site : nil,
+                isOfBrowser: mayBeRebound, isSecure: isSecure)
             switch members.verdict(on: question, of: source) {
             case nil:
                 var admission: Admission = Admission()

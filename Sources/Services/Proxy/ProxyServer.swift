@@ -74,7 +74,7 @@ struct ProxyServer {
             let pagesForScrapers = ProxyPages(settings, metrics, reverse(), isForScrapers: true)
             let scrapers = HTTPServer(
                 loop: loop, limits: scraperLimits, group: scraperGroup, http: pagesForScrapers,
-                gate: settings.refusesForeignSites ? SiteGate(settings.namedSites) : nil, delegate: delegate)
+                gate: settings.scraperSites.map(SiteGate.init), delegate: delegate)
             pagesForScrapers.server = scrapers
             directory.start()
             relay.start()

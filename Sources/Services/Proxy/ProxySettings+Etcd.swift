@@ -33,7 +33,7 @@ extension ProxySettings {
             pageAccessV2: PageAccessV2(namesAllOrigins: flags.namesAllOrigins, isV2Requested: true))
         name(
             SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames),
-            refusesOthers: flags.refusesForeignSites)
+            scope: SiteRules.Scope(refusesForeignSites: flags.refusesForeignSites, hasConsole: flags.enableUI))
         if flags.enableUI { enableConsole(isReadOnly: flags.isUIReadOnly, hostNames: flags.knownHostNames) }
         limits.messageBytesMax = flags.maxRequestBytes + 524_288
         times.dial = role.dialTimeout

@@ -27,8 +27,8 @@ struct ProxySettings: Sendable {
     var gateway = GatewaySettings()
     /// What `--cors` and `--host-whitelist` name.
     var namedSites: SiteRules = SiteRules(cors: [], hostWhitelist: [])
-    /// No other page or host name passes, also at the listeners for metrics.
-    var refusesForeignSites: Bool = false
+    /// The rules at the listeners for metrics; nil: there are none.
+    var scraperSites: SiteRules?
     /// Nil: there is none.
     var console: ConsoleSettings?
     var times = ReverseProxy.Times()
@@ -84,15 +84,15 @@ struct ProxySettings: Sendable {
         let names: [String] = [url.host, advertisedHost] + hosts.filter { $0 != "*" }
         name(
             SiteRules(cors: origins, hostWhitelist: hosts, ownNames: names),
-            refusesOthers: flags.bool("enable-ui") || flags.bool("refuse-foreign-sites"))
+            scope: SiteRules.Scope(refusesForeignSites: flags.bool("refuse-foreign-sites"), hasConsole: flags.bool("enable-ui")))
         if flags.bool("enable-ui") { enableConsole(isReadOnly: flags.bool("ui-read-only"), hostNames: names) }
     }
 
     /// Requires the origins in `gateway`. A list of them holds for every request: the members may be of the official etcd, which takes forms from all.
-    mutating func name(_ sites: SiteRules, refusesOthers: Bool) {
-        (namedSites, refusesForeignSites) = (sites, refusesOthers)
-        gateway.sites = refusesOthers || !gateway.corsOrigins.isEmpty ? sites : nil
-        if !refusesOthers { gateway.sites?.hostNames = nil }
+    mutating func name(_ sites: SiteRules, scope: SiteRules.Scope?) {
+        (namedSites, scraperSites) = (sites, scope.map(sites.applied))
+        gateway.sites = scraperSites ?? (gateway.corsOrigins.isEmpty ? nil : sites)
+        if scope == nil { gateway.sites?.hostNames = nil }
     }
 
     /// Requires the settings of the relay.

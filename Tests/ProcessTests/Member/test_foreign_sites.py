@@ -57,7 +57,7 @@ def before(member: Server, mode: str, *flags: str) -> Proxy:
 @pytest.fixture(scope="module")
 def closed():
     metrics = f"http://127.0.0.1:{free_port()}"
-    flags = ["--enable-ui", "--cors", GOOD, "--host-whitelist", "*,good.test,*.wild.test", "--listen-metrics-urls", metrics]
+    flags = ["--enable-ui", "--refuse-foreign-sites", "--cors", GOOD, "--host-whitelist", "*,good.test,*.wild.test", "--listen-metrics-urls", metrics]
     with Server(paths.OURS, flags=flags, security=False) as member:
         member.metrics_url = metrics + "/metrics"
         yield member.start()
@@ -70,7 +70,7 @@ def plain():
 
 
 @pytest.mark.parametrize("way", ["member", "grpc", "http", "gateway", "etcd grpc-proxy", "etcd --proxy"])
-def test_only_what_a_member_with_a_console_names_gets_in_by_any_way(closed, way):
+def test_only_what_a_closed_member_names_gets_in_by_any_way(closed, way):
     with contextlib.ExitStack() as stack:
         server = closed if way == "member" else serving(stack.enter_context(before(closed, way)).start())
         assert statuses(server, {"Origin": FOREIGN}) == statuses(server, {"Origin": "null"}) == {403}
@@ -82,6 +82,51 @@ def test_only_what_a_member_with_a_console_names_gets_in_by_any_way(closed, way)
             assert statuses(server, {"Host": host}) == {200}, host
         with WebSocket(server, "/v3/watch", rebound("proxy:2379")) as of_library:
             assert of_library.status == 101
+
+
+@pytest.fixture(scope="module")
+def with_console():
+    metrics = f"http://127.0.0.1:{free_port()}"
+    with Server(paths.OURS, flags=["--enable-ui", "--listen-metrics-urls", metrics], security=False) as member:
+        member.metrics_url = metrics + "/metrics"
+        yield member.start()
+
+
+def check_that_only_browsers_are_refused(server: Server) -> None:
+    for agent in ("Prometheus/2.53.0", "Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4.0", "Mozilla/5.0+(compatible; UptimeRobot/2.0)"):
+        for method, path, body, own in REQUESTS:
+            assert http(server.endpoint + path, method, body, own | {"Host": "any.test", "User-Agent": agent})[0] in (200, 201), (agent, path)
+    with WebSocket(server, "/v3/watch", rebound("any.test")) as of_library:
+        assert of_library.status == 101
+    assert statuses(server, rebound("any.test")) == statuses(server, {"Host": "any.test", "User-Agent": "Mozilla/5.0"}) == {421}
+    assert statuses(server, {"Origin": FOREIGN}) == {403}
+
+
+@pytest.mark.parametrize("way", ["member", "grpc", "http", "gateway", "etcd grpc-proxy", "etcd --proxy"])
+def test_the_console_of_a_member_keeps_out_no_program(with_console, way):
+    with contextlib.ExitStack() as stack:
+        check_that_only_browsers_are_refused(with_console if way == "member" else serving(stack.enter_context(before(with_console, way)).start()))
+
+
+@pytest.mark.parametrize("mode", ["grpc", "http", "etcd grpc-proxy", "etcd --proxy"])
+def test_the_console_of_a_proxy_keeps_out_no_program(plain, mode):
+    with before(plain, mode, "--enable-ui") as proxy:
+        check_that_only_browsers_are_refused(serving(proxy.start()))
+        assert http(proxy.endpoint + "/ui/", headers={"Host": "any.test"})[0] == 421
+
+
+def test_a_console_keeps_out_no_scraper(with_console):
+    metrics = f"http://127.0.0.1:{free_port()}"
+    with before(with_console, "grpc", "--enable-ui", "--metrics-addr", metrics) as proxy:
+        serving(proxy.start())
+        for url in (with_console.metrics_url, metrics + "/metrics"):
+            assert [http(url, headers={"Host": "any.test", "User-Agent": agent})[0] for agent in ("Prometheus/2", "Mozilla/5.0")] == [200, 421]
+
+
+def test_a_name_of_the_proxy_opens_its_console_unless_the_members_are_closed(with_console, closed):
+    for member, status in ((with_console, 200), (closed, 421)):
+        with before(member, "grpc", "--enable-ui", "--host-whitelist=*,own.test") as proxy:
+            assert http(serving(proxy.start()).endpoint + "/ui/", headers=rebound("own.test") | {"User-Agent": "Mozilla/5.0"})[0] == status
 
 
 def test_a_listener_for_metrics_refuses_them_too(closed):
@@ -104,9 +149,9 @@ def test_a_star_names_all():
         assert http(member.endpoint + "/ui/", headers={"Host": "any.test"})[0] == 421
 
 
-@pytest.mark.parametrize("mode, flags", [("grpc", ["--enable-ui"]), ("http", ["--refuse-foreign-sites"]), ("etcd --proxy", ["--enable-ui"])])
-def test_a_proxy_refuses_them_before_a_member_that_would_not(plain, mode, flags):
-    with before(plain, mode, *flags, "--cors", GOOD, "--host-whitelist", "*,good.test") as proxy:
+@pytest.mark.parametrize("mode", ["grpc", "http", "etcd --proxy"])
+def test_a_proxy_refuses_them_before_a_member_that_would_not(plain, mode):
+    with before(plain, mode, "--refuse-foreign-sites", "--cors", GOOD, "--host-whitelist", "*,good.test") as proxy:
         assert statuses(serving(proxy.start()), {"Origin": FOREIGN}) == {403} and statuses(proxy, {"Host": "foreign.test"}) == {421}
         assert http(proxy.endpoint + "/v3/kv/put", "POST", KEY, JSON | {"Origin": GOOD, "Host": "good.test"})[0] == 200
 

@@ -191,7 +191,8 @@ def test_only_addresses_and_known_host_names_reach_the_console(console):
         same_site = {"Host": host, "Origin": f"http://{host}"}
         for reply in (ask(console, "GET", "/ui/", headers=same_site), post(console, "v3/kv/range", same_site, key=b"a")):
             assert reply.status == 421 and f"--host-whitelist '*,{host.split(':')[0]}'" in reply.body.decode()
-        assert ask(console, "GET", "/version", headers={"Host": host}).status == 421
+        assert ask(console, "GET", "/version", headers={"Host": host}).status == 200
+        assert ask(console, "GET", "/version", headers={"Host": host, "User-Agent": "Mozilla/5.0"}).status == 421
 
 
 @pytest.mark.parametrize("kind", ["member", "grpc"])

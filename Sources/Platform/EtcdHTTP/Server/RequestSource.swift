@@ -10,14 +10,19 @@ package struct RequestSource: Hashable, Sendable {
     package let site: String?
     /// A browser has sent it for a page. Browsers name the origin in every request but a GET or HEAD.
     package let isOfPage: Bool
+    /// Also a GET or HEAD, of which only the field User-Agent tells. Some browsers let a page change that.
+    package let isOfBrowser: Bool
 
     package init(_ head: borrowing RequestHead) {
         host = String(decoding: head.host.array, as: UTF8.self)
         origin = head.text(of: "origin")
         site = head.text(of: "sec-fetch-site")
+        let agent: String = head.text(of: "user-agent") ?? ""
         // Libraries for WebSockets name an origin too.
-        let isOfLibrary: Bool = head.asksForWebSocket && head.text(of: "user-agent")?.hasPrefix("Mozilla/") != true
+        let isOfLibrary: Bool = head.asksForWebSocket && !agent.hasPrefix("Mozilla/")
         isOfPage = origin != nil && !isOfLibrary || site != nil
+        // PowerShell and monitoring services begin their names as browsers do.
+        isOfBrowser = isOfPage || agent.hasPrefix("Mozilla/") && !agent.contains("PowerShell/") && !agent.contains("(compatible;")
     }
 
     /// In lower case, without the port.

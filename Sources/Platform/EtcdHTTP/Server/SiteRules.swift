@@ -3,6 +3,18 @@ import EtcdBase
 /// The web pages and host names that an operator has named. All others are refused, whatever the path. gRPC calls are not looked at: no browser
 /// makes one without a preflight request, or without TLS.
 package struct SiteRules: Sendable {
+    /// Whose host names are checked.
+    package enum Scope: Sendable {
+        case browsers, all
+
+        /// From `--refuse-foreign-sites` and `--enable-ui`; nil without both.
+        package init?(refusesForeignSites: Bool, hasConsole: Bool) {
+            guard refusesForeignSites || hasConsole else { return nil }
+            self = refusesForeignSites ? .all : .browsers
+        }
+    }
+
+    private var scope: Scope = .all
     /// Nil: all.
     package var origins: [String]?
     /// Beside the local ones (`RequestSource.hasLocalHost`), in lower case. Nil: all.
@@ -17,13 +29,19 @@ package struct SiteRules: Sendable {
         hostNames = namesAll ? nil : (ownNames + hostWhitelist).map { $0.lowercased() }
     }
 
+    package func applied(to scope: Scope) -> SiteRules {
+        var rules: SiteRules = self
+        rules.scope = scope
+        return rules
+    }
+
     package func refusal(of source: RequestSource, isSecure: Bool) -> PlainAnswer? {
         (isSecure ? nil : refusal(ofHost: source)) ?? refusal(ofPage: source)
     }
 
     /// For requests without TLS. With it, a foreign name lacks the certificate.
     package func refusal(ofHost source: RequestSource) -> PlainAnswer? {
-        guard let hostNames, !source.hasLocalHost else { return nil }
+        guard let hostNames, scope == .all || source.isOfBrowser, !source.hasLocalHost else { return nil }
         let name: String = source.hostName
         guard !Self.names(hostNames, name) else { return nil }
         let text: String =

@@ -20,6 +20,7 @@ final class MemberVerdicts {
         var host: String
         var origin: String?
         var site: String?
+        var isOfBrowser: Bool
         var isSecure: Bool
     }
 
@@ -58,7 +59,7 @@ final class MemberVerdicts {
     }
 
     private func ask(_ question: Question, _ source: RequestSource) {
-        let members: [(endpoint: Endpoint, state: MemberDirectory.State)] = reverse.directory.members
+        let members: [(endpoint: Endpoint, state: MemberDirectory.State)] = reverse.directory.standings
         let serving: [Endpoint] = members.filter(\.state.takesCalls).map(\.endpoint)
         let urls: [TransportURL] = (serving.isEmpty ? members.map(\.endpoint) : serving).compactMap(reverse.url)
         let generation: Int = reverse.directory.generation
@@ -78,6 +79,7 @@ final class MemberVerdicts {
         request.host = question.host.isEmpty ? nil : question.host
         if let origin = question.origin { request.headers.append(("Origin", origin)) }
         if let site = question.site { request.headers.append(("Sec-Fetch-Site", site)) }
+        if question.isOfBrowser { request.headers.append(("User-Agent", "Mozilla/5.0 etcd-proxy")) }
         if !question.isSecure { request.headers.append((Gateway.withoutTLSHeader, "1")) }
         (request.lookupTimeout, request.deadline) = (patience, patience)
         return request

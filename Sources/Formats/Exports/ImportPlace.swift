@@ -30,7 +30,7 @@ package struct ImportPlace {
         if let target = wish.target, target.starts(with: "--".utf8) {
             throw .arguments("--prefix has taken the flag \(GoText.quote(target)) for its value; name the prefix")
         }
-        if let source = wish.source { try select(source, &file, name: name) }
+        if let source = wish.source { try select(source, &file, name: name, moves: wish.target != nil) }
         // As with `consul kv import -prefix`, the keys of Consul go under the prefix with their whole names.
         guard let named = wish.source ?? file.prefix ?? (file.origin == .consul && wish.target != nil ? [] : nil) else {
             if wish.target == nil, !wish.prunes { return }
@@ -47,14 +47,16 @@ package struct ImportPlace {
         if wish.prunes { try checkPruning(file, name: name, allowsAllKeys: wish.allowsAllKeys) }
     }
 
-    private mutating func select(_ source: [UInt8], _ file: inout ExportFile, name: String) throws(ExitError) {
+    private mutating func select(_ source: [UInt8], _ file: inout ExportFile, name: String, moves: Bool) throws(ExitError) {
         guard file.keys.contains(where: { $0.starts(with: source) }) else {
             let advice = NearMiss(source, among: file.keys).advice(forPrefix: source)
             throw .arguments("\(name) has no key under the --source-prefix \(KeyText.word(source))\(advice)")
         }
         let neighbours = Neighbours(of: source, among: file.keys)
         if source != file.prefix, let text = neighbours.example.map({ "--source-prefix " + neighbours.text($0) }) {
-            if neighbours.isFolder { throw .arguments(text + ". Nothing was changed.") }
+            // It may only say which prefix a get has read.
+            let namesWholeFile: Bool = file.prefix == nil && file.keys.allSatisfy { $0.starts(with: source) }
+            if neighbours.isFolder, moves || !namesWholeFile { throw .arguments(text + ". Nothing was changed.") }
             warnings.append(text)
         }
         file.keep(under: source)

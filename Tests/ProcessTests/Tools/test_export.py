@@ -177,6 +177,38 @@ def test_nothing_is_pruned_by_a_get_of_a_part(store):
     assert store.pairs == {b"/app/a": b"1"}
 
 
+def test_a_get_of_another_cluster_prunes_with_a_warning(store):
+    store.put({b"/app/a": b"1"})
+    saved = json.loads(store.run("get", "/app/", "--prefix", "-w", "json"))
+    with Store() as other:
+        other.put({b"/app/a": b"0"})
+        # Clusters that were started with the same flags have the same ID.
+        for header in (saved["header"], other.report("get", "/app/")["header"]):
+            revision = other.put({b"/app/surplus": b""})
+            text = json.dumps(saved | {"header": header | {"revision": revision}}).encode()
+            assert "may have only some" in other.warnings("import", "-", "--source-prefix=/app/", "--prune", stdin=text)
+            assert other.pairs == store.pairs
+
+
+def test_after_a_compaction_the_present_keys_tell_a_whole_get_from_a_part(store):
+    store.put({b"/app/a": b"1", b"/app/b": b"2", b"/app/c": b"3"})
+    wanted, words = store.pairs, ("import", "-", "--source-prefix=/app/", "--prune")
+    whole, part = (store.run("get", "/app/", end, "-w", "json").encode() for end in ("--prefix", "/app/c"))
+    store.run("compact", store.put({b"/app/a": b"changed", b"/app/new": b""}))
+    store.run(*words, stdin=part, status=128)
+    store.run(*words, stdin=whole)
+    assert store.pairs == wanted
+
+
+@pytest.mark.parametrize("words", [["export", "/app"], ["get", "/app", "--prefix", "-w", "json"]])
+def test_a_file_that_has_neighbours_prunes_them_too(store, words):
+    store.put({b"/app/a": b"1", b"/app2/a": b"2"})
+    wanted, saved = store.pairs, store.run(*words).encode()
+    store.put({b"/app2/surplus": b""})
+    assert '"/app2/surplus"' in store.warnings("import", "-", "--source-prefix=/app", "--prune", stdin=saved)
+    assert store.pairs == wanted
+
+
 def test_an_export_of_consul_is_read(store):
     saved = json.dumps([{"key": "app/", "flags": 0, "value": ""}, {"key": "app/a", "flags": 42, "value": "/wA="}], indent="\t").encode()
     store.put({b"/app/b": b""})

@@ -121,6 +121,17 @@ def test_a_comma_is_a_part_of_the_key_unless_only_the_parts_are_keys(store):
     assert set(store.pairs.values()) == {b"new"}
 
 
+@pytest.mark.parametrize("words", [
+    ["/app/", "--match=/app/db/*,/app/cache/*"], ["--match=/app/cache/*,/app/db/*"], ["--match=/app/db/*", "--match=/app/cache/*,/app/queue/*"]])
+def test_an_unused_pattern_of_a_list_gets_a_warning(store, words):
+    wanted = {b"/app/db/host": b"1", b"/app/db/a,b": b"2"}
+    revision = store.put(wanted | {b"/app/cn=ann,ou=ops": b"3"})
+    store.delete(b"/app/")
+    store.run("undo", '--match="/app/db/host,none"', "--to", revision, "--yes", status=1)
+    assert 'matches "/app/cache/*"' in store.warnings("undo", *words, "--to", revision, "--yes")
+    assert store.pairs == wanted
+
+
 def test_a_prefix_without_its_slash_loses_no_value_of_a_neighbour_unasked(store):
     old = {b"/app/a": b"old", b"/apple/a": b"old"}
     revision = store.put(old)

@@ -24,14 +24,22 @@ struct ImportFileCheck {
     func checkDeletions(_ plan: KeyPlan) throws(ExitError) {
         guard let first = plan.deletions.first else { return }
         var neighbours = Neighbours(of: place.new, among: file.keys)
+        let coversNeighbours: Bool = neighbours.example != nil
         for deletion in plan.deletions { neighbours.consider(deletion.key) }
         if let lost = plan.deletions.first(where: { neighbours.contains($0.key) }) {
-            throw .arguments("\(neighbours.text(lost.key)). If --prune is to delete such keys too, add --whole-prefix. Nothing was changed.")
+            guard coversNeighbours else {
+                throw .arguments("\(neighbours.text(lost.key)). If --prune is to delete such keys too, add --whole-prefix. Nothing was changed.")
+            }
+            Terminal.warn(neighbours.text(lost.key))
         }
-        guard file.mayBePartial, (try? hadNoOtherKeys()) != true else { return }
-        throw .arguments(
-            "\(name) may have only some of the keys under \(GoText.quote(place.old)), and --prune would delete \(KeyText.count(plan.deletions.count)) "
-                + "(first: \(KeyText.word(first.key))). If it has all that are to stay, add --whole-prefix. Nothing was changed.")
+        guard file.mayBePartial else { return }
+        let doubt: String = "\(name) may have only some of the keys under \(GoText.quote(place.old)), and --prune"
+        let loss: String = "\(KeyText.count(plan.deletions.count)) (first: \(KeyText.word(first.key)))"
+        switch file.origin == .get ? (try? coverage()) ?? .unknown : .partial {
+        case .whole: break
+        case .unknown: Terminal.warn("\(doubt) deletes \(loss); --whole-prefix confirms that it has all that are to stay")
+        case .partial: throw .arguments("\(doubt) would delete \(loss). If it has all that are to stay, add --whole-prefix. Nothing was changed.")
+        }
     }
 
     private func hadEmptyValues() throws(ClientError) -> Bool {
@@ -49,13 +57,38 @@ struct ImportFileCheck {
         return true
     }
 
-    private func hadNoOtherKeys() throws(ClientError) -> Bool {
-        guard try isOfThisCluster() else { return false }
-        let pages = KeyPages(cluster, .prefix(place.old), at: file.revision)
-        for entry in file.entries {
-            guard let pair = try pages.next(), pair.key == oldName(entry.key), pair.modRevision == entry.modRevision else { return false }
+    private enum Coverage { case whole, partial, unknown }
+
+    private func coverage() throws(ClientError) -> Coverage {
+        guard try isOfThisCluster() else { return .unknown }
+        do throws(ClientError) { return try coverage(at: file.revision) } catch {
+            guard error.isCompacted else { throw error }
+            return try coverage(at: 0)
         }
-        return try pages.next() == nil
+    }
+
+    /// The file is partial if it lacks a key that existed when it was read.
+    private func coverage(at revision: Int64) throws(ClientError) -> Coverage {
+        let pages: KeyPages = KeyPages(cluster, .prefix(place.old), at: revision)
+        let newest: Int64 = file.entries.lazy.map(\.modRevision).max() ?? 0
+        var rest: ArraySlice<ExportFile.Entry> = file.entries[...]
+        var (confirmed, oldestLacking): (Int, Int64) = (0, .max)
+        while let pair = try pages.next() {
+            rest = rest.drop { oldName($0.key).lexicographicallyPrecedes(pair.key) }
+            guard let entry = rest.first, oldName(entry.key) == pair.key else {
+                oldestLacking = min(oldestLacking, pair.createRevision)
+                continue
+            }
+            if pair.modRevision == entry.modRevision, pair.value == entry.value {
+                confirmed += 1
+            } else if pair.modRevision <= newest {
+                // Clusters that were started with the same flags have the same ID, and other histories.
+                return .unknown
+            }
+        }
+        if confirmed == file.entries.count { return oldestLacking <= file.revision ? .partial : .whole }
+        // With `--rev`, the keys are older than the answer.
+        return confirmed > 0 && oldestLacking <= newest ? .partial : .unknown
     }
 
     private func isOfThisCluster() throws(ClientError) -> Bool {

@@ -12,8 +12,8 @@ final class UndoSelection {
 
         let kind: Kind
         let text: [UInt8]
-
-        var mayBeList: Bool { kind == .pattern && text.contains(UInt8(ascii: ",")) }
+        /// A pattern with a comma outside of quotes.
+        var mayBeList: Bool = false
     }
 
     static let flags: [CommandFlag] = [
@@ -33,6 +33,8 @@ final class UndoSelection {
     /// The arguments that no key has fitted so far.
     private(set) var unmet: [Word] = []
     private(set) var hasSelected = false
+    /// A key that no pattern matches goes on with a comma after a text that one does, as `cn=ann,ou=ops` for `cn=ann`.
+    private var hasCutKey: Bool = false
     private var patterns: [(word: Word, pattern: KeyPattern)] = []
     private let namespaces: [[UInt8]]
     private var neighbours: [Neighbours]
@@ -71,7 +73,7 @@ final class UndoSelection {
         }
         givenPrefixes = given
         neighbours = given.filter(Neighbours.endsInName).map { Neighbours(of: $0) }
-        use(texts.map { Word(kind: .pattern, text: Array($0.utf8)) })
+        use(texts.map { Word(kind: .pattern, text: Array($0.utf8), mayBeList: $0.contains(",") && invocation.uses("match").contains($0)) })
     }
 
     private func use(_ words: [Word]) {
@@ -81,11 +83,11 @@ final class UndoSelection {
             if kept.last.map(prefix.starts(with:)) != true { kept.append(prefix) }
         }
         unmet = givenPrefixes.map { Word(kind: .prefix, text: $0) } + words + namespaces.map { Word(kind: .namespace, text: $0) }
-        hasSelected = false
+        (hasSelected, hasCutKey) = (false, false)
     }
 
-    /// `scan` asks `selects` about all keys of the ranges. A comma in a pattern is a part of the key. Only if no key matches so, and each part between
-    /// the commas matches one, it separates patterns; that takes a second scan.
+    /// `scan` asks `selects` about all keys of the ranges. A comma in a pattern is a part of the key. If no key matches so, it separates patterns,
+    /// which takes a second scan. But where a part matches nothing and another cuts a key at its comma, the whole is taken for a mistyped key.
     func resolve<Result>(_ scan: () throws(ClientError) -> Result) throws(ClientError) -> Result {
         let literal = try scan()
         let before = (words: patterns.map(\.word), unmet: unmet, hasSelected: hasSelected)
@@ -99,7 +101,7 @@ final class UndoSelection {
         use(before.words.filter { !lists.contains($0) } + parts)
         do throws(ClientError) {
             let split = try scan()
-            if !parts.contains(where: unmet.contains) { return split }
+            if !hasCutKey || !parts.contains(where: unmet.contains) { return split }
         } catch {
             guard error.known == .permissionDenied else { throw error }
         }
@@ -112,9 +114,12 @@ final class UndoSelection {
     func selects(_ key: [UInt8]) -> Bool {
         for index in neighbours.indices { neighbours[index].consider(key) }
         if !unmet.isEmpty { unmet.removeAll { fits(key, $0) } }
-        guard patterns.isEmpty || patterns.contains(where: { $0.pattern.matches(key) }),
-            namespaces.isEmpty || namespaces.contains(where: { isKey(key, in: $0) })
-        else { return false }
+        func matches(_ text: [UInt8]) -> Bool { patterns.contains { $0.pattern.matches(text) } }
+        guard patterns.isEmpty || matches(key) else {
+            if let comma = key.firstIndex(of: UInt8(ascii: ",")), matches(Array(key[..<comma])) { hasCutKey = true }
+            return false
+        }
+        guard namespaces.isEmpty || namespaces.contains(where: { isKey(key, in: $0) }) else { return false }
         hasSelected = true
         return true
     }

@@ -13,7 +13,11 @@ extension EtcdClient {
         /// Whom the client signs in as. Without it, a server takes the name in the client's certificate, if there is one.
         public var credentials: Credentials?
         /// How long a call may take, including connecting and repetitions. ``EtcdClient/with(timeout:)`` sets it for single calls.
-        public var timeout = Duration.seconds(5)
+        public var timeout: Duration = .seconds(5) { didSet { conflictTimeout = timeout } }
+        /// When `atomically` gives up: only after a timeout that the caller has set.
+        private(set) var conflictTimeout: Duration?
+        /// The error that a cancelled task gets.
+        public var cancellation: CancellationStyle = .cancellationError
         /// How long one attempt to connect may take.
         public var connectTimeout = Duration.seconds(2)
         /// How often the endpoints are replaced by the client URLs that the members advertise; nil: never. Leave it off behind a proxy.

@@ -22,11 +22,13 @@ public struct EtcdClient: Sendable {
     private(set) var thread: ClientThread
     private(set) var namespace = KeyNamespace()
     private(set) var timeout: Interval
+    private(set) var conflictTimeout: Duration?
 
     /// Fails if a setting is not valid or a file for TLS cannot be used. It does not wait for the cluster.
     public init(_ configuration: Configuration) throws(EtcdError) {
         thread = try ClientThread(configuration)
         timeout = Interval(configuration.timeout)
+        conflictTimeout = configuration.conflictTimeout
     }
 
     /// A client with the default settings.
@@ -59,6 +61,7 @@ public struct EtcdClient: Sendable {
     public func with(timeout: Duration) -> EtcdClient {
         var client = self
         client.timeout = Interval(timeout)
+        client.conflictTimeout = timeout
         return client
     }
 
@@ -105,7 +108,7 @@ public nonisolated(nonsending) func withEtcdClient<Result>(
         return result
     } catch {
         await client.close()
-        throw untyped(error)
+        throw client.cancellation.untyped(error)
     }
 }
 

@@ -64,7 +64,7 @@ public struct EtcdError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The cluster could not be reached or had no quorum in time. A later attempt may succeed.
     public var isTransient: Bool { code == .unavailable || code == .deadlineExceeded }
 
-    /// The task was cancelled. A call that is declared with `throws(EtcdError)` cannot throw `CancellationError`, as all others do.
+    /// The task was cancelled. A call that is declared with `throws(EtcdError)` cannot throw `CancellationError`, as others do by default.
     public var isCancellation: Bool { code == .cancelled && message == Self.cancelled.message }
 
     /// The message, and a warning if the outcome is unknown.
@@ -113,9 +113,22 @@ extension EtcdError {
     static func lost(_ why: String) -> EtcdError { EtcdError(.aborted, why, reason: .leaseLost, outcome: .unknown) }
 }
 
-/// What a function throws that is not declared with `throws(EtcdError)`: a cancellation is a `CancellationError` there.
-func untyped(_ error: any Error) -> any Error { (error as? EtcdError)?.isCancellation == true ? CancellationError() : error }
+extension EtcdClient {
+    /// What a cancelled task gets from the calls that are not declared with `throws(EtcdError)`, and from a loop over a watch.
+    public enum CancellationStyle: Sendable {
+        /// Swift's `CancellationError`.
+        case cancellationError
+        /// An ``EtcdError`` with ``EtcdError/isCancellation``, whose outcome says whether a write may have been applied.
+        case etcdError
 
-nonisolated(nonsending) func untyped<Value>(_ body: nonisolated(nonsending) () async throws -> Value) async throws -> Value {
-    do { return try await body() } catch { throw untyped(error) }
+        func untyped(_ error: any Error) -> any Error {
+            self == .cancellationError && (error as? EtcdError)?.isCancellation == true ? CancellationError() : error
+        }
+    }
+
+    var cancellation: CancellationStyle { thread.configuration.cancellation }
+
+    nonisolated(nonsending) func untyped<Value>(_ body: nonisolated(nonsending) () async throws -> Value) async throws -> Value {
+        do { return try await body() } catch { throw cancellation.untyped(error) }
+    }
 }

@@ -88,19 +88,8 @@ extension Scenario {
         check(try await etcd.transaction(if: [.exists("n/a")]).succeeded)
         check(try await !abstract.transaction(if: [.exists("a")], else: [.get("a")]).succeeded)
 
-        let calls: [@Sendable () async throws -> Void] = [
-            { _ = try await abstract.get("k") }, { try await abstract.put("k", "1") }, { try await etcd.withLock("lock") { _ in } },
-            { try await etcd.withLease { _ in } }, { try await etcd.forEachPage(of: .all) { _ in } },
-            { try await etcd.maintenance.snapshot { _ in } },
-            { try await etcd.atomically { _ = try await $0.get("k") } }, { try await etcd.withRegistration(of: "s", at: "a:1") {} },
-        ]
-        for call in calls {
-            let task = Task {
-                withUnsafeCurrentTask { $0?.cancel() }
-                try await call()
-            }
-            await expectCancellation { try await task.value }
-        }
+        try await cancellationStyles()
+        try await limitsOfAtomically()
 
         var attempts = 0
         let starved = await failure {
@@ -191,5 +180,53 @@ extension Scenario {
         check(wrong.message.contains("other.test"), "\(wrong)")
         let damaged = await failure { try EtcdClient(endpoints: endpoints, tls: .pem(authorities: "nonsense")) }
         check(damaged.message.contains("the text of the authorities"), "\(damaged)")
+    }
+}
+
+extension Scenario {
+    private func cancellationStyles() async throws {
+        var chosen: EtcdClient.Configuration = configuration
+        chosen.cancellation = .etcdError
+        for task in try await cancelledCalls(of: etcd) { await expectCancellation { try await task.value } }
+        try await withEtcdClient(chosen) { client in
+            for task in try await cancelledCalls(of: client) { check(await failure { try await task.value }.isCancellation) }
+        }
+    }
+
+    private func cancelledCalls(of etcd: EtcdClient) async throws -> [Task<Void, any Error>] {
+        let abstract: any EtcdClientProtocol = etcd
+        let watch: Watch = try await etcd.watch("quiet")
+        let calls: [@Sendable () async throws -> Void] = [
+            { _ = try await abstract.get("k") }, { try await abstract.put("k", "1") }, { try await etcd.withLock("lock") { _ in } },
+            { try await etcd.withLease { _ in } }, { try await etcd.forEachPage(of: .all) { _ in } },
+            { try await etcd.maintenance.snapshot { _ in } }, { for try await _ in watch {} },
+            { try await etcd.atomically { _ = try await $0.get("k") } }, { try await etcd.withRegistration(of: "s", at: "a:1") {} },
+        ]
+        return calls.map { call in
+            Task {
+                withUnsafeCurrentTask { $0?.cancel() }
+                try await call()
+            }
+        }
+    }
+
+    /// The conflicts outlast the default timeout.
+    private func limitsOfAtomically() async throws {
+        let plain: EtcdClient.Configuration = EtcdClient.Configuration(endpoints: endpoints)
+        let end: ContinuousClock.Instant = .now + plain.timeout + .seconds(1)
+        @Sendable func update(_ keys: inout AtomicUpdate, isDisturbed: Bool) async throws {
+            _ = try await keys.get("contended")
+            if isDisturbed { try await etcd.put("contended", "theirs") }
+            keys.put("contended", "ours")
+        }
+        try await withEtcdClient(plain) { client in
+            async let unlimited: Void = client.with(timeout: plain.timeout).atomically(giveUpAfter: nil) {
+                try await update(&$0, isDisturbed: .now < end)
+            }
+            try await client.atomically { try await update(&$0, isDisturbed: .now < end) }
+            try await unlimited
+        }
+        let starved: EtcdError = await failure { try await etcd.atomically(giveUpAfter: .zero) { try await update(&$0, isDisturbed: true) } }
+        check(starved.code == .deadlineExceeded && starved.message.contains("each of 1 attempts"), "\(starved)")
     }
 }

@@ -17,8 +17,10 @@ extension EtcdClient {
         _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
         let queue: LockQueue = LockQueue(try forLeases(), name.byteString, value: "", waitAtMost: waitAtMost)
-        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }) { try await queue.hold(timeToLive, $0) }
-            .value
+        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }, cancellation) {
+            try await queue.hold(timeToLive, $0)
+        }
+        .value
     }
 
     /// Waits until this client has won an election, runs `body`, and resigns. Observers see `value` meanwhile. It competes with `etcdctl elect`
@@ -29,8 +31,10 @@ extension EtcdClient {
         _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
         let queue: LockQueue = LockQueue(try forLeases(), election.byteString, value: value.byteString, waitAtMost: nil)
-        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }) { try await queue.hold(timeToLive, $0) }
-            .value
+        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }, cancellation) {
+            try await queue.hold(timeToLive, $0)
+        }
+        .value
     }
 
     /// The leader of an election; nil if there is no candidate.

@@ -19,7 +19,8 @@ extension EtcdClient {
         let keeper = Task { await registration.keep(first) }
         let result: Swift.Result<Result, any Error>
         do {
-            let returned: BodyResult<Result> = try await LentBody<Void, BodyResult<Result>>.lend({ _ in BodyResult(try await body()) }) {
+            let returned: BodyResult<Result> = try await LentBody<Void, BodyResult<Result>>.lend({ _ in BodyResult(try await body()) }, cancellation)
+            {
                 try await registration.untilClosed($0)
             }
             result = .success(returned.value)
@@ -71,7 +72,9 @@ private struct Registration: Sendable {
             work.cancel()
         }
         isClosed.cancel()
-        if case .failure(let error) = result, untyped(error) is CancellationError, await isClosed.value { throw EtcdError.closed }
+        if case .failure(let error) = result, error is CancellationError || (error as? EtcdError)?.isCancellation == true, await isClosed.value {
+            throw EtcdError.closed
+        }
         return try result.get()
     }
 

@@ -51,8 +51,9 @@ public struct AtomicUpdate: Sendable {
 
     /// The random pause before a repetition grows from the time that the first attempt took, so that clients in conflict spread out.
     static nonisolated(nonsending) func run<Result>(
-        on client: any EtcdClientProtocol, timeout: Interval, _ body: nonisolated(nonsending) (inout AtomicUpdate) async throws -> Result
+        on client: any EtcdClientProtocol, timeout: Duration?, _ body: nonisolated(nonsending) (inout AtomicUpdate) async throws -> Result
     ) async throws -> Result {
+        let cancellation: EtcdClient.CancellationStyle = (client as? EtcdClient)?.cancellation ?? .cancellationError
         let began: Instant = Clock.now
         var (attempts, pauseMax): (Int, Interval) = (0, .zero)
         while true {
@@ -61,16 +62,16 @@ public struct AtomicUpdate: Sendable {
                 let result = try await body(&update)
                 if !update.isOutdated, try await update.commit() { return result }
             } catch {
-                guard update.isOutdated else { throw untyped(error) }
+                guard update.isOutdated else { throw cancellation.untyped(error) }
             }
             attempts += 1
             pauseMax = min(attempts == 1 ? Clock.now - began : pauseMax.scaled(by: 2), .milliseconds(100))
             let pause: Interval = Interval(nanoseconds: .random(in: 0...pauseMax.nanoseconds))
-            guard Clock.now + pause < began + timeout else {
+            if let timeout, began + Interval(timeout) <= Clock.now + pause {
                 throw EtcdError(
                     .deadlineExceeded, "other clients have changed the keys in each of \(attempts) attempts: try again, or give a longer timeout")
             }
-            try await Task.sleep(for: pause.duration)
+            do { try await Task.sleep(for: pause.duration) } catch { throw cancellation.untyped(EtcdError.cancelled) }
         }
     }
 }
@@ -86,12 +87,12 @@ extension EtcdClient {
     /// ```
     ///
     /// `body` runs again whenever a key that it has read was changed by another client, so it should have no other effects. If it throws,
-    /// nothing is written. The pauses between attempts grow. When the client's timeout has passed, it throws the code `deadlineExceeded`
-    /// instead of beginning another.
+    /// nothing is written. The pauses between attempts grow. If you have set a timeout for the client and that has passed, it throws the code
+    /// `deadlineExceeded` instead of beginning another. ``EtcdClientProtocol/atomically(giveUpAfter:_:)`` takes another limit, or none.
     @discardableResult
     public nonisolated(nonsending) func atomically<Result>(
         _ body: nonisolated(nonsending) (inout AtomicUpdate) async throws -> Result
     ) async throws -> Result {
-        try await AtomicUpdate.run(on: self, timeout: timeout, body)
+        try await AtomicUpdate.run(on: self, timeout: conflictTimeout, body)
     }
 }

@@ -64,7 +64,16 @@ extension EtcdClientProtocol {
     public nonisolated(nonsending) func atomically<Result>(_ body: nonisolated(nonsending) (inout AtomicUpdate) async throws -> Result) async throws
         -> Result
     {
-        try await AtomicUpdate.run(on: self, timeout: (self as? EtcdClient)?.timeout ?? .seconds(5), body)
+        try await AtomicUpdate.run(on: self, timeout: self is EtcdClient ? (self as? EtcdClient)?.conflictTimeout : .seconds(5), body)
+    }
+
+    /// As ``EtcdClient/atomically(_:)``, but begins no attempt after `limit`. With nil it goes on until one succeeds. Each request still has the
+    /// client's timeout.
+    @discardableResult
+    public nonisolated(nonsending) func atomically<Result>(
+        giveUpAfter limit: Duration?, _ body: nonisolated(nonsending) (inout AtomicUpdate) async throws -> Result
+    ) async throws -> Result {
+        try await AtomicUpdate.run(on: self, timeout: limit, body)
     }
 
     /// Watches one key.

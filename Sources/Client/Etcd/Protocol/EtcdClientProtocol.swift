@@ -3,7 +3,7 @@
 /// The application calls it as it calls ``EtcdClient``: `get("key")`, `withLock("name") { … }` and so on. These calls lead to the few
 /// requirements. A stand-in implements those that its test needs, and the others throw the code `unimplemented`.
 ///
-/// With an ``EtcdClient``, every call throws `CancellationError` if its task is cancelled. A write may then have been applied. A stand-in notices
+/// With an ``EtcdClient``, a cancelled call throws `CancellationError` by default. A write may then have been applied. A stand-in notices
 /// a cancellation only if it checks for one.
 public protocol EtcdClientProtocol: Sendable {
     /// The same client, confined to the keys that begin with `prefix`.

@@ -112,6 +112,6 @@ extension EtcdClient {
                 do throws(ClientError) { response = try Response(answer: .success(piece)) } catch { throw EtcdError(error) }
                 try await take(response)
             }
-        } catch { throw untyped(error) }
+        } catch { throw cancellation.untyped(error) }
     }
 }

@@ -137,6 +137,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	HISTORIES=$${HISTORIES:-300} $(PYTEST) Tests/ProcessTests/Services/test_backup_continuous.py -k random_revision
 	HISTORIES=$${HISTORIES:-300} $(PYTEST) --noconftest -n 3 --dist load Tests/BadDayTests/test_backup_histories.py
 	CHAINS=$${CHAINS:-48} $(PYTEST) Tests/ProcessTests/Member/test_tls_chains.py
+	SEQUENCES=$${SEQUENCES:-150} $(PYTEST) -n 2 Tests/ConformanceTests
 	SECURE=1 $(PYTEST) Tests/ConformanceTests/test_ctl_differential.py
 	$(BAD_DAY) --minutes $${MINUTES:-120} --jobs 2
 	SIM_SEEDS=1999 .ci/sim.sh test

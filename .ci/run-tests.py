@@ -118,12 +118,10 @@ SYSTEM_STAGES = [
         [Step("setup", ["sh", "Sources/Scripts/setup.sh", "tests"], needed=True)],
     ],
     [
-        [pytest_step("process", "Tests/ProcessTests", "-n", "5", "-m", "not timed", "--durations=15")],
-        [
-            # In one process, because its tests share the build of an application. The bad day uses that too.
-            pytest_step("library", "Tests/LibraryTests"),
-            pytest_step("conformance, the rest", "Tests/ConformanceTests", "-m", "system"),
-        ],
+        [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],
+        [pytest_step("conformance, the rest", "Tests/ConformanceTests", "-m", "system")],
+        # In one process, because its tests share the build of an application.
+        [pytest_step("library", "Tests/LibraryTests")],
         [Step("simulator", [*YIELDING, "sh", ".ci/sim.sh", "build"])],
     ],
     [

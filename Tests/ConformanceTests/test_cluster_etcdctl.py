@@ -16,6 +16,8 @@ from etcdtest.clusterpair import ClusterPair
 from etcdtest.ctl import environment, flags, without_second_term
 from etcdtest.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.system
+
 CTLS = sorted((name for name, program in paths.ETCDCTLS.items() if program.exists()), key=len, reverse=True)
 WRITERS = ("simple", "table", "json", "fields")
 VOLATILE = {"raft_term", "raftTerm", "raftIndex", "raftAppliedIndex", "dbSize", "dbSizeInUse", "version", "took", "cluster_id"}

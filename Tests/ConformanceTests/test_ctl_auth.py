@@ -16,6 +16,8 @@ from etcdtest.pair import WITH_USERS, Side
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.system
+
 ROOT = ["--user", "root:pw"]
 FORMATS = ("simple", "json", "fields", "protobuf", "table")
 

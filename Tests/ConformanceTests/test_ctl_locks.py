@@ -9,6 +9,8 @@ from etcdtest import ctl
 from etcdtest.ctl import CLIENTS, Running, clean, environment, four_alike
 from etcdtest.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.system
+
 OTHER = {"ours": "official", "official": "ours"}
 
 

@@ -15,6 +15,8 @@ from etcdtest import ctl
 from etcdtest.ctl import four_alike, on_terminal
 from etcdtest.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.system
+
 
 def saved(client, side, folder):
     side.client.call("Put", key=b"s", value=b"v")
@@ -150,7 +152,6 @@ def test_a_download_that_is_ended_by_its_user_leaves_no_file(large, tmp_path, nu
     proxy.close()
 
 
-@pytest.mark.system
 def test_a_snapshot_for_which_there_is_no_room_leaves_no_file(large, tmp_path):
     if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", str(tmp_path)], capture_output=True).returncode != 0:
         pytest.skip("a tmpfs can't be mounted here (needs root)")

@@ -15,6 +15,8 @@ from etcdtest.pair import http
 from etcdtest.server import Server
 from etcdtest.waiting import until
 
+pytestmark = pytest.mark.system
+
 V2_NAMES = {"ETCDCTL_CACERT": "ETCDCTL_CA_FILE", "ETCDCTL_CERT": "ETCDCTL_CERT_FILE", "ETCDCTL_KEY": "ETCDCTL_KEY_FILE"}
 TOOLS = {"official": paths.ETCDCTLS["3.5.16"], "ours": paths.ETCDCTL}
 

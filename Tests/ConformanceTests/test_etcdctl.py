@@ -14,6 +14,8 @@ from etcdtest.ctl import environment, flags
 from etcdtest.pair import context_of, http
 from etcdtest.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.system
+
 CTLS = sorted((name for name, program in paths.ETCDCTLS.items() if program.exists()), key=len, reverse=True)
 
 

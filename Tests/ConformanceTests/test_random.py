@@ -1,5 +1,6 @@
 """Random sequences of requests from a seed: SEED=n repeats a run, and a test's name contains the number of its sequence."""
 
+import os
 import random
 
 import pytest
@@ -139,7 +140,7 @@ def after_a_key_was_deleted_and_put_at_once(both) -> None:
     both.put(b"last", b"1")
 
 
-@pytest.mark.parametrize("number", range(150))
+@pytest.mark.parametrize("number", range(int(os.environ.get("SEQUENCES", "40"))))
 def test_a_random_sequence(both, number):
     source = Source(f"{SEED}/kv/{number}")
     source.revision = both.revision

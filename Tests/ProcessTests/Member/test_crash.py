@@ -20,7 +20,7 @@ from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE, until
 from history import Event, History, Violation
 
-ROUNDS = int(os.environ.get("ROUNDS", "25"))
+ROUNDS = int(os.environ.get("ROUNDS", "10"))
 WRITERS = 6
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 

@@ -82,7 +82,7 @@ struct ResourceTable {
 
     /// Warns where the name of the program matters, or confd 0.16 would give another mode.
     mutating func mode(_ key: String) throws(UsageError) -> UInt32? {
-        let reading: (String) -> UInt32? = followsOriginal ? Self.modeAsConfd : Self.ownMode
+        let reading: (String) -> UInt32? = { [followsOriginal] in followsOriginal ? Self.modeAsConfd($0) : Self.ownMode($0) }
         guard let mode = try read(key, "octal digits in quotes, such as \"0644\"", { $0.string.flatMap(reading) }) else { return nil }
         let text: String = entry(key)?.value.string ?? ""
         guard !text.hasPrefix("0"), Self.ownMode(text) != UInt32(text) else { return mode }

@@ -140,6 +140,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	SEQUENCES=$${SEQUENCES:-150} $(PYTEST) -n 2 Tests/ConformanceTests
 	SECURE=1 $(PYTEST) Tests/ConformanceTests/test_ctl_differential.py
 	$(BAD_DAY) --minutes $${MINUTES:-120} --jobs 2
+	MUTATIONS=$${MUTATIONS:-2000} $(MAKE) test-swift
 	SIM_SEEDS=1999 .ci/sim.sh test
 	LARGE_VALUES=1000 $(PYTEST) Tests/ProcessTests/Member/test_long_ranges.py
 	@Sources/Scripts/setup.sh docker

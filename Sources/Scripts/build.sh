@@ -11,7 +11,7 @@ mkdir -p .build/log
 rm -f "$log.status"
 printed=0
 # Debug information takes time, and would bring the checkout's path into an executable. A later -debug-info-format dwarf turns it on.
-set -- -debug-info-format none --disable-index-store "$@"
+set -- -debug-info-format none "$@"
 # The compiler spends a seventh of its time in malloc. Huge pages and larger caches save half of that.
 export GLIBC_TUNABLES="${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000:glibc.malloc.top_pad=67108864}"
 if [ -n "${RELEASE_FOR:-}" ]; then set -- Sources/Scripts/build-for.sh "$RELEASE_FOR" "$@"; else set -- swift build "$@"; fi

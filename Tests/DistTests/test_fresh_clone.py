@@ -6,11 +6,10 @@ import re
 import subprocess
 import time
 
-from test_docker_stories import logs, stories
-
 import dockerengine
 from etcdtest import paths
 from etcdtest.waiting import until
+from test_docker_stories import logs, stories
 
 BUILD_SECONDS = 3600
 

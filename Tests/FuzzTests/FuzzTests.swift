@@ -4,7 +4,8 @@ import Testing
 
 /// What `make fuzz` searches for is looked for here with a few thousand inputs, without its guidance. `SEED=n` in the environment chooses others.
 @Suite struct FuzzTests {
-    private static let rounds = 2000
+    /// For each target.
+    private static let rounds = environment("MUTATIONS").flatMap { Int($0) } ?? 400
 
     private static func folder() -> String { String(#filePath.prefix(upTo: #filePath.lastIndex(of: "/")!)) }
 

@@ -5,6 +5,7 @@ disk."""
 import json
 import pathlib
 import re
+import shutil
 
 from etcdtest import paths
 from etcdtest.topology import Topology
@@ -155,6 +156,17 @@ def no_verb_loses_the_last_copy(cluster: Cluster, directory: pathlib.Path) -> No
     until(lambda: cluster.everything(1) == latest, "the members serve after a refused restore")
     before = re.search(r"is kept in (\S+);", cluster.verb("restore", FILE=str(snapshot)).stdout).group(1)
     assert cluster.ctl(1, "get", "key") == ""
+    part, mixed = directory / "part", directory / "mixed"
+    shutil.copytree(paths.ROOT / before / "etcd0", part / "etcd0")
+    shutil.copytree(paths.ROOT / before, mixed)
+    (mixed / "etcd1/.restore").mkdir(exist_ok=True)
+    (mixed / "etcd1/.restore/replacing").touch()
+    assert "from the middle of a restore" in cluster.verb("restore", code=1, FILE=str(mixed)).stderr
+    advice = re.search(r"only the data of etcd0.*: etcdctl (.*)", cluster.verb("restore", code=1, FILE=str(part)).stderr).group(1)
+    until(lambda: cluster.etcdctl(cluster.url, "get", "key").returncode == 0, "the proxy serves")
+    undone = cluster.etcdctl(cluster.url, *advice.split(), "--yes")
+    assert undone.returncode == 0, undone.stderr
+    assert "the replaced member had this" in cluster.ctl(1, "get", "key")
     assert cluster.verb("restore", FILE=before).stdout.count("| started |") == 4
     assert cluster.everything(1) == latest
 

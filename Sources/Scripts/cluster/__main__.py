@@ -350,8 +350,14 @@ Next: make learner, make promote, make snapshot FILE=backup.db, make chaos, make
     def _kept_in(self, folder: pathlib.Path) -> dict[Place, pathlib.Path]:
         """The data directories that the members had before an earlier restore. That of a founder that had lost its own is empty."""
         found = {place: folder.resolve() / place.name for place in self.topology.places if (folder / place.name / "member").is_dir()}
-        if not any(place.founder for place in found):
+        if not found:
             sys.exit(f"{folder} holds no data of these members; a restore has printed where it keeps what they had before")
+        # Empty founders that are a majority would serve an empty store. So may members that a restore has left with different data.
+        is_minority = 2 * sum(place.founder for place in found) <= len(self.topology.founders)
+        if is_minority or any(folder.glob("*/.restore/replacing")):
+            reason = f"has only the data of {', '.join(place.name for place in found)}" if is_minority else "is from the middle of a restore"
+            sys.exit(f"{folder} {reason}, so nothing was replaced. Name another folder, or copy one member's keys into the running cluster: "
+                     f"etcdctl undo --all-keys --from {next(iter(found.values()))}")
         empty = self.directory / "empty"
         empty.mkdir(exist_ok=True)
         return dict.fromkeys(self.topology.founders, empty) | found

@@ -193,9 +193,10 @@ def test_a_get_of_another_cluster_prunes_with_a_warning(store):
 def test_after_a_compaction_the_present_keys_tell_a_whole_get_from_a_part(store):
     store.put({b"/app/a": b"1", b"/app/b": b"2", b"/app/c": b"3"})
     wanted, words = store.pairs, ("import", "-", "--source-prefix=/app/", "--prune")
-    whole, part = (store.run("get", "/app/", end, "-w", "json").encode() for end in ("--prefix", "/app/c"))
+    whole, *parts = (store.run("get", "/app/", end, "-w", "json").encode() for end in ("--prefix", "/app/c", "/app/b"))
     store.run("compact", store.put({b"/app/a": b"changed", b"/app/new": b""}))
-    store.run(*words, stdin=part, status=128)
+    for part in parts:
+        store.run(*words, stdin=part, status=128)
     store.run(*words, stdin=whole)
     assert store.pairs == wanted
 

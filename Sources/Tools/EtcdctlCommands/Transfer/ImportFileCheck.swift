@@ -79,7 +79,9 @@ struct ImportFileCheck {
                 oldestLacking = min(oldestLacking, pair.createRevision)
                 continue
             }
-            if pair.modRevision == entry.modRevision, pair.value == entry.value {
+            // After a compaction, a key that was rewritten since still shows that it existed.
+            let isRewritten: Bool = pair.modRevision > file.revision && pair.createRevision <= entry.modRevision
+            if isRewritten || pair.modRevision == entry.modRevision && pair.value == entry.value {
                 confirmed += 1
             } else if pair.modRevision <= newest {
                 // Clusters that were started with the same flags have the same ID, and other histories.

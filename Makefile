@@ -126,7 +126,7 @@ bad-day: release ## run the whole suite through pairs of faults and operators' a
 	@[ -n "$$SEED$$PAIR" ] || MINUTES=$${MINUTES:-10}; \
 	$(BAD_DAY) $${SEED:+--seed "$$SEED"} $${PAIR:+--pair "$$PAIR"} $${MINUTES:+--minutes "$$MINUTES"} $${JOBS:+--jobs "$$JOBS"} $${KEEP_GOING:+--keep-going}
 
-test-long: release ## test for about four hours: two hours of bad days, random operations in a mixed cluster, rounds of kill -9, 500 failovers, 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the stories with every compose file
+test-long: release ## test for about four hours: two hours of bad days, random operations in a mixed cluster, rounds of kill -9, 500 failovers, 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the search for each planted bug, the stories with every compose file
 	@Sources/Scripts/setup.sh tests
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/Cluster/test_mixed_cluster.py Tests/ProcessTests/Member/test_crash.py
 	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/Member/test_crash.py
@@ -142,9 +142,10 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	$(BAD_DAY) --minutes $${MINUTES:-120} --jobs 2
 	MUTATIONS=$${MUTATIONS:-2000} $(MAKE) test-swift
 	SIM_SEEDS=1999 .ci/sim.sh test
+	$(MAKE) sim-bugs
 	LARGE_VALUES=1000 $(PYTEST) Tests/ProcessTests/Member/test_long_ranges.py
 	@Sources/Scripts/setup.sh docker
-	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/Deployment/test_docker_stories.py Tests/ProcessTests/Deployment/test_docker.py -k stories
+	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/Deployment/test_docker_stories.py Tests/ProcessTests/Deployment/test_docker.py -k "stories or last_copy"
 
 sim: ## simulate whole clusters with injected faults, seed after seed until interrupted (SEED=n: only that seed, with its history)
 	@Sources/Scripts/setup.sh packages

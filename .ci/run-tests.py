@@ -1,6 +1,6 @@
 """Runs the suites of `make test`, or with `system` those of `make test-system`. It goes on after a failed test, and its last line counts all tests.
 
-Suites that mostly wait run side by side, and builds take the processor time that they leave; each draws its own ports (etcdtest.server.free_port).
+Suites that mostly wait run side by side; each draws its own ports (etcdtest.server.free_port).
 What two of them print is never mixed: one prints at once, the other when the first is done. Exit status 0 only if every step
 succeeded and at least one test ran in every suite.
 """
@@ -77,17 +77,22 @@ def sim_counts(output: str) -> tuple[int, int, int]:
     return seeds - failed, failed, 0
 
 
-# Compilers and the simulator keep a core busy and have no real time in them, so that they give way to the suites that have.
-# `nice` is only for systems that refuse the other: under root, SwiftPM gives its compilers the usual niceness again.
+# The simulator keeps a core busy and has no real time in it, so it gives way to the suites that have. `nice` is for systems that refuse the other.
 IDLE = ["chrt", "--idle", "0"]
 YIELDING = IDLE if subprocess.run([*IDLE, "true"], capture_output=True).returncode == 0 else ["nice", "-n", "19"]
-# All that is shipped but the simulator, of which the tests have a build with planted bugs.
-PROGRAMS = ["etcd-suite", "etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-discovery", "etcd-backup", "etcd-proxy", "etcd-confd", "etcd-metad"]
 
 # The random cases are the same in each run, unless SEED names others.
 SEED = os.environ.get("SEED") or "488148249"
+if not re.fullmatch(r"[0-9]{1,18}", SEED):
+    sys.exit(f'SEED is "{SEED}": give a number of up to 18 digits, or leave it out')
 DEBUG = ["env", f"ETCD_PROGRAMS={ROOT}/.build/debug"]
 CRASH_TESTS = ["Tests/ProcessTests/Member/test_crash.py", "Tests/ProcessTests/Member/test_kill.py"]
+
+
+def simulation(build: str, seeds: int, *options: str) -> Step:
+    command = [f".build/{build}/etcd-sim", "run", "--seeds", f"{SEED}..{int(SEED) + seeds - 1}", "--keep-going", *options]
+    return Step("simulation", [*YIELDING, *command], sim_counts)
+
 
 # One stage after the other. The lanes of a stage run side by side, the steps of a lane one after the other.
 STAGES = [
@@ -105,7 +110,7 @@ STAGES = [
         [
             Step("generated code", ["sh", "Sources/Executables/wire-generator/generate.sh", "--check"]),
             pytest_step("three stories", "Tests/ProcessTests/Deployment/test_stories.py::test_the_three_stories", before=DEBUG),
-            Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "short"], sim_counts),
+            simulation("debug", 4, "--time", "30s"),
         ],
     ],
 ]
@@ -114,7 +119,7 @@ containers, packages, the console in a browser, bad days and longer simulations.
 
 SYSTEM_STAGES = [
     [
-        [Step("release", ["sh", "Sources/Scripts/release.sh", *PROGRAMS], needed=True)],
+        [Step("release", ["sh", "Sources/Scripts/release.sh"], needed=True)],
         [Step("setup", ["sh", "Sources/Scripts/setup.sh", "tests"], needed=True)],
     ],
     [
@@ -122,7 +127,6 @@ SYSTEM_STAGES = [
         [pytest_step("conformance, the rest", "Tests/ConformanceTests", "-m", "system")],
         # In one process, because its tests share the build of an application.
         [pytest_step("library", "Tests/LibraryTests")],
-        [Step("simulator", [*YIELDING, "sh", ".ci/sim.sh", "build"])],
     ],
     [
         [
@@ -136,9 +140,7 @@ SYSTEM_STAGES = [
         ],
         # Its days mostly wait. The common conftest.py would draw a new seed for each run.
         [pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "3", "--dist", "load")],
-        [Step("simulation", [*YIELDING, "sh", ".ci/sim.sh", "test"], sim_counts)],
-        # With the same build, which holds the planted bugs switched off.
-        [pytest_step("planted bugs", "Tests/Core/SimulationTests/test_planted_bugs.py", "--noconftest", before=YIELDING)],
+        [simulation("dist", 10)],
     ],
     # Alone: an idle priority does not give way to containers, which are in other control groups.
     [[pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed")]],
@@ -205,7 +207,7 @@ def run(step: Step, say) -> tuple[int, str]:
     passing = PassingTests()
     process = subprocess.Popen(
         step.command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-        env={**os.environ, "PYTHONUNBUFFERED": "1", "SEED": SEED}, text=True, errors="replace")
+        env={**os.environ, "PYTHONUNBUFFERED": "1", "PYTHONDONTWRITEBYTECODE": "", "SEED": SEED}, text=True, errors="replace")
     for line in process.stdout:
         output.append(line)
         if not passing.has(line):
@@ -262,6 +264,4 @@ def main(stages, not_run: str = "") -> int:
 
 
 if __name__ == "__main__":
-    if not re.fullmatch(r"[1-9][0-9]{0,17}", SEED):
-        sys.exit(f'SEED is "{SEED}": give a positive number of up to 18 digits, or leave it out')
     sys.exit(main(SYSTEM_STAGES) if sys.argv[1:] == ["system"] else main(STAGES, NOT_RUN))

@@ -3,22 +3,18 @@
 # is optimised, contains the planted bugs (off unless --bug names one) and has no exclusivity checks at run time.
 #   sim.sh               runs seeds until it is interrupted, or with SEED=n only that seed
 #   sim.sh test          runs 20 seeds, or SIM_SEEDS more than one; with SEED=n the same ones each time
-#   sim.sh short         runs four short seeds with the debug build of `make test`, and builds nothing
 #   sim.sh build         only builds
 #   sim.sh run FLAGS     etcd-sim run FLAGS
 set -eu
 cd "$(dirname "$0")/.."
-first=${SEED:-$(date +%s)}
-[ "${1:-}" != short ] || exec .build/debug/etcd-sim run --seeds "$first..$((first + 3))" --time 30s --keep-going
 scratch=.build/sim
-# One LLVM module for each of ours compiles an eighth faster than one for each file.
-Sources/Scripts/build.sh simulator -c release --scratch-path "$scratch" -Xswiftc -DPLANTED_BUGS -Xswiftc -enforce-exclusivity=unchecked \
-    -Xswiftc -Xfrontend -Xswiftc -enable-single-module-llvm-emission --product etcd-sim
+Sources/Scripts/build.sh simulator -c release --scratch-path "$scratch" -Xswiftc -DPLANTED_BUGS -Xswiftc -enforce-exclusivity=unchecked --product etcd-sim
 sim=$scratch/release/etcd-sim
 
 case ${1:-forever} in
 build) ;;
 test)
+    first=${SEED:-$(date +%s)}
     exec "$sim" run --seeds "$first..$((first + ${SIM_SEEDS:-19}))" --keep-going
     ;;
 run)

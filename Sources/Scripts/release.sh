@@ -20,6 +20,8 @@ hot=Sources/Scripts/hot-functions.txt
 order="-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -use-ld=lld -Xlinker --symbol-ordering-file=$hot -Xlinker --no-warn-symbol-ordering"
 # The compiler makes many identical functions, of which the linker keeps one. That saves a twentieth of the size.
 fold="-Xlinker --icf=all"
+# From Debian 13 on, the static OpenSSL needs these, also in a program that compresses nothing.
+libraries="-Xlinker -lzstd -Xlinker -lz"
 shipped=$(sed -n '/^let executables/,/^]/s/^ *(\{0,1\}"\([a-z-]*\)",.*/\1/p' Package.swift | grep -v '^wire-generator$')
 if [ $# -gt 0 ]; then shipped=$*; fi
 
@@ -38,7 +40,7 @@ name_commit() {
     done
 }
 
-[ -d "$scratch" ] || echo "release: the first build takes about 12 minutes on two cores, and less on more"
+[ -d "$scratch" ] || echo "release: the first build takes about 13 minutes on two cores, and less on more"
 mkdir -p "$dist"
 for name in $shipped; do
     built=$scratch/release/$name
@@ -48,7 +50,7 @@ for name in $shipped; do
     map=
     if [ "$name" = etcd-suite ]; then map="-Xlinker -Map=$scratch/etcd-suite.map"; fi
     # shellcheck disable=SC2086
-    Sources/Scripts/build.sh "$name${target:+-$target}" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $fold $map ${BUILD_FLAGS:-} --product "$name"
+    Sources/Scripts/build.sh "$name${target:+-$target}" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $fold $libraries $map ${BUILD_FLAGS:-} --product "$name"
     # The file is replaced in one step, so that a running member keeps the old one. The two hashes depend on the checkout's path.
     $strip -R .swift_modhash -R .note.gnu.build-id -o "$dist/.$name.new" "$built"
     [ -z "$commit" ] || name_commit "$dist/.$name.new"

@@ -108,7 +108,7 @@ tests() {
 python_packages() {
     [ "$(cat "$build/venv/$1" 2>/dev/null)" = "$(cat "$root/Tests/$1")" ] && return
     say "installing Tests/$1 into .build/venv"
-    "$build/venv/bin/pip" install --quiet --disable-pip-version-check --no-deps --no-compile --requirement "$root/Tests/$1"
+    "$build/venv/bin/pip" install --quiet --disable-pip-version-check --no-deps --requirement "$root/Tests/$1"
     cp "$root/Tests/$1" "$build/venv/"
 }
 

@@ -154,6 +154,7 @@ def test_the_stories_in_containers(engine, cluster):
 
 
 @pytest.mark.bounded(1000)
+@pytest.mark.skipif(not os.environ.get("ALL_WAYS"), reason="it repeats a test of local processes, so only `make test-long` runs it")
 @pytest.mark.parametrize("cluster", ["static"], indirect=True)
 def test_no_verb_loses_the_last_copy(cluster):
     story.no_verb_loses_the_last_copy(cluster, cluster.directory)

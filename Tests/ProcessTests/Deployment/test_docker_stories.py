@@ -64,7 +64,7 @@ def test_the_manuals_single_containers(engine, shell):
 
 
 @pytest.mark.bounded(900)
-@pytest.mark.parametrize("way", WAYS if os.environ.get("ALL_WAYS") else ["static", "tls-discovery"])
+@pytest.mark.parametrize("way", WAYS if os.environ.get("ALL_WAYS") else ["static"])
 def test_the_readmes_stories(engine, shell, way):
     compose = "docker compose" if way == "static" else f"docker compose -f compose/{way}.yml"
     commands = list(stories())

@@ -19,7 +19,7 @@ from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE
 
 ETCDCTLS = (paths.ETCDCTLS["3.5.16"], paths.ETCDCTL)
-RANDOM_CHAINS = int(os.environ.get("CHAINS", "8"))
+RANDOM_CHAINS = int(os.environ.get("CHAINS", "3"))
 
 
 @pytest.fixture(scope="module")

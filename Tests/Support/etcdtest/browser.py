@@ -126,6 +126,8 @@ class Visitor:
             # Events arrive in order, so after this answer none is missing.
             for page in context.pages:
                 page.evaluate("0")
+                # Otherwise a handler that is under way fails when the context closes, and the next test gets its error.
+                page.unroute_all(behavior="ignoreErrors")
             context.unroute_all(behavior="ignoreErrors")
         problems = list(self.problems)
         for context in self.contexts:

@@ -285,4 +285,4 @@ def _short(value) -> str:
     return text if len(text) <= 400 else text[:400] + "…"
 
 
-SEED = int(os.environ.get("SEED") or 0) or int.from_bytes(os.urandom(4), "big")
+SEED = int(os.environ.get("SEED") or int.from_bytes(os.urandom(4), "big"))

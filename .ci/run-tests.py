@@ -140,7 +140,7 @@ SYSTEM_STAGES = [
         ],
         # Its days mostly wait. The common conftest.py would draw a new seed for each run.
         [pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "3", "--dist", "load")],
-        [simulation("dist", 10)],
+        [simulation("dist", 20)],
     ],
     # Alone: an idle priority does not give way to containers, which are in other control groups.
     [[pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed")]],

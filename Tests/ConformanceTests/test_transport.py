@@ -85,6 +85,9 @@ def test_a_watch_and_a_deadline(both):
             time.sleep(1.5)
         return answer(lambda: [None for _ in call(requests(), timeout=0.5)])
     answers = both.each(ask)
+    # The client's timer races with the server's. If that of etcd 3.5.1 wins, it sends Go's error without a code.
+    if (answers[0].code, answers[0].details) == ("UNKNOWN", "context deadline exceeded"):
+        answers[0].code = "DEADLINE_EXCEEDED"
     both.same("watch past its deadline", *[a.code for a in answers])
     both.put(b"a", b"1")
 

@@ -218,18 +218,6 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="etcdBackupServiceMissing", alertstate="firing", job="ended", severity="critical"}', value: 1}
 
-  - name: one cluster has lost data today, one two days ago, and one never
-    interval: 1m
-    input_series:
-      - {series: 'etcd_backup_history_break_timestamp_seconds{instance="today"}', values: 0x2800 168000x200}
-      - {series: 'etcd_backup_history_break_timestamp_seconds{instance="earlier"}', values: 60x3000}
-      - {series: 'etcd_backup_history_break_timestamp_seconds{instance="never"}', values: 0x3000}
-    promql_expr_test:
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 49h
-        exp_samples:
-          - {labels: '{alertname="etcdBackupHistoryBroken", instance="today"}', value: 1}
-
   - name: one recorder is behind, two have a new gap, and one has caught up and had a gap long ago
     interval: 1m
     input_series:

@@ -65,7 +65,7 @@ def test_promtool_accepts_the_metrics(monitored):
 def test_the_alert_rules_are_valid_and_fire_when_they_should():
     checked = promtool("check", "rules", RULES)
     assert checked.returncode == 0, checked.stderr
-    tested = promtool("test", "rules", RULES_TEST)
+    tested = promtool("test", "rules", RULES_TEST, RULES_TEST.with_name("prometheus_rules_days_test.yaml"))
     assert tested.returncode == 0, tested.stdout + tested.stderr
 
 

@@ -65,5 +65,9 @@ extension RaftScenario {
             "takeover-twice",
             opening: "cluster voters=1 learners=2,3,4; timeout 1; settle; crash 1; takeover 2 2,3,4",
             events: "takeover 3 2,3,4"),
+        RaftScenario(
+            "takeover-membership",
+            opening: "cluster voters=1 learners=2,3; timeout 1; settle",
+            events: "add-voter 1 2|remove 1 3; takeover 2 2,3|takeover 3 2,3; timeout 2|restart 2; timeout 1"),
     ]
 }

@@ -60,7 +60,7 @@ extension StateHasher {
 
     fileprivate mutating func add(store: ModelStore?) {
         guard let store else { return add(count: 0) }
-        add([store.applied.index.rawValue, store.applied.term.rawValue, store.newcomer.rawValue])
+        add([store.applied.index.rawValue, store.applied.term.rawValue, store.lastChange.rawValue, store.newcomer.rawValue])
         add(store.confState.voters.map(\.rawValue))
         add(store.confState.learners.map(\.rawValue))
         add([UInt64(store.writes.count), UInt64(store.takeovers.count)])

@@ -14,6 +14,7 @@ struct ModelStore {
 
     var applied: LogPosition = .zero
     var confState: ConfState = ConfState()
+    var lastChange: LogIndex = .zero
     var newcomer: MemberID = .zero
     var writes: [Bytes] = []
     var takeovers: [Takeover] = []
@@ -45,7 +46,7 @@ struct ModelStore {
         }
         let (after, member): (ConfState, MemberID) = (node.confState, change.changes[0].member)
         if after.voters != confState.voters { newcomer = confState.voters.count == 1 && !confState.contains(member) ? member : .zero }
-        confState = after
+        (confState, lastChange) = (after, applied.index)
     }
 }
 

@@ -36,7 +36,7 @@ extension RaftNode {
     /// Campaigns among `voters`, in `newTerm`. `entry`: a `ConfigurationChange` that `isTakeover`. False: it is not possible now.
     package mutating func takeOver(with voters: [MemberID], in newTerm: Term, entry: Bytes) -> Bool {
         guard role != .leader, !isTakingOver, !mayNotLead, retained == nil, log.snapshotInstalling == nil, voters.contains(id), newTerm > term,
-            !log.hasConfigurationChange(after: log.applied, through: log.committed)
+            confState.contains(id), !log.hasConfigurationChange(after: log.applied, through: log.committed)
         else { return false }
         becomeFollower(term: Term(newTerm.rawValue - 1), leader: .zero)
         (succession, campaignedByTransfer, newcomer) = (nil, false, .zero)

@@ -23,7 +23,10 @@ enum SafetyFact: Hashable {
         case .leads(let term, let member, let history):
             guard case .leads(term, let first, history) = other else { return nil }
             return "members \(first) and \(member) both lead term \(term)"
-        case .holds(let position, _, _, let history):
+        case .holds(let position, _, let data, let history):
+            if !data.isEmpty, case .holds(position, _, data, let first) = other, first != history {
+                return "entry \(position.scriptText) has passed from one history into another"
+            }
             // By induction, two logs that share an entry then share all before it.
             guard case .holds(position, _, _, history) = other else { return nil }
             return "two logs have entry \(position.scriptText), and differ up to it"

@@ -53,7 +53,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
             "ConfdTemplates", "CEtcdSystem",
         ]
     ),
-    (6, "Simulation", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica"]),
+    (6, "Simulation", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "Exploration"]),
     (6, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
     (
         6, "MemberPages",
@@ -197,7 +197,7 @@ let tests: [(name: String, dependencies: [String])] = [
             "TestSupport",
         ]
     ),
-    ("SimulationTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Replica", "Simulation"]),
+    ("SimulationTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Replica", "Simulation", "Exploration"]),
     // Holds the code against the tables of Tests/Contract.
     (
         "ContractTests",

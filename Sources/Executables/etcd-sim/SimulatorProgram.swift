@@ -21,7 +21,8 @@ struct SimulatorProgram {
 
     mutating func run() -> Never {
         if arguments.first == "explore" {
-            exit(ExploreCommand(RaftScenario.all).run(arguments.dropFirst(), plant: plant, say: { print($0) }, complain: complain))
+            let scenarios: [any ExplorableScenario] = RaftScenario.all + HistoryModel.all
+            exit(ExploreCommand(scenarios).run(arguments.dropFirst(), plant: plant, say: { print($0) }, complain: complain))
         }
         let wanted: SimulatorArguments
         do throws(SimulatorArguments.Mistake) { wanted = try SimulatorArguments(arguments) } catch {

@@ -312,6 +312,14 @@ groups:
             and {{ .Value | printf "%.0f" }} revisions{{ end }} behind{{ end }}
           action: A takeover may lose the writes that it lacks. etcdctl cluster status says whether it is down, slow or shut out.
 
+      - alert: etcdMemberFenced
+        expr: etcd_swift_status{job=~".*etcd.*", status="fenced"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another history of its cluster goes on"
+          action: Keep its data, and decide which history is right (docs/recovery.md, "A member is fenced").
+
       - alert: etcdMemberShutOut
         expr: etcd_swift_shut_out{job=~".*etcd.*"} == 1
         for: 1m

@@ -342,6 +342,18 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="etcdBackupServiceMissing", alertstate="firing", job="ended", severity="critical"}', value: 1}
 
+  - name: one member is fenced, and one serves
+    interval: 1m
+    input_series:
+      - {series: 'etcd_swift_status{job="etcd", instance="a", status="fenced"}', values: 1x5}
+      - {series: 'etcd_swift_status{job="etcd", instance="b", status="fenced"}', values: 0x5}
+      - {series: 'etcd_swift_status{job="etcd", instance="b", status="serving"}', values: 1x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="etcdMemberFenced", instance="a"}', value: 1}
+
   - name: one recorder is behind, two have a new gap, and one has caught up and had a gap long ago
     interval: 1m
     input_series:

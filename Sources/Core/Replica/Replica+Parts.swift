@@ -72,7 +72,7 @@ extension Replica {
             sites: tickSites(into: &effects),
             peers: weighDisputes(into: &effects),
             quotas: (),
-            earlyRequests: noteSnapshotWait(),
+            earlyRequests: tickEarlyRequests(),
             soleVoter: (),
             fences: fences.age(now: now, requestTimeout: configuration.requestTimeout),
             leaseLeadership: (), newTransfers: (), leaseExpiry: (), v2Expiry: (),

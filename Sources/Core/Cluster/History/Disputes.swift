@@ -148,10 +148,11 @@ package struct Disputes: Sendable {
                 return .fenced(
                     "it was bootstrapped empty, restored or forced, but a majority of its cluster runs and counts it as a member, says \(place)")
             }
-            guard own.blank, !theirs.blank else { continue }
+            // A leader's word does not prove a majority yet, but a single voter has nobody to set against it.
+            guard own.blank && !theirs.blank || theirs.leader != 0 && own.hasQuorum(of: { $0.id == own.id }) else { continue }
             verdict = .diverged(
-                "this member is empty and serves no clients, because \(place) has the cluster's data and counts it as a member. To keep that data, "
-                    + "stop this member, and replace it. To begin without that data, stop that member")
+                "this member \(own.blank ? "is empty" : "began anew") and serves no clients, because \(place) has the cluster's data and counts it as a "
+                    + "member. To keep that data, stop this member, and replace it. To go on without that data, stop that member")
         }
         return verdict
     }

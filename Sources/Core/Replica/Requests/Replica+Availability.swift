@@ -9,6 +9,7 @@ struct EarlyRequests {
     var hasCaughtUp = false
     /// The last entry that the member found at its start. It may have acknowledged all of them, although its log does not say that they are committed.
     let logEnd: LogPosition
+    fileprivate var ticks: Int = 0
     /// Since when the member has waited for a snapshot, or installed one.
     fileprivate var awaitsSnapshotSince: Instant?
     var waiting = Queue<(request: WaitingRequest, deadline: Instant)>()
@@ -72,8 +73,11 @@ extension Replica {
     /// serves what it has, unless it may have acknowledged more than that, or a peer disputes its data.
     mutating func admitEarlyRequests(into effects: inout Effects) {
         guard !early.hasCaughtUp else { return }
+        // A single voter needs nobody to serve. So it first gives the leader of an older history the time to reach it.
+        let listens: Bool = configuration.mayBeClaimed && raft.isOnlyVoter && early.ticks < 4
         let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore && !history.disputes.hasClaims
-        early.hasCaughtUp = isCurrent && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.surveys.awaitsFirst
+        early.hasCaughtUp =
+            isCurrent && !listens && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.surveys.awaitsFirst
         #if PLANTED_BUGS
             if PlantedBug.isActive(.newMemberAnswers) { early.hasCaughtUp = true }
             if PlantedBug.isActive(.restartedMemberAnswers), hasRunBefore, state.applied >= committedAtStart { early.hasCaughtUp = true }
@@ -95,7 +99,8 @@ extension Replica {
     }
 
     /// With every tick.
-    mutating func noteSnapshotWait() {
+    mutating func tickEarlyRequests() {
+        early.ticks += 1
         let isWaiting = raft.lacksEntries || isInstalling || snapshots.receiving.hasArrived
         early.awaitsSnapshotSince = isWaiting ? early.awaitsSnapshotSince ?? now : nil
     }

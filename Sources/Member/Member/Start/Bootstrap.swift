@@ -318,6 +318,10 @@ struct Bootstrap<Peers: RemotePeers> {
     ) throws -> Bootstrapped {
         var configuration = replicaConfiguration
         configuration.origin = origin
+        let isLocal: Bool = flags.advertisePeerURLs.allSatisfy {
+            $0.isUnix || $0.host == "localhost" || SocketAddress(numericHost: $0.host, port: 0)?.isLoopback == true
+        }
+        configuration.mayBeClaimed = !isLocal && (flags.forceNewCluster || found.entries.last?.term ?? found.base.term == Term(1))
         // A member that joins goes through the members of the past.
         if !found.remotes.isEmpty { configuration.statedMembership = nil }
         configuration.siteMemory = try siteMemory(directory)

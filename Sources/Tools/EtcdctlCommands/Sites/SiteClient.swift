@@ -16,6 +16,7 @@ final class SiteClient {
 
     /// For how long a command goes on without progress.
     let patience: Interval
+    let began: Instant = Clock.now
     /// Of the last poll, by id.
     private(set) var found: [UInt64: Found] = [:]
     /// Of the last poll. The sites may have different passwords.

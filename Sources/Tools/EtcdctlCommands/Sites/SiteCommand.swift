@@ -84,9 +84,9 @@ enum SiteCommand {
 
     /// This command may reach a site that the members do not. That one has to be stopped if it is among the endpoints; otherwise it gets a warning.
     private static func checkOtherSites(than site: String, _ client: SiteClient) throws(ExitError) -> String {
-        // A distant site needs several round trips. One that is silent and was not named must not hold up a takeover.
+        // A distant site needs several round trips, which began with the command. One that was not named must not hold up a takeover.
         let least: Instant = Clock.now + .milliseconds(serving(besides: site, client).isEmpty ? 0 : 200)
-        try? client.poll {
+        try? client.poll(within: max(client.began + .milliseconds(1500) - Clock.now, .milliseconds(750))) {
             client.hasHeardGiven && (Clock.now >= least && !client.mayBeLed(besides: site) || !serving(besides: site, client).isEmpty)
         }
         let led: [SiteClient.Found] = serving(besides: site, client)

@@ -16,8 +16,7 @@ ONE_SITE: dict[str, tuple[type[Operation], dict[str, bool]]] = {
     "kill-all": (faults.KillAll, {}),
     "restart-alone": (faults.RestartAlone, {}),
     "damage-log": (faults.DamageLog, {}),
-    # The first voter of a grown cluster serves an empty store for as long as no other member reaches it.
-    "lose-volume": (faults.LoseVolume, {"grown": False}),
+    "lose-volume": (faults.LoseVolume, {}),
     "freeze": (faults.Freeze, {}),
     "firewall": (faults.Firewall, {}),
     "close-peer-port": (faults.ClosePeerPort, {}),
@@ -26,7 +25,7 @@ ONE_SITE: dict[str, tuple[type[Operation], dict[str, bool]]] = {
     "lose-two-leaders": (faults.LoseTwoLeaders, {"official": False}),
     "lose-official-leader": (faults.LoseTwoLeaders, {"official": True}),
     "fill-disk": (faults.FillDisk, {"official": False}),
-    "add-leftover": (actions.AddLeftover, {"grown": False}),
+    "add-leftover": (actions.AddLeftover, {}),
     "promote-twice": (actions.PromoteTwice, {}),
     "replace-out-of-order": (actions.ReplaceOutOfOrder, {}),
     "start-twice": (actions.StartTwice, {}),

@@ -3,7 +3,6 @@
 import contextlib
 import dataclasses
 import pathlib
-import random
 import subprocess
 from collections.abc import Callable
 from typing import Any
@@ -103,17 +102,12 @@ class World:
 
     # Starting
 
-    def found(self, dice: random.Random) -> None:
-        first = self.founders[:1] if self.shape.grown else self.founders
-        for machine in dice.sample(first, len(first)):
-            machine.initial_cluster = initial_cluster((one.name, one.peer_url) for one in first)
+    def found(self) -> None:
+        for machine in self.founders:
+            machine.initial_cluster = initial_cluster((one.name, one.peer_url) for one in self.founders)
             machine.boot()
-        for machine in first:
+        for machine in self.founders:
             machine.wait_ready()
-        for machine in self.founders[len(first):]:
-            self.join(machine)
-            machine.wait_ready()
-            self.promote(machine)
 
     def enable_logins(self) -> None:
         self.insist("UserAdd", name="root", password="root", done="already exists")

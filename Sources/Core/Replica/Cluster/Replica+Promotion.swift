@@ -53,8 +53,7 @@ extension Replica {
             promote(promotion.member, promotion.waiter, into: &effects)
         } else if raft.leader != .zero {
             monitors.promotions.underWay[number]?.nextAttempt = nil
-            monitors.calls.ask(
-                raft.leader, .peerPromote, Bytes("\(promotion.member)"), token: promotion.token, for: .promotion(number), into: &effects)
+            ask(raft.leader, .peerPromote, Bytes("\(promotion.member)"), token: promotion.token, for: .promotion(number), into: &effects)
         }
     }
 
@@ -67,7 +66,7 @@ extension Replica {
         case .status(let status, let text):
             if let error = MembershipError(httpStatus: status, text: text) {
                 monitors.promotions.underWay[number] = nil
-                effects.refuseChange(promotion.waiter, error)
+                refuseChange(promotion.waiter, error, into: &effects)
             } else {
                 monitors.promotions.underWay[number]?.nextAttempt = now + PendingPromotions.retry
             }
@@ -93,8 +92,8 @@ extension Replica {
             try mayPromote(id)
             propose(.promote(id), for: waiter)
         } catch {
-            counted.noteRefusedPromotion(error, waiter)
-            effects.refuseChange(waiter, error)
+            noteRefusedPromotion(error, waiter)
+            refuseChange(waiter, error, into: &effects)
         }
     }
 
@@ -135,6 +134,15 @@ extension Replica {
 
     // MARK: Counting
 
+    mutating func notePromotion(_ waiter: WaitingClient) {
+        guard waiter.method == .memberPromote || waiter.method == .peerPromote else { return }
+        counted.learnerPromotions += 1
+    }
+
+    mutating func noteRefusedPromotion(_ error: MembershipError, _ waiter: WaitingClient) {
+        guard waiter.method == .memberPromote || waiter.method == .peerPromote else { return }
+        counted.refusedPromotions[error.promotionReason, default: 0] += 1
+    }
 }
 
 extension MembershipError {
@@ -177,17 +185,5 @@ struct PendingPromotions {
             underWay[next] = promotion
             next += 1
         }
-    }
-}
-
-extension ReplicaCounters {
-    mutating func notePromotion(_ waiter: WaitingClient) {
-        guard waiter.method == .memberPromote || waiter.method == .peerPromote else { return }
-        learnerPromotions += 1
-    }
-
-    mutating func noteRefusedPromotion(_ error: MembershipError, _ waiter: WaitingClient) {
-        guard waiter.method == .memberPromote || waiter.method == .peerPromote else { return }
-        refusedPromotions[error.promotionReason, default: 0] += 1
     }
 }

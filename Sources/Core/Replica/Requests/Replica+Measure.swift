@@ -70,6 +70,12 @@ extension Replica {
             into: &effects)
     }
 
+    mutating func endReads() {
+        if meter.work.noted > 0 { _ = meter.endLap() }
+        meter.stop()
+        meter.endAnswers(now: now)
+    }
+
     // MARK: Calls
 
     /// A client's call is answered `now`.
@@ -107,13 +113,5 @@ extension ResponseBuilder {
             }
         } catch { return nil }
         return keys
-    }
-}
-
-extension RequestMeter {
-    mutating func endReads(now: Instant) {
-        if work.noted > 0 { _ = endLap() }
-        stop()
-        endAnswers(now: now)
     }
 }

@@ -15,7 +15,7 @@ RULES = paths.ROOT / "Configs/prometheus-rules.yaml"
 
 
 def promtool(*arguments: str | pathlib.Path, **options) -> subprocess.CompletedProcess:
-    return subprocess.run([paths.BUILD / "promtool", *arguments], capture_output=True, text=True, timeout=300, **options)
+    return subprocess.run([paths.BUILD / "promtool", *arguments], capture_output=True, text=True, timeout=60, **options)
 
 
 class Prometheus(Server):

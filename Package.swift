@@ -32,6 +32,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (4, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
     (4, "Auth", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL", "CCrypt"]),
     (4, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
+    (4, "Exploration", ["EtcdBase", "Raft"]),
     (4, "DataFiles", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CEtcdSystem"]),
     (4, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdCoordination", "EtcdHTTP"]),
     (4, "Gateway", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP"]),
@@ -52,7 +53,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
             "ConfdTemplates", "CEtcdSystem",
         ]
     ),
-    (6, "Simulation", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica"]),
+    (6, "Simulation", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "Exploration"]),
     (6, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
     (
         6, "MemberPages",
@@ -121,7 +122,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
 
 // The folders of `Sources`, and the modules in each. Beside them are `CLibraries`, `Executables` and `Scripts`.
 let sourceFolders: [String: [String]] = [
-    "Core": ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "Simulation"],
+    "Core": ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "Simulation", "Exploration"],
     "Platform": ["EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "Gateway"],
     "Client": ["EtcdCoordination", "EtcdClientCore", "Etcd"],
     "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Peer", "MemberPages", "Member"],
@@ -148,7 +149,7 @@ let executables: [(name: String, dependencies: [String])] = [
             "Confd", "Metad", "CEtcdSystem",
         ]
     ),
-    ("etcd-sim", ["EtcdBase", "EtcdPlatform", "Simulation", "CEtcdSystem"]),
+    ("etcd-sim", ["EtcdBase", "EtcdPlatform", "Exploration", "Simulation", "CEtcdSystem"]),
     ("wire-generator", []),
 ]
 
@@ -157,6 +158,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("WireTests", ["EtcdBase", "EtcdWire"]),
     ("FormatTests", ["EtcdBase", "TOML", "GoRegexp", "OpenPGP", "EtcdWire", "EtcdPlatform", "Archives", "Kubernetes"]),
     ("RaftTests", ["EtcdBase", "EtcdWire", "Raft"]),
+    ("ExplorationTests", ["Exploration"]),
     ("StorageTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CLMDB", "CEtcdSystem", "TestSupport"]),
     ("MVCCTests", ["EtcdBase", "EtcdWire", "Storage", "MVCC", "TestSupport"]),
     ("LeaseTests", ["EtcdBase", "EtcdWire", "Storage", "Lease"]),
@@ -195,7 +197,7 @@ let tests: [(name: String, dependencies: [String])] = [
             "TestSupport",
         ]
     ),
-    ("SimulationTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Replica", "Simulation"]),
+    ("SimulationTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Replica", "Simulation", "Exploration"]),
     // Holds the code against the tables of Tests/Contract.
     (
         "ContractTests",
@@ -218,7 +220,7 @@ let tests: [(name: String, dependencies: [String])] = [
 let testFolders: [String: [String]] = [
     "Core": [
         "BaseTests", "WireTests", "RaftTests", "StorageTests", "MVCCTests", "ClusterTests", "LeaseTests", "AuthTests", "StoreV2Tests", "ReplicaTests",
-        "SimulationTests",
+        "SimulationTests", "ExplorationTests",
     ],
     "Platform": ["PlatformTests", "HTTPTests", "CommandLineTests", "ServiceTests", "GatewayTests"],
     "Client": ["CoordinationTests", "ClientTests"],
@@ -236,7 +238,7 @@ func path(of name: String, in root: String, _ folders: [String: [String]]) -> St
 let excluded = [
     "EtcdWire": ["Protos"], "Console": ["Web"], "wire-generator": ["generate.sh"],
     "WireTests": ["fixtures.tsv", "make_fixtures.py"], "MVCCTests": ["replay_transcript.py"], "FuzzTests": ["Corpus", "LibFuzzer.swift"],
-    "SimulationTests": ["test_planted_bugs.py"],
+    "SimulationTests": ["test_planted_bugs.py"], "ExplorationTests": ["Scripts"],
 ]
 
 // `.ci/fuzz.sh` makes a program of FuzzTests, for which libFuzzer has the `main`.

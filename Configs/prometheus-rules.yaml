@@ -8,14 +8,22 @@ groups:
   # What the dashboard (grafana/etcd.json) begins with.
   - name: etcd-quorum
     rules:
-      # Each running member knows the others, also those that are down. A running learner says that it is one. The leader also names its
-      # standbys, which may be down or shut out.
+      # A learner that is down cannot report its role, so this rule remembers it by member id (To) for as long as the others list that member.
+      # A standby gets 0: the leader names it anyway, and a forced failover can make it a voter while it is down.
+      - record: member_job:etcd_is_learner:last
+        expr: |
+          0 * group by (job, To) (etcd_swift_standby_connected{job=~".*etcd.*"})
+          or max by (job, To) (label_replace(etcd_server_id * ignoring (server_id) group_left etcd_server_is_learner{job=~".*etcd.*"}, "To", "$1", "server_id", "(.+)"))
+          or max by (job, To) (last_over_time(member_job:etcd_is_learner:last[1d]))
+            and on (job, To) label_replace(etcd_network_known_peers, "To", "$1", "Remote", "(.+)")
+
+      # Each running member knows all the others. Subtract the running learners, and the learners and standbys that are down or fenced.
       - record: job:etcd_voters:count
         expr: |
           1 + (max by (job) (count by (job, instance) (etcd_network_known_peers{job=~".*etcd.*"})) or 0 * max by (job) (etcd_server_has_leader{job=~".*etcd.*"}))
           - sum by (job) (
             etcd_server_is_learner{job=~".*etcd.*"}
-            or group by (job, To) (etcd_swift_standby_connected{job=~".*etcd.*"})
+            or group by (job, To) (etcd_swift_standby_connected{job=~".*etcd.*"} or member_job:etcd_is_learner:last == 1)
               unless on (job, To) label_replace(etcd_server_id and on (job, instance) etcd_server_is_learner == 1, "To", "$1", "server_id", "(.+)")
           )
 
@@ -45,12 +53,12 @@ groups:
           summary: "{{ $value }} member(s) of {{ $labels.job }} are down, or the others cannot reach them"
           action: Look at the process and its log; replace the member if its disk is lost.
 
-      # A learner that is down cannot say that it is one. So in a cluster with a standby, a majority of voters with a leader counts for more.
+      # A target that is down keeps its last role for a day. Where members list their peers, a majority of voters with a leader overrules the targets.
       - alert: etcdInsufficientMembers
         expr: |
-          sum by (job) (up{job=~".*etcd.*"} == bool 1 unless on (job, instance) etcd_server_is_learner == 1)
-          < (count by (job) (up{job=~".*etcd.*"} unless on (job, instance) etcd_server_is_learner == 1) + 1) / 2
-          unless on (job) (job:etcd_tolerated_failures:count >= 0 and on (job) etcd_swift_standby_connected)
+          sum by (job) (up{job=~".*etcd.*"} == bool 1 unless on (job, instance) last_over_time(etcd_server_is_learner[1d]) == 1)
+          < (count by (job) (up{job=~".*etcd.*"} unless on (job, instance) last_over_time(etcd_server_is_learner[1d]) == 1) + 1) / 2
+          unless on (job) (job:etcd_tolerated_failures:count >= 0 and on (job) etcd_network_known_peers)
         for: 3m
         labels: {severity: critical}
         annotations:
@@ -183,7 +191,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "only {{ $value | humanizePercentage }} of the database of {{ $labels.instance }} hold data"
-          action: "Run: etcdctl defrag"
+          action: Not urgent, because the space is reused. etcd-swift shrinks the file by itself, or logs why not. Upstream etcd needs etcdctl defrag.
 
   # What only this suite measures.
   - name: etcd-swift
@@ -205,14 +213,14 @@ groups:
           summary: "the newest verified backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
           action: The log of etcd-backup says why there is no newer one, and what to do.
 
-      # A service that has ended has no age. By job: a container that is replaced may have another address.
+      # A service that has exited has no age. By job: a container that is replaced may have another address.
       - alert: etcdBackupServiceMissing
         expr: max by (job) (last_over_time(etcd_backup_interval_seconds[7d])) unless max by (job) (etcd_backup_interval_seconds)
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "nobody makes backups: the service etcd-backup of job {{ $labels.job }} has ended, or cannot be reached"
-          action: Start it again. Its last log lines say why it has ended.
+          summary: "nobody makes backups: the service etcd-backup of job {{ $labels.job }} has exited, or cannot be reached"
+          action: Start it again. Its last log lines say why it has exited.
 
       - alert: etcdBackupHistoryBroken
         expr: etcd_backup_history_break_timestamp_seconds > 0 and time() - etcd_backup_history_break_timestamp_seconds < 86400
@@ -279,15 +287,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the disk of the write-ahead log of {{ $labels.instance }} is nearly full"
-          action: Free space on that disk. The member ends when it is full (docs/recovery.md).
+          action: Free space on that disk. The member exits when it is full (docs/recovery.md).
 
       - alert: etcdMembersOfOtherOrigin
         expr: etcd_swift_members_of_other_origin{job=~".*etcd.*"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} rejects {{ $value }} member(s) that began with other data"
-          action: The members were not restored from the same snapshot. Keep all data directories, and see docs/recovery.md.
+          summary: "{{ $labels.instance }} rejects {{ $value }} member(s) that began with other data, or that call it removed or foreign"
+          action: Members were restored from different snapshots, or one is left from an earlier cluster. Keep all data directories, and see docs/recovery.md.
 
       # Only the leader has these series. Without its name, the alert outlasts an election.
       - alert: etcdStandbyBehind
@@ -303,6 +311,14 @@ groups:
             {{- range printf "max(etcd_swift_standby_lag_revisions{job=%q, To=%q})" $labels.job $labels.To | query }}
             and {{ .Value | printf "%.0f" }} revisions{{ end }} behind{{ end }}
           action: A takeover may lose the writes that it lacks. etcdctl cluster status says whether it is down, slow or shut out.
+
+      - alert: etcdMemberFenced
+        expr: etcd_swift_status{job=~".*etcd.*", status="fenced"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another history of its cluster goes on"
+          action: Keep its data, and decide which history is right (docs/recovery.md, "A member is fenced").
 
       - alert: etcdMemberShutOut
         expr: etcd_swift_shut_out{job=~".*etcd.*"} == 1

@@ -28,6 +28,12 @@
         case readBeforeTermCommitted
         /// A proposal that was forwarded is proposed twice.
         case forwardTwice
+        /// A member that gives up its leader may vote again in the same term.
+        case voteGivenUpWithLeader
+        /// The first of two voters decides alone, although its log has a further change of the voters.
+        case aloneDespiteChange
+        /// A takeover removes the entry of an earlier one, which may be committed.
+        case earlierTakeoverCut
         // Storage and replica
         /// Entries whose effect is in the database are applied again after a restart.
         case applyTwice

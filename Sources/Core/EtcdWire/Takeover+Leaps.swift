@@ -16,6 +16,9 @@ extension Sitepb.Takeover {
         return overflows ? revision + 1 : first
     }
 
+    /// Where the takeover began that has led to `revision`; 0 if none can have.
+    static func lastLeap(upTo revision: Int64) -> Int64 { revision / revisionStep < stepsOfRound ? 0 : revision - revision % revisionStep }
+
     package func firstTerm(after term: UInt64) -> UInt64 { UInt64(step(after: Int64(term / Self.termStep))) &* Self.termStep }
 
     /// The first term that no election without a takeover reaches from `term`.

@@ -12,7 +12,7 @@ import Storage
 /// do the same, but cost every turn a jump for each part.
 private struct EveryPart {
     // What has come, and what this member learns from it.
-    let clock, leaderWatch, logins, consensus, disk, sites, peers, quotas, earlyRequests: Void
+    let clock, leaderWatch, logins, consensus, disk, diskSpace, sites, peers, quotas, earlyRequests: Void
     // What is due without a request.
     let soleVoter, fences, leaseLeadership, newTransfers, leaseExpiry, v2Expiry, autoCompaction, space, cluster: Void
     // Clients that wait.
@@ -35,9 +35,10 @@ extension Replica {
             leaderWatch: watchLeader(),
             logins: proposeLogins(into: &effects),
             consensus: try exchangeWithRaft(into: &effects),
-            disk: watchDisks(into: &effects),
+            disk: watchDisk(into: &effects),
+            diskSpace: space.watchDisks(raft, &state, now: now),
             sites: tendSites(into: &effects),
-            peers: weighPeers(into: &effects),
+            peers: (),
             quotas: tendQuotas(into: &effects),
             earlyRequests: admitEarlyRequests(into: &effects),
             soleVoter: campaignIfAlone(),
@@ -67,10 +68,11 @@ extension Replica {
     mutating func tickParts(into effects: inout Effects) {
         _ = EveryPart(
             clock: raft.tick(),
-            leaderWatch: (), logins: (), consensus: (), disk: (),
+            leaderWatch: (), logins: (), consensus: (), disk: (), diskSpace: (),
             sites: tickSites(into: &effects),
-            peers: (), quotas: (),
-            earlyRequests: noteSnapshotWait(),
+            peers: weighDisputes(into: &effects),
+            quotas: (),
+            earlyRequests: tickEarlyRequests(),
             soleVoter: (),
             fences: fences.age(now: now, requestTimeout: configuration.requestTimeout),
             leaseLeadership: (), newTransfers: (), leaseExpiry: (), v2Expiry: (),
@@ -99,7 +101,7 @@ extension Replica {
             leaderWatch: consider(leaderWatch.nextDeadline),
             logins: consider(passwords.nextDeadline),
             consensus: consider(raft.hasEntriesToApply ? now : nil),
-            disk: (),
+            disk: (), diskSpace: (),
             sites: consider(sites.nextDeadline),
             peers: (),
             quotas: consider(quotas.nextDeadline(now: now)),
@@ -115,7 +117,7 @@ extension Replica {
             reads: consider(reads.nextDeadline),
             longAnswers: consider(longAnswers.hasWork && !isBacklogged ? now : nil),
             trackedCalls: (), usage: (), supervision: (),
-            newProposals: consider(proposals.hasUnproposed ? now : nil),
+            newProposals: consider(proposals.hasUnproposed || !space.alarms.due.isEmpty ? now : nil),
             leaseCalls: consider(leaseCalls.nextDeadline),
             transfers: consider(leadership.nextDeadline),
             corruption: (),
@@ -131,16 +133,6 @@ extension Replica {
     private var awaitsNextCommit: Bool { state.store.backend.openOperations > 0 && commits.inFlight < configuration.commitsInFlight && !isInstalling }
 
     // MARK: Turns of several steps
-
-    private mutating func watchDisks(into effects: inout Effects) {
-        watchDisk(into: &effects)
-        watchDiskSpace()
-    }
-
-    private mutating func weighPeers(into effects: inout Effects) {
-        compareOrigins(into: &effects)
-        weighAccusations(into: &effects)
-    }
 
     /// The only voter leads as soon as it knows that it is alone.
     private mutating func campaignIfAlone() {
@@ -170,9 +162,13 @@ extension Replica {
             effects.warnings.append(
                 "ignored a log entry that sets the cluster's version to \(version), which is above this member's release \(configuration.version)")
         }
+        if !published.status.isReady, state.applied >= committedAtStart, let me = state.membership[configuration.memberID] {
+            effects.warnings += configuration.statedMembership.take()?.differences(from: state.membership, me: me) ?? []
+        }
         stopIfRemoved(into: &effects)
         remindOfLostDatabase(into: &effects)
         publishPeers(into: &effects)
+        reviewStatus(into: &effects)
         publishStatus(into: &effects)
     }
 

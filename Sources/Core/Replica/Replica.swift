@@ -15,6 +15,7 @@ import Storage
 /// part that it is about. `Replica+Parts.swift` gives every part its turn and asks it for its deadline.
 package struct Replica: ~Copyable {
     var configuration: ReplicaConfiguration
+    var status: ServiceStatus = .starting
 
     /// Consensus: who leads, and which entries are committed.
     var raft: RaftNode
@@ -59,7 +60,7 @@ package struct Replica: ~Copyable {
     var jobs = JobTracking()
     var compactions: CompactionTracking
     /// What keeps the database within its quota, and its file small.
-    var space = SpaceTracking()
+    var space: SpaceTracking
     /// Raft snapshots: this member's own, those that it sends, and the one that it receives.
     var snapshots: SnapshotTracking
 
@@ -70,12 +71,12 @@ package struct Replica: ~Copyable {
     var supervision: Supervision
     /// Messages to followers that wait a moment for the next entries.
     var commitNews: CommitNews
-    /// Membership changes, versions and comparisons of the data.
+    /// Membership changes and versions.
     var monitors = ClusterMonitors()
-    /// With which data the members began.
-    var origins: OriginMonitor
-    /// The peers that say that this member must not go on.
-    var accusers = Accusers()
+    /// Comparisons of the data with that of the other members.
+    var corruption: CorruptionMonitor
+    /// Peers of other histories, and those that say that this member must not go on.
+    var history: HistoryWatch
     /// Takeovers, the calls about sites, and the leader's standby.
     var sites: SiteTracking
     /// What the driver was last told about the cluster.
@@ -117,7 +118,9 @@ package struct Replica: ~Copyable {
         compactions = CompactionTracking(configuration.autoCompaction, now: now)
         snapshots = SnapshotTracking(index: self.state.applied)
         leadership = Leadership(now: now)
-        origins = OriginMonitor(own: configuration.origin)
+        history = HistoryWatch(configuration)
+        corruption = CorruptionMonitor(configuration, now: now)
+        space = SpaceTracking(alarms: AlarmProposals(timeout: configuration.requestTimeout))
         sites = SiteTracking(configuration)
         commitNews = CommitNews(wait: configuration.commitNewsWait)
         meter = RequestMeter(clock: configuration.stopwatch)
@@ -157,10 +160,9 @@ package struct Replica: ~Copyable {
         case ended(MemberID)
         /// The member's appends come by a new connection from now on. Some may have gone astray before.
         case appendsBegin(from: MemberID)
-        /// More is known about the data with which the members began.
-        case origins(Origins)
-        /// The member's own address has said that this one must not go on.
-        case accused(Accusation)
+        /// This member has its data from a leader with that origin.
+        case adopted(Origin)
+        case met(Encounter)
         case snapshotSent(to: MemberID, succeeded: Bool)
         case callAnswered(UInt64, PeerAnswer)
         /// A computation with a password has ended.
@@ -178,7 +180,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): Self.weight(of: messages)
             case .tick: 0
             case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
-                .origins, .accused, .callAnswered, .passwordDone, .diskSpace:
+                .adopted, .met, .callAnswered, .passwordDone, .diskSpace:
                 nil
             }
         }
@@ -201,7 +203,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero || Self.isSignOfLife($0) }
             case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin,
                 .snapshotSent,
-                .origins, .accused, .callAnswered, .passwordDone, .diskSpace, .tick:
+                .adopted, .met, .callAnswered, .passwordDone, .diskSpace, .tick:
                 false
             }
         }
@@ -233,19 +235,21 @@ package struct Replica: ~Copyable {
             doubtProposals(to: member)
         case .ended(let member): memberEnded(member)
         case .link(let member, let isUp):
+            // It may have been given other data.
+            if isUp, monitors.connectedSince[member] == nil { corruption.recheckSoon() }
             monitors.link(member, isUp: isUp, now: self.now)
             advanceFirstElection()
         case .appendsBegin(let member): appendsBegin(from: member)
-        case .origins(let known): (origins.known, origins.membershipVersion) = (known, nil)
-        case .accused(let accusation):
-            accusers.note(accusation, now: self.now)
-            askForTakeover(of: accusation, into: &effects)
+        case .adopted(let origin):
+            (history.disputes.origin, history.isOpen) = (origin, true)
+            (configuration.origin, state.configuration.origin) = (origin, origin)
+        case .met(let encounter): meet(encounter, into: &effects)
         case .snapshotSent(let member, let succeeded): snapshotSent(to: member, succeeded: succeeded)
         case .callAnswered(let id, let answer): callAnswered(id, answer, into: &effects)
         case .passwordDone(let id, let result): passwordDone(id, result, into: &effects)
         case .diskSpace(let isLow):
             raft.reportDisk(isLow: isLow)
-            watchDiskSpace()
+            space.watchDisks(raft, &state, now: self.now)
         case .tick: break
         }
     }
@@ -311,12 +315,20 @@ extension Replica {
     mutating func exchangeWithRaft(into effects: inout Effects) throws(DamagedDatabase) {
         reads.requestIndex(from: &raft, deadline: now + configuration.requestTimeout)
         if leaseLeadership.isConfirmationWanted { leaseLeadership.confirm(with: &raft, now: now) }
+        if !space.alarms.due.isEmpty { proposeAlarms() }
         proposeToRaft(into: &effects)
         while true {
             raft.takeOutput(into: &output)
             if output.isEmpty { break }
             for refusal in output.refusals {
-                if refusal.isContradiction { noteContradiction(refusal) } else { warnOfPeer(refusal.description, into: &effects) }
+                guard refusal.isContradiction else {
+                    warnOfPeer(refusal.description, into: &effects)
+                    continue
+                }
+                sites.doubt(refusal.from)
+                history.disputes.noteContradiction(refusal.description, by: refusal.from, term: raft.term, now: now)
+                history.isOpen = true
+                weighDisputes(into: &effects)
             }
             handOverMessages(into: &effects)
             handOverEntries(into: &effects)

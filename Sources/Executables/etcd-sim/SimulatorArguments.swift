@@ -27,6 +27,7 @@ struct SimulatorArguments {
         etcd-sim runs whole clusters in virtual time, with injected faults, and checks what they do.
 
         usage: etcd-sim run [flags]
+               etcd-sim explore [SCENARIO] [--bug NAME]   every order of steps within small bounds
 
           --seed N           run only this seed; prints the history when a rule is broken
           --seeds A..B       run these seeds (without --seed and --seeds: from 1 on, until interrupted)
@@ -46,7 +47,7 @@ struct SimulatorArguments {
 
     init(_ arguments: [String]) throws(Mistake) {
         guard let command = arguments.first, command != "--help", command != "-h", command != "help" else { throw Mistake(text: "") }
-        guard command == "run" else { throw Mistake(text: "unknown command \"\(command)\": write `etcd-sim run`") }
+        guard command == "run" else { throw Mistake(text: "unknown command \"\(command)\": write `etcd-sim run` or `etcd-sim explore`") }
         var rest = arguments.dropFirst()
         while let argument = rest.popFirst() {
             let parts = argument.split(separator: "=", maxSplits: 1).map(String.init)

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdPlatform
+import Exploration
 import Glibc
 import Simulation
 #if PLANTED_BUGS
@@ -19,6 +20,10 @@ struct SimulatorProgram {
     init(_ arguments: [String]) { self.arguments = arguments }
 
     mutating func run() -> Never {
+        if arguments.first == "explore" {
+            let scenarios: [any ExplorableScenario] = RaftScenario.all + HistoryModel.all
+            exit(ExploreCommand(scenarios).run(arguments.dropFirst(), plant: plant, say: { print($0) }, complain: complain))
+        }
         let wanted: SimulatorArguments
         do throws(SimulatorArguments.Mistake) { wanted = try SimulatorArguments(arguments) } catch {
             if error.text.isEmpty {

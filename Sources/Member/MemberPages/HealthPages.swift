@@ -32,7 +32,9 @@ package struct HealthPages {
             return answerHealth(reply, failure: "ALARM \(alarm)")
         }
         // The replica's refusal says why there is none.
-        if !isSerializable, status.leader == .zero, !status.isOutvoted, !status.isShutOut { return answerHealth(reply, failure: "RAFT NO LEADER") }
+        if !isSerializable, status.leader == .zero, status.service != .diverged, !status.service.isFenced {
+            return answerHealth(reply, failure: "RAFT NO LEADER")
+        }
         replica.ask(ReplicaQuestion(isSerializable ? .probeSerializable : .probeLinearizable), for: reply) { answer in
             if case .failure(_, let text) = answer { answerHealth(reply, failure: "RANGE ERROR:\(text)") } else { answerHealth(reply) }
         }
@@ -90,7 +92,7 @@ extension HealthPages {
         switch check {
         case .dataCorruption: replica.status.alarms.contains { $0.kind == Alarms.corrupt } ? "alarm activated: CORRUPT" : nil
         // The linearizable read may also fail for want of a leader, which the local one does not need.
-        case .serializableRead: list.read == .probeSerializable || replica.status.isRestricted ? readFailure : nil
+        case .serializableRead: list.read == .probeSerializable || replica.status.service != .serving ? readFailure : nil
         case .linearizableRead: readFailure
         case .nonLearner: replica.status.isMereLearner ? "not supported for learner" : nil
         }

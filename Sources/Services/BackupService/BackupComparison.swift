@@ -15,7 +15,7 @@ final class BackupComparison {
     private let state: BackupState
     private let logger: Logger
     private var catalogue: Catalogue?
-    private var last: (backup: Backup, outline: SnapshotOutline?)?
+    private(set) var last: (backup: Backup, outline: SnapshotOutline?)?
 
     /// Returns in a second that has no backup yet, so that names tell the order, and no backup replaces another.
     init(in storage: any BackupStorage, _ state: BackupState, logger: Logger) {

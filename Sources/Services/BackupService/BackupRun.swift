@@ -46,6 +46,7 @@ struct BackupRun {
         let cluster = ClusterID(before.clusterID)
         // Before the trial takes the room.
         comparison.readLast(of: cluster, scratch: settings.workDirectory)
+        try source.refuseOldSite(member, at: before.revision, after: comparison.last?.backup)
         var trial = try tryOut(work.snapshot, in: work.trial)
         guard trial.revision >= before.revision else {
             throw BackupFailure(

@@ -26,19 +26,41 @@ struct SnapshotSource {
     }
 
     /// The members in the order in which to ask them for a snapshot. Followers come first: it costs its member disk and processor time, and the
-    /// leader has the most to do. Members that do not answer come last. Those of a site that was taken over are left out.
+    /// leader has the most to do. Members that do not answer come last. Those of an outdated history are left out.
     func members() -> [Endpoint] {
         guard configuration.endpoints.count > 1, let client = try? EtcdClient(configuration) else { return configuration.endpoints }
         defer { client.close() }
-        client.timeout = 2
-        let statuses: [MemberStatus?] = configuration.endpoints.map { try? client.status(of: $0) }
-        let newestTerm: UInt64 = statuses.compactMap { $0?.raftTerm }.max() ?? 0
-        let ranks: [Int?] = statuses.map { (status: MemberStatus?) -> Int? in
-            if let status, Sitepb.Takeover.leap(from: status.raftTerm) <= newestTerm { return nil }
-            guard let status, status.leader != 0, !status.isLearner else { return 2 }
-            return status.leader == status.header.memberID ? 1 : 0
+        var histories: KnownHistories = KnownHistories()
+        for endpoint in configuration.endpoints { histories[endpoint.text] = Self.history(at: endpoint, client) }
+        let ranks: [Int?] = configuration.endpoints.map { (endpoint: Endpoint) -> Int? in
+            if histories.isOutdated(endpoint.text) { return nil }
+            guard let status = histories[endpoint.text], status.leader != 0, !status.isLearner else { return 2 }
+            return status.leader == status.header?.memberID ? 1 : 0
         }
         return [0, 1, 2].flatMap { rank in zip(configuration.endpoints, ranks).filter { $0.1 == rank }.map(\.0) }
+    }
+
+    /// The status that has the member's lineage; nil if it gives none.
+    static func history(at endpoint: Endpoint, _ client: EtcdClient) -> Etcdserverpb.StatusResponse? {
+        var outcome: Result<Bytes, GRPCStatus>?
+        let deadline: Instant = Clock.now + .seconds(2)
+        _ = client.channel(to: endpoint).unary(.status, TrackedCall.statusRequest, deadline: deadline) { outcome = $0 }
+        while outcome == nil, Clock.now < deadline { client.loop.turn(until: deadline) }
+        return outcome.flatMap { try? Etcdserverpb.StatusResponse(answer: $0) }
+    }
+
+    /// Throws if the member, which is at `revision`, belongs to a site that was taken over before the `last` backup.
+    func refuseOldSite(_ member: Endpoint, at revision: Int64, after last: Backup?) throws(BackupFailure) {
+        guard let last, revision < last.revision else { return }
+        let told: Etcdserverpb.StatusResponse? = try with(member) { client throws(ClientError) in Self.history(at: member, client) }
+        if told?.isSuperseded(at: revision, byBackupOf: last.revision, seconds: last.seconds) == true { throw Self.outdated(member) }
+    }
+
+    static func outdated(_ member: Endpoint) -> BackupFailure {
+        BackupFailure(
+            .cluster,
+            "\(member) has an older history of the cluster, as after a takeover by another site; name the members of the newer one with --endpoints. "
+                + "To back up the older one, give only its members, and another --to")
     }
 
     /// Downloads a snapshot to a new file at `path`. Returns which cluster it is of, and a revision that the snapshot must have: that of a

@@ -13,6 +13,8 @@ package struct ClusterAnswers {
     package var confirmed: Set<UInt64> = []
     /// The ids in the member list that each of those has answered with.
     package var lists: [UInt64: Set<UInt64>] = [:]
+    /// What each of those calls itself in that list. Processes that share an id differ in it.
+    private var selves: [UInt64: Set<String>] = [:]
     /// Why a member has given no status.
     package var failures: [UInt64: String] = [:]
     /// Those that have said that another site has taken over.
@@ -25,13 +27,25 @@ package struct ClusterAnswers {
         self.committed = committed
     }
 
+    /// For the answer to a linearizable read.
+    package mutating func note(_ listed: [Etcdserverpb.Member], by id: UInt64) {
+        lists[id] = Set(listed.map(\.id))
+        guard listed.count == 1, let own = listed.first, own.id == id else { return }
+        selves[id, default: []].insert("\(own.name) at \(own.clientURLs.joined(separator: ","))")
+    }
+
     /// Nil unless two clusters answer under one id, as after `--force-new-cluster` while the others still ran. Each has confirmed a read under a leader of
     /// its own, and one does not list the other.
     package var split: (sides: [UInt64], text: String)? {
+        if let (id, names) = selves.first(where: { $0.value.count > 1 }) {
+            let text: String =
+                "\(names.count) clusters have the id \(GoText.hex(clusterID)), and all accept writes, as after a restore without --initial-cluster: "
+                + names.sorted().joined(separator: "; ")
+            return ([id], text)
+        }
         let leaders: [Etcdserverpb.StatusResponse] = confirmed.sorted().compactMap { statuses[$0] }.filter { $0.leader != 0 }
-        // Only a takeover puts so many terms between two members.
         if let old = leaders.min(by: { $0.raftTerm < $1.raftTerm }), let new = leaders.max(by: { $0.raftTerm < $1.raftTerm }),
-            new.raftTerm - old.raftTerm >= 100_000_000, members.contains(where: { !$0.site.isEmpty })
+            old.relation(to: new) == .superseded, members.contains(where: { !$0.site.isEmpty })
         {
             let text: String =
                 "the site of member \(GoText.hex(new.leader)) has taken over, and that of member \(GoText.hex(old.leader)) has not heard of it: both "

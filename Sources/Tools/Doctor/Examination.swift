@@ -262,7 +262,8 @@ package final class Examination {
                 let listed = Set(list.members.map(\.id))
                 // A member that has just been removed is no second cluster.
                 for removed in facts.answers.lists[header.memberID, default: []].subtracting(listed) { facts.answers.lists[removed] = nil }
-                (facts.answers.clusterID, facts.answers.lists[header.memberID]) = (header.clusterID, listed)
+                facts.answers.clusterID = header.clusterID
+                facts.answers.note(list.members, by: header.memberID)
                 facts.answers.confirmed.insert(header.memberID)
                 facts.answers.members = list.members
             }

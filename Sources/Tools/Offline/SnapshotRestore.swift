@@ -120,11 +120,11 @@ package struct SnapshotRestore {
             try clear()
             if isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
             try Files.makeDirectories(snap)
-            let v2 = try restoreDatabase(source.current(workingIn: building), digest, progress)
+            let (v2, term) = try restoreDatabase(source.current(workingIn: building), digest, progress)
             digestThread.take()?.wait()
             if let fault = digest?.fault { throw fault }
             if isLogApart, !isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
-            try writeLog(v2)
+            try writeLog(v2, term: term)
             try complete(lock)
         } catch {
             // The directory was empty or missing before, and stays as it was unless this run has written the log.
@@ -213,8 +213,8 @@ package struct SnapshotRestore {
         return true
     }
 
-    /// Returns the text of the v2 store for the `.snap` file.
-    private func restoreDatabase(_ file: String, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> Bytes {
+    /// Returns the text of the v2 store for the `.snap` file, and the snapshot's term.
+    private func restoreDatabase(_ file: String, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> (Bytes, Term) {
         let path = snap + "/lmdb"
         let input = try SnapshotInput(file)
         let mapBytes = Engine.mapBytes(forFileOf: input.bytes)
@@ -252,13 +252,14 @@ package struct SnapshotRestore {
         v2.found(founders)
         v2.storeChanges(in: &backend)
         try bumpRevision(&backend)
+        let term: Term = backend.appliedTerm
         backend.setFoundingIndex(LogIndex(UInt64(founders.count)), term: Term(1))
         if let fault = backend.fault { throw fault }
         if let batch = backend.seal() { try writer.commit(batch) }
         try writer.sync()
         var text = ByteBuffer()
         v2.writeSnapshot(withKeys: false, into: &text)
-        return Bytes(text.freeze())
+        return (Bytes(text.freeze()), term)
     }
 
     private func trim(_ bucket: Bucket, _ backend: inout Backend) {
@@ -294,7 +295,7 @@ package struct SnapshotRestore {
     private var clusterID: ClusterID { chosenClusterID ?? Identity.cluster(founders: founders.map(\.id)) }
 
     /// The founding entries, the `.snap` file that covers them, and its record.
-    private func writeLog(_ v2: Bytes) throws {
+    private func writeLog(_ v2: Bytes, term: Term) throws {
         guard let me = founders.first(where: { $0.name == name }), let first = founders.first(where: { !$0.isLearner }) else {
             throw ToolError("couldn't find local name \"\(name)\" in the initial cluster configuration")
         }
@@ -307,6 +308,8 @@ package struct SnapshotRestore {
             configuration: ConfigurationState(
                 voters: founders.filter { !$0.isLearner }.map(\.id.rawValue), learners: founders.filter(\.isLearner).map(\.id.rawValue)),
             data: v2)
+        // Clients such as Patroni refuse a term that falls under one cluster id. The first election reaches the snapshot's, and a bump covers later ones.
+        state.term = Term(min(max(term.rawValue, 2), 1 << 60) - 1 + min(revisionBump, 10_000))
         try SnapFiles(snap).save(snapshot)
         var wal = try WALWriter.create(
             logWhileBuilding, metadata: WALMetadata(memberID: me.id, clusterID: clusterID), entries: log.entries,

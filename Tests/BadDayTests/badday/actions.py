@@ -25,7 +25,7 @@ class AddLeftover(Operation):
         world, stray = self.world, self.world.fourth
         if stray.is_stray:
             return
-        world.found()
+        world.found(self.dice)
         world.join(stray)
         stray.wait_ready()
         if self.dice.random() < 0.5:

@@ -37,7 +37,7 @@ class Day:
         world = self.world
         for operation in self.operations:
             operation.prepare()
-        world.found()
+        world.found(self.plan.dice("starts"))
         if world.shape.logins:
             world.enable_logins()
         world.start_services()

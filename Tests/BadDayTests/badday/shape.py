@@ -18,6 +18,8 @@ class Shape:
     eager_spare: bool
     spare_serves: bool
     pre_vote: bool
+    # As under kubeadm, the flags of the first voter name only itself, and the others join.
+    grown: bool = False
     small_quota: bool = False
     # A standby of three at a second site, in place of the spare.
     sites: bool = False
@@ -26,7 +28,7 @@ class Shape:
     def draw(cls, dice: random.Random, needs: dict[str, bool]) -> "Shape":
         chances = {
             "tls": 0.75, "logins": 0.75, "signed_tokens": 0.5, "official": 0.25, "official_leads": 0.5, "eager_spare": 0.2,
-            "spare_serves": 0.3, "pre_vote": 0.85}
+            "spare_serves": 0.3, "pre_vote": 0.85, "grown": 0.3}
         return cls(**{name: dice.random() < chance for name, chance in chances.items()} | needs)
 
     def __str__(self) -> str:

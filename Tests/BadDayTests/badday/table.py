@@ -16,7 +16,8 @@ ONE_SITE: dict[str, tuple[type[Operation], dict[str, bool]]] = {
     "kill-all": (faults.KillAll, {}),
     "restart-alone": (faults.RestartAlone, {}),
     "damage-log": (faults.DamageLog, {}),
-    "lose-volume": (faults.LoseVolume, {}),
+    # The first voter of a grown cluster serves an empty store for as long as no other member reaches it.
+    "lose-volume": (faults.LoseVolume, {"grown": False}),
     "freeze": (faults.Freeze, {}),
     "firewall": (faults.Firewall, {}),
     "close-peer-port": (faults.ClosePeerPort, {}),
@@ -25,7 +26,7 @@ ONE_SITE: dict[str, tuple[type[Operation], dict[str, bool]]] = {
     "lose-two-leaders": (faults.LoseTwoLeaders, {"official": False}),
     "lose-official-leader": (faults.LoseTwoLeaders, {"official": True}),
     "fill-disk": (faults.FillDisk, {"official": False}),
-    "add-leftover": (actions.AddLeftover, {}),
+    "add-leftover": (actions.AddLeftover, {"grown": False}),
     "promote-twice": (actions.PromoteTwice, {}),
     "replace-out-of-order": (actions.ReplaceOutOfOrder, {}),
     "start-twice": (actions.StartTwice, {}),

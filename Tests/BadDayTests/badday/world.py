@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import pathlib
+import random
 import subprocess
 from collections.abc import Callable
 from typing import Any
@@ -102,12 +103,17 @@ class World:
 
     # Starting
 
-    def found(self) -> None:
-        for machine in self.founders:
-            machine.initial_cluster = initial_cluster((one.name, one.peer_url) for one in self.founders)
+    def found(self, dice: random.Random) -> None:
+        first = self.founders[:1] if self.shape.grown else self.founders
+        for machine in dice.sample(first, len(first)):
+            machine.initial_cluster = initial_cluster((one.name, one.peer_url) for one in first)
             machine.boot()
-        for machine in self.founders:
+        for machine in first:
             machine.wait_ready()
+        for machine in self.founders[len(first):]:
+            self.join(machine)
+            machine.wait_ready()
+            self.promote(machine)
 
     def enable_logins(self) -> None:
         self.insist("UserAdd", name="root", password="root", done="already exists")

@@ -108,9 +108,8 @@ import Testing
     }
 
     private func tell(_ member: TestMember, own: Origin, others: [UInt64: Origin], _ cluster: TestCluster) {
-        var origins = Origins(own: own)
-        for (id, origin) in others { _ = origins.note(origin, of: MemberID(id)) }
-        member.step(.origins(origins), now: cluster.now)
+        member.step(.adopted(own), now: cluster.now)
+        for (id, origin) in others { member.step(.met(Encounter(with: MemberID(id), .origin(origin, isYounger: false))), now: cluster.now) }
         cluster.settle()
     }
 
@@ -129,9 +128,9 @@ import Testing
         cluster.elect()
         cluster.advance(.seconds(1))
         tell(cluster[1], own: origin("monday"), others: [2: origin("tuesday")], cluster)
-        #expect(cluster[1].status.isOutvoted)
+        #expect(cluster[1].status.service == .diverged)
         tell(cluster[1], own: origin("monday"), others: [2: origin("tuesday"), 3: origin("monday")], cluster)
-        #expect(!cluster[1].status.isOutvoted)
+        #expect(cluster[1].status.service == .serving)
     }
 
     @Test func `an empty member ends when it meets a restored one, unless it has had a leader`() throws {

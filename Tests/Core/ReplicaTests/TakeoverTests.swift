@@ -71,7 +71,7 @@ import Testing
         _ = try #require(try cluster.call(cluster[5], .put, put("k", "v"), Etcdserverpb.PutResponse.self))
         try cluster.restart(cluster[4])
         cluster.advance(.seconds(5))
-        #expect(cluster.members.filter(\.status.isShutOut).map(\.id) == [MemberID(4)])
+        #expect(cluster.members.filter(\.status.service.isFenced).map(\.id) == [MemberID(4)])
         #expect(try read(cluster, 1, "k")?.modRevision == 2)
     }
 
@@ -82,9 +82,9 @@ import Testing
         let greeting = Message(.voteResponse, from: MemberID(4), to: MemberID(1), term: Term(1), reject: true, context: state.encoded())
         cluster[1].step(.posted([greeting]), now: cluster.now)
         cluster.settle()
-        #expect(!cluster[1].status.isShutOut)
+        #expect(!cluster[1].status.service.isFenced)
         cluster[1].step(.peer([greeting]), now: cluster.now)
         cluster.settle()
-        #expect(cluster[1].status.isShutOut)
+        #expect(cluster[1].status.service.isFenced)
     }
 }

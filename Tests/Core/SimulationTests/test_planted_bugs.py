@@ -3,6 +3,8 @@ without one the same seeds must pass. `make sim-bugs` runs only this.
 
 It is known which faults expose a bug, so each bug is searched for with the profile that causes them. A seed always gives the same
 run; which seed exposes a bug changes with the code.
+
+The exploration must find its bugs within the bounds of one scenario, and nothing without them.
 """
 
 import pathlib
@@ -72,6 +74,21 @@ BUGS = {
     "moveDemotesFirst": "sites",
 }
 
+# The scenario of `etcd-sim explore` that finds a bug, and the rule that it breaks.
+EXPLORED_BUGS: dict[str, tuple[str, str]] = {
+    "voteTwice": ("election", "both lead"),
+    "voteForShorterLog": ("replication", "contradict each other"),
+    "fenceIgnored": ("fences", "applied twice"),
+    "forwardTwice": ("fences", "applied twice"),
+    "voteGivenUpWithLeader": ("succession-rivals", "both lead"),
+    "eitherOfTwoDecidesAlone": ("newcomer", "stale"),
+    "aloneDespiteChange": ("newcomer-leads", "both committed"),
+    "readWithoutQuorum": ("reads", "stale"),
+    "readBeforeTermCommitted": ("reads", "stale"),
+    "followerReadWithoutQuorum": ("learner-reads", "stale"),
+    "earlierTakeoverCut": ("takeover-twice", "both succeed"),
+}
+
 # The seeds that have exposed a bug, by profile.
 exposing: dict[str, set[int]] = {}
 
@@ -83,7 +100,7 @@ def simulate(*arguments: str) -> subprocess.CompletedProcess:
 
 def test_every_planted_bug_has_a_test():
     message = simulate("--bug", "?").stderr
-    assert set(re.findall(r"\w+", message.partition("choose from")[2])) == set(BUGS)
+    assert set(re.findall(r"\w+", message.partition("choose from")[2])) == set(BUGS) | set(EXPLORED_BUGS)
 
 
 @pytest.mark.parametrize("bug", BUGS)
@@ -103,3 +120,22 @@ def test_without_a_bug_the_same_seeds_are_clean(profile):
     for seed in sorted(exposing.get(profile, {1})):
         run = simulate("--seeds", f"{seed}..{seed}", "--profile", profile)
         assert run.returncode == 0, f"{run.stdout[-8000:]}{run.stderr[-2000:]}"
+
+
+def explore(*arguments: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([SIMULATOR, "explore", *arguments], capture_output=True, text=True, errors="replace", timeout=3600)
+
+
+@pytest.mark.parametrize("bug", EXPLORED_BUGS)
+def test_the_exploration_finds_the_bug(bug: str) -> None:
+    scenario, rule = EXPLORED_BUGS[bug]
+    run = explore(scenario, "--bug", bug)
+    assert run.returncode == 1, f"{run.stdout[-2000:]}{run.stderr[-2000:]}"
+    # The script is printed by running it anew, so its last line shows that it repeats the violation.
+    assert re.fullmatch(f"    VIOLATION: .*{rule}.*", run.stdout.splitlines()[-1]), run.stdout[-8000:]
+
+
+def test_without_a_bug_the_exploration_exhausts_every_scenario() -> None:
+    run = explore()
+    assert run.returncode == 0, f"{run.stdout[-8000:]}{run.stderr[-2000:]}"
+    print(run.stdout)

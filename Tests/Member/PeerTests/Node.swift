@@ -120,10 +120,11 @@ final class Node: PeerTransportDelegate {
         requests.append(request)
         if let answer { transport.answer(request.token, answer(request)) }
     }
-    func accused(_ accusation: Accusation) {
-        switch accusation.charge {
-        case .removed: removals.append(accusation.peer)
+    func met(_ encounter: Encounter) {
+        switch encounter.finding {
+        case .removed: removals.append(encounter.peer)
         case .otherData(let reason): refusedBecause.append(reason)
+        case .origin, .older, .younger, .successor: break
         }
     }
     func link(_ id: MemberID, isUp: Bool) { links[id] = isUp }

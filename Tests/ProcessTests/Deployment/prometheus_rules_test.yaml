@@ -84,6 +84,130 @@ tests:
         exp_samples:
           - {labels: '{alertname="etcdNextFailureStopsWrites", job="etcd"}', value: 1}
 
+  # The learner d goes down in minute 2, the voter c in minute 9, and the voter b in minute 15.
+  - name: a dead learner is not a voter
+    interval: 1m
+    input_series:
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="b"}', values: 1x18}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="c"}', values: 1x18}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="d"}', values: 1x18}
+      - {series: 'up{job="etcd", instance="a"}', values: 1x18}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 1x18}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="a"}', values: 0x18}
+      - {series: 'up{job="etcd", instance="b"}', values: 1x14 0x3}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="b"}', values: 1x14 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="b"}', values: 0x14 stale}
+      - {series: 'up{job="etcd", instance="c"}', values: 1x8 0x9}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="c"}', values: 1x8 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="c"}', values: 0x8 stale}
+      - {series: 'up{job="etcd", instance="d"}', values: 1x1 0x16}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="d"}', values: 1x1 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="d"}', values: 1x1 stale}
+      - {series: 'etcd_server_id{job="etcd", instance="d", server_id="d"}', values: 1x1 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples: [{labels: '{alertname="etcdNextFailureStopsWrites"}', value: 1}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="etcdInsufficientMembers"}', value: 1}]
+
+  # The learner d and the voter c go down in minute 2, and the voter b in minute 6.
+  - name: a dead learner is not a voter where members do not list their peers
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd", instance="a"}', values: 1x9}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 1x9}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="a"}', values: 0x9}
+      - {series: 'up{job="etcd", instance="b"}', values: 1x5 0x3}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="b"}', values: 1x5 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="b"}', values: 0x5 stale}
+      - {series: 'up{job="etcd", instance="c"}', values: 1x1 0x7}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="c"}', values: 1x1 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="c"}', values: 0x1 stale}
+      - {series: 'up{job="etcd", instance="d"}', values: 1x1 0x7}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="d"}', values: 1x1 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="d"}', values: 1x1 stale}
+      - {series: 'etcd_server_id{job="etcd", instance="d", server_id="d"}', values: 1x1 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="etcdInsufficientMembers"}', value: 1}]
+
+  # The learner d and the voter c go down in minute 2, and d is removed in minute 3.
+  - name: a removed learner is forgotten
+    interval: 1m
+    input_series:
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="b"}', values: 1x8}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="c"}', values: 1x8}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="d"}', values: 1x2 stale}
+      - {series: 'up{job="etcd", instance="a"}', values: 1x8}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 1x8}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="a"}', values: 0x8}
+      - {series: 'up{job="etcd", instance="b"}', values: 1x8}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="b"}', values: 1x8}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="b"}', values: 0x8}
+      - {series: 'up{job="etcd", instance="c"}', values: 1x1 0x6}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="c"}', values: 1x1 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="c"}', values: 0x1 stale}
+      - {series: 'up{job="etcd", instance="d"}', values: 1x1 0x6}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="d"}', values: 1x1 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="d"}', values: 1x1 stale}
+      - {series: 'etcd_server_id{job="etcd", instance="d", server_id="d"}', values: 1x1 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="etcdNextFailureStopsWrites"}', value: 1}]
+
+  # d is promoted in minute 1, and goes down in minute 2.
+  - name: a promoted learner is a voter, also when it is down
+    interval: 1m
+    input_series:
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="b"}', values: 1x7}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="d"}', values: 1x7}
+      - {series: 'up{job="etcd", instance="a"}', values: 1x7}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 1x7}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="a"}', values: 0x7}
+      - {series: 'up{job="etcd", instance="b"}', values: 1x7}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="b"}', values: 1x7}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="b"}', values: 0x7}
+      - {series: 'up{job="etcd", instance="d"}', values: 1x1 0x5}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="d"}', values: 1x1 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="d"}', values: 1 0 stale}
+      - {series: 'etcd_server_id{job="etcd", instance="d", server_id="d"}', values: 1x1 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: '{alertname="etcdNextFailureStopsWrites"}', value: 1}]
+
+  # d goes down in minute 2, and is no standby any more from minute 3.
+  - name: a forced failover makes a dead standby a voter
+    interval: 1m
+    input_series:
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="b"}', values: 1x8}
+      - {series: 'etcd_network_known_peers{job="etcd", instance="a", Remote="d"}', values: 1x8}
+      - {series: 'up{job="etcd", instance="a"}', values: 1x8}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 1x8}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="a"}', values: 0x8}
+      - {series: 'up{job="etcd", instance="b"}', values: 1x8}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="b"}', values: 1x8}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="b"}', values: 0x8}
+      - {series: 'up{job="etcd", instance="d"}', values: 1x1 0x6}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="d"}', values: 1x1 stale}
+      - {series: 'etcd_server_is_learner{job="etcd", instance="d"}', values: 1x1 stale}
+      - {series: 'etcd_server_id{job="etcd", instance="d", server_id="d"}', values: 1x1 stale}
+      - {series: 'etcd_swift_standby_connected{job="etcd", instance="old", To="d"}', values: 1 1 0 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="etcdNextFailureStopsWrites"}', value: 1}]
+
   # Queries of the dashboard that find nothing while all is well.
   - name: the dashboard when something is wrong
     interval: 1m
@@ -217,6 +341,18 @@ tests:
         eval_time: 40m
         exp_samples:
           - {labels: 'ALERTS{alertname="etcdBackupServiceMissing", alertstate="firing", job="ended", severity="critical"}', value: 1}
+
+  - name: one member is fenced, and one serves
+    interval: 1m
+    input_series:
+      - {series: 'etcd_swift_status{job="etcd", instance="a", status="fenced"}', values: 1x5}
+      - {series: 'etcd_swift_status{job="etcd", instance="b", status="fenced"}', values: 0x5}
+      - {series: 'etcd_swift_status{job="etcd", instance="b", status="serving"}', values: 1x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="etcdMemberFenced", instance="a"}', value: 1}
 
   - name: one recorder is behind, two have a new gap, and one has caught up and had a gap long ago
     interval: 1m

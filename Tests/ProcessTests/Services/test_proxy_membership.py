@@ -12,6 +12,7 @@ from etcdtest.cluster import patiently
 from etcdtest.dns import Names
 from etcdtest.metrics import scrape, values
 from etcdtest.proxy import Proxy
+from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE, is_readable, until
 
 MODES = ["grpc", "http", "gateway"]
@@ -137,7 +138,8 @@ def test_no_mode_uses_a_cluster_of_one_at_the_address_of_a_member(three, way):
             stranger.forget()
             stranger.initial_cluster = f"{stranger.name}={stranger.peer_url}"
         else:
-            stranger.flags.append("--force-new-cluster")
+            # It would be fenced if the others reached it.
+            stranger.flags += ["--force-new-cluster", "--listen-peer-urls", f"http://127.0.0.1:{free_port()}"]
         stranger.spawn()
         stranger.wait_ready()
         three.wait_health(others)

@@ -135,7 +135,7 @@ def test_a_forced_cluster_of_one_is_not_called_healthy(clusters):
     cluster = clusters("ours", "ours", "ours", **QUICK)
     m1, m2, m3 = cluster.members
     m1.stop()
-    # The others would exit if they reached it.
+    # It would be fenced if the others reached it.
     m1.flags += ["--force-new-cluster", "--listen-peer-urls", f"http://127.0.0.1:{free_port()}"]
     m1.start()
     finds([m1], {"forced-cluster": "m1"})

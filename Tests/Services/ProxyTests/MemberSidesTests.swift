@@ -1,4 +1,5 @@
 import EtcdClientCore
+import EtcdWire
 import Testing
 
 @testable import Proxy
@@ -14,15 +15,21 @@ import Testing
         return sides
     }
 
-    @Test func `a site that was taken over gets no calls, also while the smaller new one elects a leader`() {
+    @Test func `a site that was taken over gets no calls, also while the smaller new one elects a leader or is down`() {
         var sides = MemberSides()
-        for endpoint in [a, b, a] { sides.note(.init(cluster: 7, leader: 1, term: 5), of: endpoint) }
-        sides.note(.init(cluster: 7, leader: 3, term: 1_600_000_000), of: c)
+        func answer(_ endpoint: Endpoint, leader: UInt64, term: UInt64) {
+            sides.histories[endpoint.text] = Etcdserverpb.StatusResponse.with { $0.raftTerm = term }
+            sides.note(.init(cluster: 7, leader: leader), of: endpoint)
+        }
+        for endpoint in [a, b, a] { answer(endpoint, leader: 1, term: 5) }
+        answer(c, leader: 3, term: 1_600_000_000)
         #expect(sides.strangers == [a, b])
         sides.note(nil, of: c)
-        sides.note(.init(cluster: 7, leader: 1, term: 6), of: a)
+        answer(a, leader: 1, term: 6)
         #expect(sides.strangers == [a, b])
-        for endpoint in [c, a] { sides.note(.init(cluster: 7, leader: 3, term: 1_600_000_001), of: endpoint) }
+        sides.forget(c)
+        #expect(sides.strangers == [a, b])
+        for endpoint in [c, a] { answer(endpoint, leader: 3, term: 1_600_000_001) }
         #expect(sides.strangers == [b])
     }
 

@@ -314,9 +314,8 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     /// Whether a call that ended so may be repeated at another member: a learner refuses most calls without processing them. The
     /// learner gets no calls for a while from now on.
     package func isRefusedByLearner(_ status: GRPCStatus, _ connection: GRPCClientConnection?) -> Bool {
-        guard status.message == GRPCError.notSupportedForLearner.text || status.message == Etcdserverpb.StatusResponse.shutOut, links.count > 1 else {
-            return false
-        }
+        let isRefusal: Bool = status.message == GRPCError.notSupportedForLearner.text || Etcdserverpb.StatusResponse.refusals.contains(status.message)
+        guard isRefusal, links.count > 1 else { return false }
         passOver(connection)
         return true
     }

@@ -254,7 +254,9 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
 
     /// Without a leader every new stream ends soon: after a while the watches fail.
     private func isLeaderlessTooLong(_ status: GRPCStatus) -> Bool {
-        let refusals: [String] = [GRPCError.noLeader.text, GRPCError.notSupportedForLearner.text, Etcdserverpb.StatusResponse.shutOut]
+        let refusals: [String] = [
+            GRPCError.noLeader.text, GRPCError.notSupportedForLearner.text, Etcdserverpb.StatusResponse.shutOut, Etcdserverpb.StatusResponse.fenced,
+        ]
         guard refusals.contains(status.message) else { return false }
         let since = leaderlessSince ?? channel.loop.now
         leaderlessSince = since

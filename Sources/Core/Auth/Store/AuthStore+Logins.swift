@@ -12,6 +12,11 @@ extension AuthStore {
         return revision >= users[position].passwordSince || passwordMark != 0 && passwordMark == users[position].passwordMark
     }
 
+    /// Whether a signed token names another password than the user has. The greatest revision stands for a certificate, which has none.
+    package func hasOtherPassword(_ name: RawSpan, revision: UInt64, than mark: UInt64) -> Bool {
+        mark != 0 && revision != .max && mark != passwordMark(of: name)
+    }
+
     /// Differs each time that a password is set, because its hash has a new salt. 0: there is no such user, or no password.
     package func passwordMark(of name: RawSpan) -> UInt64 { users.position(of: name).map { users[$0].passwordMark } ?? 0 }
 

@@ -6,6 +6,9 @@ extension Membership {
     package var voters: [ClusterMember] { sorted.filter { !$0.isLearner } }
     package var learners: [ClusterMember] { sorted.filter(\.isLearner) }
 
+    /// Whether the voters without these are still a quorum.
+    package func hasQuorum(without ids: [MemberID]) -> Bool { voters.count { !ids.contains($0.id) } * 2 > voters.count }
+
     // MARK: At apply
 
     /// Why the change cannot take effect; nil if it can.

@@ -4,12 +4,12 @@ import Storage
 /// The data with which a cluster began: none, or that of a snapshot.
 ///
 /// Raft takes members with the same log to have the same data. But a restore gives every member the same first entries, whatever its snapshot holds, and
-/// so does an empty start with the same flags. So members compare their origins before they take each other's messages (`Origins`).
+/// so does an empty start with the same flags. So members compare their origins before they take each other's messages (`Disputes`).
 package struct Origin: Equatable, Sendable {
     /// Of the last change of a key; 0 if there was none.
     package let revision: Int64
     /// Over keys, leases, alarms, users and roles; 0 if there were none.
-    private let hash: UInt32
+    private var hash: UInt32
     /// When the cluster began with data that may be older than what clients have seen, in seconds since 1970; 0 if it was founded anew. A snapshot may be empty.
     package var rewoundAt: Int64
 
@@ -46,6 +46,25 @@ package struct Origin: Equatable, Sendable {
     package var isEmpty: Bool { hash == 0 }
 
     package func differs(from other: Origin) -> Bool { revision != other.revision || hash != other.hash }
+
+    /// Never 0.
+    var id: UInt64 { (UInt64(truncatingIfNeeded: revision) << 32 | UInt64(hash)) | 1 << 63 }
+
+    /// A forced cluster has a history of its own, even if no data has changed since the last one began.
+    package var forced: Origin {
+        var origin: Origin = self
+        origin.hash = max(1, hash ^ UInt32(truncatingIfNeeded: rewoundAt))
+        return origin
+    }
+
+    /// Why a member with this origin is refused, if it is. Nobody refuses a member that tells none.
+    package static func conflict(_ theirs: Origin?, with own: Origin?) -> String? {
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.originIgnored) { return nil }
+        #endif
+        guard let own, let theirs, own.differs(from: theirs) else { return nil }
+        return "the members began with different data: one with \(own), the other with \(theirs)"
+    }
 
     /// As it is stored and sent.
     package var text: String { "\(revision) \(String(hash, radix: 16)) \(rewoundAt)" }

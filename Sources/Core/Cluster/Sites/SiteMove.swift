@@ -24,6 +24,10 @@ package enum SiteMove {
         let target: [ClusterMember] = membership.members(at: site)
         let shutOut: [ClusterMember] = target.filter { states[$0.id]?.shutOut == true }
         guard shutOut.isEmpty else { return .refuse("site \(site) is shut out (\(shutOut.labels)); run etcdctl site rejoin first") }
+        let full: [ClusterMember] = target.filter { $0.isLearner && states[$0.id]?.lacksRoom == true }
+        guard full.isEmpty else {
+            return .refuse("site \(site) has no room for writes (\(full.labels)); free disk space or raise --quota-backend-bytes there first")
+        }
         guard let leading = states.values.filter({ $0.leader == $0.id }).max(by: { $0.term < $1.term }), let leader = membership[MemberID(leading.id)]
         else { return .wait("no leader answers. If its site is lost, see etcdctl site takeover") }
         for member in target {

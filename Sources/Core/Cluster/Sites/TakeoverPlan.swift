@@ -33,8 +33,11 @@ package struct TakeoverPlan: Sendable {
         // The entry of an interrupted takeover may keep the voters from electing a leader.
         if hasQuorum, isLed || !states.values.contains(where: \.holdsTakeover) {
             guard !isHere else { return .wait("a quorum of the voters answers (\(voters.labels)), and has not elected a leader yet") }
-            return .refuse(
-                "a quorum of the voters answers (\(voters.labels)), so the cluster can work. To change the roles of the sites, use etcdctl site move")
+            let advice: String =
+                isLed
+                ? "so the cluster can work. To change the roles of the sites, use etcdctl site move"
+                : "and may elect a leader at any time. Mend the links between them, or stop them and run this command again"
+            return .refuse("a quorum of the voters answers (\(voters.labels)), " + advice)
         }
         guard !isLed else { return .wait("some members still have a leader, so the cluster works. Check the links between the sites") }
         let present: [ClusterMember] = own.filter { member in states[member.id].map { !$0.shutOut && !$0.lacksData } == true }

@@ -214,6 +214,7 @@ extension Etcdserverpb {
         package var dbSizeQuota: Int64 = 0
         package var downgradeInfo: Etcdserverpb.DowngradeInfo?
         package var standbys: [Etcdserverpb.Standby] = []
+        package var lineage: Etcdserverpb.Lineage?
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -233,6 +234,7 @@ extension Etcdserverpb {
                 case 12: self.dbSizeQuota = try cursor.int64(span, tag)
                 case 13: try cursor.message(span, tag, into: &self.downgradeInfo)
                 case 1001: try cursor.message(span, tag, appendingTo: &self.standbys)
+                case 1002: try cursor.message(span, tag, into: &self.lineage)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -253,6 +255,7 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x60, int64: self.dbSizeQuota)
             size &+= FieldSize.of(0x6a, message: self.downgradeInfo)
             for value in self.standbys { size &+= FieldSize.of(0x1f4a, always: value) }
+            size &+= FieldSize.of(0x1f52, message: self.lineage)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -270,8 +273,9 @@ extension Etcdserverpb {
             buffer.field(0x60, int64: self.dbSizeQuota)
             buffer.field(0x6a, message: self.downgradeInfo)
             for value in self.standbys { buffer.field(0x1f4a, always: value) }
+            buffer.field(0x1f52, message: self.lineage)
         }
-        package static var jsonNames: StaticString { "header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo,standbys" }
+        package static var jsonNames: StaticString { "header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo,standbys,lineage" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("header", message: self.header)
@@ -288,6 +292,7 @@ extension Etcdserverpb {
             json.field("dbSizeQuota", int64: self.dbSizeQuota)
             json.field("downgradeInfo", message: self.downgradeInfo)
             json.field("standbys", list: self.standbys)
+            json.field("lineage", message: self.lineage)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -309,6 +314,65 @@ extension Etcdserverpb {
                 case 11: if let value = try json.int64() { self.dbSizeQuota = value }
                 case 12: if let value: Etcdserverpb.DowngradeInfo = try json.message() { self.downgradeInfo = value }
                 case 13: try json.read(list: &self.standbys)
+                case 14: if let value: Etcdserverpb.Lineage = try json.message() { self.lineage = value }
+                default: break
+                }
+            }
+        }
+    }
+}
+
+extension Etcdserverpb {
+    package struct Lineage: WireMessage {
+        package var origin: UInt64 = 0
+        package var beganAt: Int64 = 0
+        package var takeoverRevision: Int64 = 0
+        package var takenOverAt: Int64 = 0
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: self.origin = try cursor.uint64(span, tag)
+                case 2: self.beganAt = try cursor.int64(span, tag)
+                case 3: self.takeoverRevision = try cursor.int64(span, tag)
+                case 4: self.takenOverAt = try cursor.int64(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0x8, uint64: self.origin)
+            size &+= FieldSize.of(0x10, int64: self.beganAt)
+            size &+= FieldSize.of(0x18, int64: self.takeoverRevision)
+            size &+= FieldSize.of(0x20, int64: self.takenOverAt)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0x8, uint64: self.origin)
+            buffer.field(0x10, int64: self.beganAt)
+            buffer.field(0x18, int64: self.takeoverRevision)
+            buffer.field(0x20, int64: self.takenOverAt)
+        }
+        package static var jsonNames: StaticString { "origin,beganAt,takeoverRevision,takenOverAt" }
+        package func writeJSON(_ json: inout JSONWriter) {
+            json.open()
+            json.field("origin", uint64: self.origin)
+            json.field("beganAt", int64: self.beganAt)
+            json.field("takeoverRevision", int64: self.takeoverRevision)
+            json.field("takenOverAt", int64: self.takenOverAt)
+            json.close()
+        }
+        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
+            try json.open()
+            var seen: UInt64 = 0
+            while let field = try json.next(Self.jsonNames, &seen) {
+                switch field {
+                case 0: if let value = try json.uint64() { self.origin = value }
+                case 1: if let value = try json.int64() { self.beganAt = value }
+                case 2: if let value = try json.int64() { self.takeoverRevision = value }
+                case 3: if let value = try json.int64() { self.takenOverAt = value }
                 default: break
                 }
             }

@@ -156,6 +156,8 @@ extension Sitepb {
         package var clusterID: UInt64 = 0
         package var memberID: UInt64 = 0
         package var members: [Etcdserverpb.Member] = []
+        package var fencedBecause: String = ""
+        package var forcedAt: [String] = []
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -168,6 +170,8 @@ extension Sitepb {
                 case 5: self.clusterID = try cursor.uint64(span, tag)
                 case 6: self.memberID = try cursor.uint64(span, tag)
                 case 7: try cursor.message(span, tag, appendingTo: &self.members)
+                case 8: self.fencedBecause = try cursor.string(span, tag)
+                case 9: self.forcedAt.append(try cursor.string(span, tag))
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -181,6 +185,8 @@ extension Sitepb {
             size &+= FieldSize.of(0x28, uint64: self.clusterID)
             size &+= FieldSize.of(0x30, uint64: self.memberID)
             for value in self.members { size &+= FieldSize.of(0x3a, always: value) }
+            size &+= FieldSize.of(0x42, string: self.fencedBecause)
+            for value in self.forcedAt { size &+= FieldSize.of(0x4a, always: value) }
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -191,8 +197,10 @@ extension Sitepb {
             buffer.field(0x28, uint64: self.clusterID)
             buffer.field(0x30, uint64: self.memberID)
             for value in self.members { buffer.field(0x3a, always: value) }
+            buffer.field(0x42, string: self.fencedBecause)
+            for value in self.forcedAt { buffer.field(0x4a, always: value) }
         }
-        package static var jsonNames: StaticString { "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members" }
+        package static var jsonNames: StaticString { "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("takeovers", list: self.takeovers)
@@ -202,6 +210,8 @@ extension Sitepb {
             json.field("cluster_id", uint64: self.clusterID)
             json.field("member_id", uint64: self.memberID)
             json.field("members", list: self.members)
+            json.field("fenced_because", string: self.fencedBecause)
+            json.field("forced_at", list: self.forcedAt)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -216,6 +226,8 @@ extension Sitepb {
                 case 4: if let value = try json.uint64() { self.clusterID = value }
                 case 5: if let value = try json.uint64() { self.memberID = value }
                 case 6: try json.read(list: &self.members)
+                case 7: if let value = try json.string() { self.fencedBecause = value }
+                case 8: try json.read(list: &self.forcedAt)
                 default: break
                 }
             }
@@ -245,6 +257,9 @@ extension Sitepb {
         package var wantsAnswer: Bool = false
         package var hasHeardLeader: Bool = false
         package var members: [UInt64] = []
+        package var listed: [Etcdserverpb.Member] = []
+        package var blank: Bool = false
+        package var lacksRoom: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -270,6 +285,9 @@ extension Sitepb {
                 case 18: self.wantsAnswer = try cursor.bool(span, tag)
                 case 19: self.hasHeardLeader = try cursor.bool(span, tag)
                 case 20: try cursor.uint64s(span, tag, into: &self.members)
+                case 21: try cursor.message(span, tag, appendingTo: &self.listed)
+                case 22: self.blank = try cursor.bool(span, tag)
+                case 23: self.lacksRoom = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -296,6 +314,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x90, bool: self.wantsAnswer)
             size &+= FieldSize.of(0x98, bool: self.hasHeardLeader)
             size &+= FieldSize.of(0xa2, packed: self.members)
+            for value in self.listed { size &+= FieldSize.of(0xaa, always: value) }
+            size &+= FieldSize.of(0xb0, bool: self.blank)
+            size &+= FieldSize.of(0xb8, bool: self.lacksRoom)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -319,8 +340,11 @@ extension Sitepb {
             buffer.field(0x90, bool: self.wantsAnswer)
             buffer.field(0x98, bool: self.hasHeardLeader)
             buffer.field(0xa2, packed: self.members)
+            for value in self.listed { buffer.field(0xaa, always: value) }
+            buffer.field(0xb0, bool: self.blank)
+            buffer.field(0xb8, bool: self.lacksRoom)
         }
-        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members" }
+        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("ID", uint64: self.id)
@@ -343,6 +367,9 @@ extension Sitepb {
             json.field("wants_answer", bool: self.wantsAnswer)
             json.field("has_heard_leader", bool: self.hasHeardLeader)
             json.field("members", list: self.members)
+            json.field("listed", list: self.listed)
+            json.field("blank", bool: self.blank)
+            json.field("lacks_room", bool: self.lacksRoom)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -370,6 +397,9 @@ extension Sitepb {
                 case 17: if let value = try json.bool() { self.wantsAnswer = value }
                 case 18: if let value = try json.bool() { self.hasHeardLeader = value }
                 case 19: try json.read(list: &self.members)
+                case 20: try json.read(list: &self.listed)
+                case 21: if let value = try json.bool() { self.blank = value }
+                case 22: if let value = try json.bool() { self.lacksRoom = value }
                 default: break
                 }
             }

@@ -86,9 +86,10 @@ struct ProgressTracker: Sendable {
         assert(isJoint || !members.contains { $0.isLearnerNext })
     }
 
-    /// Takes a configuration that is not joint and has all present members, whose progress is kept.
+    /// Takes a configuration that is not joint. The members that stay keep their progress.
     mutating func adopt(_ confState: ConfState, lastIndex: LogIndex) {
         uncounted = .zero
+        members.removeAll { !confState.contains($0.id) }
         for id in confState.voters { update(id, next: lastIndex) { ($0.isVoter, $0.isLearner) = (true, false) } }
         for id in confState.learners { update(id, next: lastIndex) { ($0.isVoter, $0.isLearner) = (false, true) } }
     }

@@ -26,6 +26,9 @@ extension RaftNode {
 
     private var mayDecideAlone: Bool {
         guard newcomer != .zero, newcomer != id, !membership.isJoint, Set(confState.voters) == [id, newcomer] else { return false }
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.aloneDespiteChange) { return true }
+        #endif
         var index: LogIndex = Swift.max(log.applied, log.base.index).next
         while index <= log.lastIndex {
             let entry: Entry = log.entry(at: index)

@@ -26,6 +26,9 @@ extension RaftNode {
     /// Returns how many voters should ask for votes before this one, or nil if it should not. The caller waits in proportion, and calls `succeedLeader`.
     package mutating func giveUp(leader lost: MemberID, mayLead: Bool) -> Int? {
         guard succession == nil, role == .follower || role == .preCandidate, leader == lost || leader == .zero else { return nil }
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.voteGivenUpWithLeader) { vote = .zero }
+        #endif
         contact = LeaderContact()
         // Without pre-vote, a voter gives up its leader by campaigning. A learner would keep it for ever.
         if configuration.preVote || !isPromotable { leader = .zero }

@@ -36,7 +36,7 @@ extension RaftNode {
     /// Campaigns among `voters`, in `newTerm`. `entry`: a `ConfigurationChange` that `isTakeover`. False: it is not possible now.
     package mutating func takeOver(with voters: [MemberID], in newTerm: Term, entry: Bytes) -> Bool {
         guard role != .leader, !isTakingOver, !mayNotLead, retained == nil, log.snapshotInstalling == nil, voters.contains(id), newTerm > term,
-            !log.hasConfigurationChange(after: log.applied, through: log.committed)
+            confState.contains(id), !log.hasConfigurationChange(after: log.applied, through: log.committed)
         else { return false }
         becomeFollower(term: Term(newTerm.rawValue - 1), leader: .zero)
         (succession, campaignedByTransfer, newcomer) = (nil, false, .zero)
@@ -57,6 +57,9 @@ extension RaftNode {
     /// Removes the entries that may not be committed, and returns the requests among them. They follow the takeover's entry instead: the other
     /// members may have put other entries in their places. An earlier takeover's entry stays, since it may be committed.
     mutating func cutForTakeover() -> [Bytes] {
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.earlierTakeoverCut), holdsTakeover { log.truncate(after: log.committed) }
+        #endif
         guard !holdsTakeover, log.committed < log.lastIndex else { return [] }
         let rest: [Entry] = log.entries(from: log.committed.next, bytesMax: .max)
         log.truncate(after: log.committed)

@@ -1,10 +1,11 @@
 import Cluster
 import EtcdBase
+import EtcdWire
 import Raft
 import Storage
 
-/// What is in progress about the cluster: membership changes, promotions, the cluster's version and comparisons of the data. Each is
-/// explained where it is used: `Replica+MembershipRequests`, `+Promotion`, `+Version`, `+Corruption`.
+/// What is in progress about the cluster: membership changes, promotions and the cluster's version. Each is
+/// explained where it is used: `Replica+MembershipRequests`, `+Promotion`, `+Version`.
 struct ClusterMonitors {
     /// Since when the other members are connected. Disconnected members have no entry.
     var connectedSince: [MemberID: Instant] = [:]
@@ -18,13 +19,10 @@ struct ClusterMonitors {
 
     /// Questions to other members that are not answered yet.
     var calls = PeerCalls()
-    /// No second proposal about an alarm before this, unless one has changed.
-    var alarmProposedUntil = Instant(nanoseconds: 0)
 
     var v2 = V2Clearance()
     var promotions = PendingPromotions()
     var versions = VersionMonitor()
-    var corruption = CorruptionMonitor()
     var autoPromotion: AutoPromotion?
     var nextAutoPromotion = Instant(nanoseconds: 0)
 
@@ -48,8 +46,6 @@ struct ClusterMonitors {
             connectedSince[member] = nil
         } else if connectedSince[member] == nil {
             connectedSince[member] = now
-            // It may have been given other data.
-            corruption.recheckSoon()
         }
     }
 
@@ -63,8 +59,12 @@ extension Replica {
     /// To be called once, at the start.
     mutating func beginAffairs() {
         monitors.autoPromotion = configuration.autoPromotionDelay.map { AutoPromotion(after: $0) }
-        scheduleCorruptionChecks()
         recallRevisionTimes()
-        state.adoptAlarms(room: roomToDisarm)
+        state.adoptAlarms(room: space.roomToDisarm(state))
+        sites.refresh(state, joined: published.joined)
+        if sites.isBehind, published.joined.isEmpty { published.joined = sites.memory.members.map(ClusterMember.init) }
+        var none: Effects = Effects(loops: 0)
+        refreshSites(into: &none)
+        sites.surveys.awaitsFirst = sites.isInUse && !status.isFenced && state.membership.members.values.contains { !$0.site.isEmpty }
     }
 }

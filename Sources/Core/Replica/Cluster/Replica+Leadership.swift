@@ -144,15 +144,10 @@ extension Replica {
     package mutating func handOver() -> Bool {
         guard raft.isLeader else { return false }
         let candidates = raft.memberStatuses.filter { $0.id != configuration.memberID && !$0.isLearner && $0.isRecentlyActive }
-        guard let best = successor(among: candidates) ?? candidates.first?.id else { return false }
+        guard let best = state.membership.successor(among: candidates) ?? candidates.first?.id else { return false }
         do throws(RaftError) { try raft.transferLeadership(to: best) } catch { return false }
         leadership.expected = (disk.isStalled ? .stalledDisk : .stop, now)
         return true
-    }
-
-    /// Nil if all run with `--never-lead`.
-    func successor(among voters: [MemberStatus]) -> MemberID? {
-        voters.filter { state.membership[$0.id]?.neverLeads != true }.max { ($0.match, $0.report.priority) < ($1.match, $1.report.priority) }?.id
     }
 
     /// A removed member continues for a moment, as with etcd. A leader must still tell the others that the removal is committed.
@@ -207,5 +202,12 @@ extension Replica {
             isConnected = monitors.connectedSince[raft.leader].map { $0 <= start } ?? false
         }
         return isConnected ? .timeout : .grpc(.timeoutDueToConnectionLost)
+    }
+}
+
+extension Membership {
+    /// Nil if all run with `--never-lead`.
+    func successor(among voters: [MemberStatus]) -> MemberID? {
+        voters.filter { self[$0.id]?.neverLeads != true }.max { ($0.match, $0.report.priority) < ($1.match, $1.report.priority) }?.id
     }
 }

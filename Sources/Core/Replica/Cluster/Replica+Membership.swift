@@ -37,10 +37,10 @@ extension Replica {
         if refusal == nil, case .remove(let id)? = logged { monitors.link(id, isUp: false, now: now) }
         guard let waiter = proposals.take(change.id) else { return }
         if let refusal {
-            noteRefusedPromotion(refusal, waiter)
-            refuseChange(waiter, refusal, into: &effects)
+            counted.noteRefusedPromotion(refusal, waiter)
+            effects.refuseChange(waiter, refusal)
         } else {
-            notePromotion(waiter)
+            counted.notePromotion(waiter)
             answerChange(waiter, added: logged.flatMap { state.membership[$0.member] }, into: &effects)
         }
     }

@@ -12,7 +12,7 @@ extension Replica {
         let message = try decoded(Etcdserverpb.MemberAddRequest.self, batch.block.span.subscripted(request.range))
         let change = try explained { () throws(MembershipError) in
             let urls = try MembershipChange.checkedURLs(message.peerURLs)
-            try mayAdd(isLearner: message.isLearner)
+            try monitors.mayAdd(isLearner: message.isLearner, state, now: now)
             // The same addresses within the same second give the same member.
             let id = Identity.member(peerURLs: urls, addedAtUnixSeconds: monitors.unixSeconds(now))
             let member: ClusterMember = ClusterMember(id: id, name: "", peerURLs: urls, isLearner: message.isLearner)
@@ -21,29 +21,11 @@ extension Replica {
         try propose(change, request, batch.loop)
     }
 
-    func mayAdd(isLearner: Bool) throws(MembershipError) {
-        guard configuration.strictReconfigurationCheck else { return }
-        guard isLearner || state.membership.isReadyToAddVoter else { throw .notEnoughStartedMembers }
-        let connected = monitors.connected(for: Self.healthWindow, now: now)
-        guard state.membership.keepsQuorumAfterAddition(me: configuration.memberID, connected: connected) else { throw .unhealthy }
-    }
-
-    /// limits.tsv, "member add health window".
-    private static var healthWindow: Interval { .seconds(5) }
-
     mutating func memberRemove(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         let message = try decoded(Etcdserverpb.MemberRemoveRequest.self, batch.block.span.subscripted(request.range))
         let id = MemberID(message.id)
-        try explained { () throws(MembershipError) in try mayRemove(id) }
+        try explained { () throws(MembershipError) in try monitors.mayRemove(id, state, now: now) }
         try propose(.remove(id), request, batch.loop)
-    }
-
-    func mayRemove(_ id: MemberID) throws(MembershipError) {
-        // A learner does not count for the quorum.
-        guard configuration.strictReconfigurationCheck, state.membership[id]?.isLearner != true else { return }
-        guard state.membership.isReadyToRemoveVoter(id) else { throw .notEnoughStartedMembers }
-        let connected = monitors.connected(for: .zero, now: now)
-        guard state.membership.keepsQuorum(without: id, me: configuration.memberID, connected: connected) else { throw .unhealthy }
     }
 
     mutating func memberUpdate(_ request: Request, _ batch: RequestBatch) throws(CallError) {
@@ -103,16 +85,6 @@ extension Replica {
         }
     }
 
-    func refuseChange(_ waiter: WaitingClient, _ error: MembershipError, into effects: inout Effects) {
-        guard waiter.ticket != 0 else { return }
-        let responses = effects.responses[Int(waiter.loop)]
-        if waiter.method == .peerPromote {
-            responses.failPeer(waiter.ticket, status: error.httpAnswer.status, error.httpAnswer.text)
-        } else {
-            responses.fail(waiter.ticket, .grpc(error.status))
-        }
-    }
-
     mutating func memberList(_ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder) throws(CallError) {
         let message = try decoded(Etcdserverpb.MemberListRequest.self, batch.block.span.subscripted(request.range))
         if message.linearizable { try gather(request, batch) } else { try answer(WaitingRequest(request, of: batch), responses) }
@@ -158,6 +130,38 @@ extension RequestMethod {
             .peerState:
             true
         default: false
+        }
+    }
+}
+
+extension ClusterMonitors {
+    func mayAdd(isLearner: Bool, _ state: borrowing ReplicatedState, now: Instant) throws(MembershipError) {
+        guard state.configuration.strictReconfigurationCheck else { return }
+        guard isLearner || state.membership.isReadyToAddVoter else { throw .notEnoughStartedMembers }
+        let connected = self.connected(for: Self.healthWindow, now: now)
+        guard state.membership.keepsQuorumAfterAddition(me: state.configuration.memberID, connected: connected) else { throw .unhealthy }
+    }
+
+    /// limits.tsv, "member add health window".
+    private static var healthWindow: Interval { .seconds(5) }
+
+    func mayRemove(_ id: MemberID, _ state: borrowing ReplicatedState, now: Instant) throws(MembershipError) {
+        // A learner does not count for the quorum.
+        guard state.configuration.strictReconfigurationCheck, state.membership[id]?.isLearner != true else { return }
+        guard state.membership.isReadyToRemoveVoter(id) else { throw .notEnoughStartedMembers }
+        let connected = self.connected(for: .zero, now: now)
+        guard state.membership.keepsQuorum(without: id, me: state.configuration.memberID, connected: connected) else { throw .unhealthy }
+    }
+}
+
+extension Effects {
+    func refuseChange(_ waiter: WaitingClient, _ error: MembershipError) {
+        guard waiter.ticket != 0 else { return }
+        let responses = self.responses[Int(waiter.loop)]
+        if waiter.method == .peerPromote {
+            responses.failPeer(waiter.ticket, status: error.httpAnswer.status, error.httpAnswer.text)
+        } else {
+            responses.fail(waiter.ticket, .grpc(error.status))
         }
     }
 }

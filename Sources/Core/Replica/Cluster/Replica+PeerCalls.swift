@@ -20,7 +20,7 @@ enum PeerCallPurpose {
     case promotion(UInt64)
     /// The number of a `CorruptionMonitor.Comparison`.
     case hash(comparison: UInt64)
-    /// The number of a `MemberSurvey`.
+    /// The number of a `MemberSurveys.Survey`.
     case state(survey: UInt64)
 }
 
@@ -29,37 +29,31 @@ struct PeerCalls {
     private var waiting: [UInt64: (to: MemberID, purpose: PeerCallPurpose)] = [:]
     private var next: UInt64 = 1
 
-    mutating func add(_ to: MemberID, _ purpose: PeerCallPurpose) -> UInt64 {
-        defer { next += 1 }
+    mutating func ask(
+        _ to: MemberID, _ question: RequestMethod, _ body: Bytes = Bytes(), token: Bytes = Bytes(), for purpose: PeerCallPurpose,
+        into effects: inout Effects
+    ) {
         waiting[next] = (to, purpose)
-        return next
+        effects.calls.append(PeerCall(id: next, to: to, question, body, token: token))
+        next += 1
     }
 
     mutating func take(_ id: UInt64) -> (to: MemberID, purpose: PeerCallPurpose)? { waiting.removeValue(forKey: id) }
 }
 
 extension Replica {
-    mutating func ask(
-        _ to: MemberID, _ question: RequestMethod, _ body: Bytes = Bytes(), token: Bytes = Bytes(), for purpose: PeerCallPurpose,
-        into effects: inout Effects
-    ) {
-        effects.calls.append(PeerCall(id: monitors.calls.add(to, purpose), to: to, question, body, token: token))
-    }
-
     mutating func callAnswered(_ id: UInt64, _ answer: PeerAnswer, into effects: inout Effects) {
         guard let (member, purpose) = monitors.calls.take(id) else { return }
-        peerAnswered(purpose, from: member, answer, into: &effects)
-    }
-
-    private mutating func peerAnswered(_ purpose: PeerCallPurpose, from member: MemberID, _ answer: PeerAnswer, into effects: inout Effects) {
         switch purpose {
         case .lease(let question): leaseCalls.answered(question, answer, &state, stamp: stamp, now: now, effects.responses)
         case .leaseDeadlines(let term): leaseLeadership.deadlinesAnswered(of: term, answer, &state.lessor, now: now)
         case .v2(let round): v2Answered(round, from: member, answer, into: &effects)
         case .version(let round): versionAnswered(round, from: member, answer)
         case .promotion(let promotion): promotionAnswered(promotion, answer, into: &effects)
-        case .hash(let comparison): hashAnswered(comparison, from: member, answer)
-        case .state(let survey): stateAnswered(survey, from: member, answer, into: &effects)
+        case .hash(let comparison): corruption.answered(comparison, by: member, answer, raft)
+        case .state(let survey):
+            guard let theirs = sites.surveys.answered(survey, by: member, answer) else { return }
+            take(.greeting(theirs), from: member, isConfirmed: true, into: &effects)
         }
     }
 }

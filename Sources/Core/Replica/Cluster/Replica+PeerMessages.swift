@@ -13,10 +13,16 @@ import StoreV2
 /// comes in this way is checked like a client's request before it goes on to the leader: what is in the log, every member applies.
 extension Replica {
     mutating func receive(_ messages: [Message], isConfirmed: Bool, into effects: inout Effects) {
+        if sites.membershipVersion != state.membershipVersion { refreshSites(into: &effects) }
         let removed = state.membership.removed
         for message in messages where removed.isEmpty || !removed.contains(message.from) {
-            if sites.isInUse || message.term == Term(1), !admitsBySite(message, isConfirmed: isConfirmed, into: &effects) { continue }
-            if !accusers.isEmpty, accusers.ignores(message, stepDownTime: configuration.patience, now: now) { continue }
+            if message.term == Term(1), let note = message.siteNote {
+                take(note, from: message.from, isConfirmed: isConfirmed, into: &effects)
+                continue
+            }
+            if sites.isInUse, !sites.admits(message, isConfirmed: isConfirmed, term: raft.term, hearsLeader: hearsLeader) { continue }
+            let leads: Bool = message.kind == .heartbeat || message.kind == .append
+            if history.isOpen, history.disputes.ignores(message.from, term: message.term, leads: leads, now: now) { continue }
             if isConfirmed || message.kind != .proposal {
                 raft.step(message, isConfirmed: isConfirmed)
             } else {
@@ -74,24 +80,24 @@ extension Replica {
                 if description.isPromotion || description.demotesFrom != nil { throw .learnerNotReady }
                 guard !description.isBesideStandby || state.membership.hasSites else { throw .tooManyLearners }
                 _ = try MembershipChange.checkedURLs(description.peerURLs)
-                try mayAdd(isLearner: description.isLearner)
+                try monitors.mayAdd(isLearner: description.isLearner, state, now: now)
             case .update(let id, let description):
                 guard description.id == id.rawValue else { throw .malformed }
                 _ = try MembershipChange.checkedURLs(description.peerURLs)
-            case .remove(let id): try mayRemove(id)
+            case .remove(let id): try monitors.mayRemove(id, state, now: now)
             }
         } catch { throw error == .malformed ? malformed : .grpc(error.status) }
     }
 
     private mutating func check(forwardedRequest data: RawSpan, from member: MemberID) throws(CallError) {
-        guard let request = CommittedRequest(decoding: data) else { return try check(forwardedV2: data, from: member) }
+        guard let request = CommittedRequest(decoding: data) else { return try V2Request.check(forwarded: data, from: member) }
         let body = data.subscripted(request.body)
         switch request.kind {
         case .put:
             let put: Etcdserverpb.PutRequest.View
             do throws(WireError) { put = try .init(decoding: body) } catch { throw .malformed(error) }
             do throws(StoreError) { try RequestValidation.check(put) } catch { throw CallError(error) }
-            try checkQuota(cost: Quota.cost(ofPut: put))
+            try space.check(cost: Quota.cost(ofPut: put), state, now: now)
         case .deleteRange:
             let delete: Etcdserverpb.DeleteRangeRequest.View
             do throws(WireError) { delete = try .init(decoding: body) } catch { throw .malformed(error) }
@@ -99,7 +105,7 @@ extension Replica {
         case .txn: try checkTxn(body)
         case .leaseGrant:
             _ = try decoded(Etcdserverpb.LeaseGrantRequest.self, body)
-            try checkQuota(cost: Quota.leaseGrantCost)
+            try space.check(cost: Quota.leaseGrantCost, state, now: now)
         case .clusterMemberAttrSet:
             let attributes = try decoded(Membershippb.ClusterMemberAttrSetRequest.self, body)
             guard attributes.memberID == member.rawValue else { throw .other("a member announces only its own name and URLs") }
@@ -110,7 +116,7 @@ extension Replica {
                 try DowngradeRules.validate(
                     try DowngradeRules.target(downgrade.ver), cluster: state.membership.version, underWay: state.membership.downgradeTarget)
             } catch { throw .grpc(error) }
-        case .v2: try check(forwardedV2: body, from: member)
+        case .v2: try V2Request.check(forwarded: body, from: member)
         case .compaction, .leaseRevoke, .alarm, .range, .authEnable, .authDisable, .authenticate, .authStatus, .authUserAdd, .authUserDelete,
             .authUserGet, .authUserChangePassword, .authUserGrantRole, .authUserRevokeRole, .authUserList, .authRoleList, .authRoleAdd,
             .authRoleDelete, .authRoleGet, .authRoleGrantPermission, .authRoleRevokePermission:
@@ -126,17 +132,20 @@ extension Replica {
             try RequestValidation.check(state.plan, in: body, operationsMax: configuration.maxTxnOps)
         } catch { throw CallError(error) }
         guard isAffordable(false, in: body) else { throw .transactionTooCostly }
-        try checkQuota(cost: Quota.cost(of: state.plan))
+        try space.check(cost: Quota.cost(of: state.plan), state, now: now)
     }
 
+}
+
+extension V2Request {
     /// Releases up to 3.5 forward requests of the v2 API, and up to 3.4 a member's announcement has this form too.
-    private func check(forwardedV2 data: RawSpan, from member: MemberID) throws(CallError) {
+    fileprivate static func check(forwarded data: RawSpan, from member: MemberID) throws(CallError) {
         let request: V2Request
         do throws(WireError) { request = try V2Request(decoding: data) } catch { throw .malformed(error) }
         if request.clusterVersion != nil { throw .other("members do not forward the cluster's version") }
         if let (id, _) = request.memberAttributes {
             guard id == member else { throw .other("a member announces only its own name and URLs") }
-        } else if let problem = Self.problem(request.path) {
+        } else if let problem = Replica.problem(request.path) {
             throw .other(problem.cause)
         }
     }

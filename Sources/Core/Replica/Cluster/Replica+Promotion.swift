@@ -53,7 +53,8 @@ extension Replica {
             promote(promotion.member, promotion.waiter, into: &effects)
         } else if raft.leader != .zero {
             monitors.promotions.underWay[number]?.nextAttempt = nil
-            ask(raft.leader, .peerPromote, Bytes("\(promotion.member)"), token: promotion.token, for: .promotion(number), into: &effects)
+            monitors.calls.ask(
+                raft.leader, .peerPromote, Bytes("\(promotion.member)"), token: promotion.token, for: .promotion(number), into: &effects)
         }
     }
 
@@ -66,7 +67,7 @@ extension Replica {
         case .status(let status, let text):
             if let error = MembershipError(httpStatus: status, text: text) {
                 monitors.promotions.underWay[number] = nil
-                refuseChange(promotion.waiter, error, into: &effects)
+                effects.refuseChange(promotion.waiter, error)
             } else {
                 monitors.promotions.underWay[number]?.nextAttempt = now + PendingPromotions.retry
             }
@@ -92,8 +93,8 @@ extension Replica {
             try mayPromote(id)
             propose(.promote(id), for: waiter)
         } catch {
-            noteRefusedPromotion(error, waiter)
-            refuseChange(waiter, error, into: &effects)
+            counted.noteRefusedPromotion(error, waiter)
+            effects.refuseChange(waiter, error)
         }
     }
 
@@ -134,15 +135,6 @@ extension Replica {
 
     // MARK: Counting
 
-    mutating func notePromotion(_ waiter: WaitingClient) {
-        guard waiter.method == .memberPromote || waiter.method == .peerPromote else { return }
-        counted.learnerPromotions += 1
-    }
-
-    mutating func noteRefusedPromotion(_ error: MembershipError, _ waiter: WaitingClient) {
-        guard waiter.method == .memberPromote || waiter.method == .peerPromote else { return }
-        counted.refusedPromotions[error.promotionReason, default: 0] += 1
-    }
 }
 
 extension MembershipError {
@@ -185,5 +177,17 @@ struct PendingPromotions {
             underWay[next] = promotion
             next += 1
         }
+    }
+}
+
+extension ReplicaCounters {
+    mutating func notePromotion(_ waiter: WaitingClient) {
+        guard waiter.method == .memberPromote || waiter.method == .peerPromote else { return }
+        learnerPromotions += 1
+    }
+
+    mutating func noteRefusedPromotion(_ error: MembershipError, _ waiter: WaitingClient) {
+        guard waiter.method == .memberPromote || waiter.method == .peerPromote else { return }
+        refusedPromotions[error.promotionReason, default: 0] += 1
     }
 }

@@ -32,9 +32,8 @@ struct StatusSources: Equatable {
     var isDiskLow: Bool
     var isLeftBehind: Bool
     var hasCaughtUp: Bool
-    var isRestricted: Bool
+    var service: ServiceStatus
     var membersOfOtherOrigin: Int
-    var isOutvoted: Bool
     var siteVersion: UInt64
     var isInitialCheckDue: Bool
     var awaitsAuthentication: Bool
@@ -44,7 +43,7 @@ struct StatusSources: Equatable {
 
 extension Replica {
     mutating func publishPeers(into effects: inout Effects) {
-        guard published.membershipVersion != state.membershipVersion else { return }
+        guard published.membershipVersion != state.membershipVersion || published.sources?.siteVersion != sites.version else { return }
         published.membershipVersion = state.membershipVersion
         published.members = state.membership.sorted
         let isJoining = state.membership[configuration.memberID] == nil
@@ -53,9 +52,10 @@ extension Replica {
         let joined: [ClusterMember] = published.joined
         let logged: [ClusterMember] = published.members.filter { member in !sites.isBehind || !joined.contains { $0.id == member.id } }
         let others = (logged + joined).filter { $0.id != configuration.memberID }
-        let list = PeerList(
+        var list = PeerList(
             members: others.map { PeerList.Peer(id: $0.id, peerURLs: $0.peerURLs) }, removed: state.membership.removed,
             isJoining: isJoining)
+        list.lineage = lineage
         guard list != published.peers else { return }
         published.peers = list
         effects.peers = list
@@ -65,9 +65,9 @@ extension Replica {
         let sources = StatusSources(
             leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isElecting: isElecting, isLeaderless: isLeaderless,
             isDiskStalled: disk.isStalled || disk.isDatabaseStalled, isDiskLow: raft.report.isDiskLow, isLeftBehind: isLeftBehind,
-            hasCaughtUp: early.hasCaughtUp, isRestricted: isRestricted,
-            membersOfOtherOrigin: origins.strangers.count + accusers.count, isOutvoted: origins.isOutvoted, siteVersion: sites.version,
-            isInitialCheckDue: monitors.corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
+            hasCaughtUp: early.hasCaughtUp, service: status,
+            membersOfOtherOrigin: history.peers, siteVersion: sites.version,
+            isInitialCheckDue: corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
             membershipVersion: state.membershipVersion, alarms: state.alarms)
         guard sources != published.sources else { return }
         published.sources = sources
@@ -78,9 +78,8 @@ extension Replica {
         current.election = leadership.election
         (current.isElecting, current.isLeaderless) = (sources.isElecting, sources.isLeaderless)
         (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
-        (current.membersOfOtherOrigin, current.isOutvoted) = (sources.membersOfOtherOrigin, sources.isOutvoted)
-        (current.isDiskLow, current.isRestricted) = (sources.isDiskLow, sources.isRestricted)
-        (current.isShutOut, current.takeover) = (sites.isShutOut, sites.known.last(where: \.confirmed))
+        (current.membersOfOtherOrigin, current.isDiskLow, current.service) = (sources.membersOfOtherOrigin, sources.isDiskLow, status)
+        current.takeover = sites.known.last(where: \.confirmed)
         current.clusterVersion = state.membership.version
         current.maxClusterVersion = configuration.maxClusterVersion
         current.storageVersion = state.reportedStorageVersion
@@ -91,7 +90,7 @@ extension Replica {
         if state.membership.removed.count != current.removedMembers.count { current.removedMembers = state.membership.removed.sorted() }
         current.isLearner = state.isLearner
         current.isMereLearner = state.isLearner && !configuration.servesAsLearner
-        current.isReady = !monitors.corruption.isInitialDue && raft.leader != .zero && state.membership[configuration.memberID]?.isStarted == true
+        current.isReady = !corruption.isInitialDue && raft.leader != .zero && state.membership[configuration.memberID]?.isStarted == true
         if sources.awaitsAuthentication || !sources.hasCaughtUp { current.isReady = false }
         guard current != published.status else { return }
         published.status = current

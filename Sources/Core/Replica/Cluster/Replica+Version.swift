@@ -63,7 +63,7 @@ extension Replica {
         monitors.versions.nextNumber += 1
         monitors.versions.round = .init(
             number: number, term: raft.term, startedAt: now, waitingFor: Set(others), reports: [configuration.memberID: own])
-        for member in others { ask(member, .peerVersion, for: .version(round: number), into: &effects) }
+        for member in others { monitors.calls.ask(member, .peerVersion, for: .version(round: number), into: &effects) }
         concludeVersionRound()
     }
 

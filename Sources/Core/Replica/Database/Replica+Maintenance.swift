@@ -84,7 +84,7 @@ extension Replica {
         downgrade.targetVersion = state.membership.downgradeTarget?.description ?? ""
         response.downgradeInfo = downgrade
         response.storageVersion = state.reportedStorageVersion?.description ?? ""
-        response.standbys = standbys
+        response.standbys = sites.standbys(raft, state, now: now)
         response.errors = state.alarms.all().map { alarm in
             (alarm.member == .zero ? "" : "memberID:\(alarm.member) ") + "alarm:\(alarm.name ?? String(alarm.kind)) "
         }
@@ -144,7 +144,7 @@ extension Replica {
         switch kind {
         case .exportForPeer: return exportFinished(job, result, into: &effects)
         case .install: return installationFinished(job, result, into: &effects)
-        case .comparison(let number, let inputs): return ownHashed(number, result, inputs, into: &effects)
+        case .comparison(let number, let inputs): return corruption.hashed(number, result, inputs)
         case .compact(let revision):
             // If the new database needs this compaction, it has a job of its own for it.
             guard jobs.isOfStore(job) else { return }
@@ -156,7 +156,7 @@ extension Replica {
         case .defragmented, .compacted: state.store.backend.renew()
         case .hash, .snapshot, .installed, .failed: break
         }
-        if case .defragment = kind, waiter == nil { fileShrunk() }
+        if case .defragment = kind, waiter == nil { space.fileShrunk(state, isDiskLow: raft.report.isDiskLow, now: now) }
         guard let waiter, waiter.ticket != 0 else { return }
         let responses = effects.responses[Int(waiter.loop)]
         switch (result, kind) {
@@ -173,7 +173,7 @@ extension Replica {
         case (.hash(let hash), .hashKV(let inputs)) where waiter.method == .peerHashKV:
             let report = HashReport(
                 hash: hash, compactRevision: inputs.compactRevision, revision: inputs.currentRevision, hashRevision: inputs.revision)
-            respondHash(report, waiter.ticket, responses)
+            responses.answer(waiter.ticket, text: report.json)
         case (.hash(let hash), .hashKV(let inputs)):
             responses.answer(waiter.ticket, hashKVResponse(hash, revision: inputs.revision, compactRevision: inputs.compactRevision))
         case (.hash(let hash), _):

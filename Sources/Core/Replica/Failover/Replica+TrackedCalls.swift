@@ -45,17 +45,13 @@ extension Replica {
 
     // MARK: A proxy's question about this member
 
-    static func isFromProxy(status request: Request, _ batch: RequestBatch) -> Bool {
-        TrackedCall.isStatusRequest(batch.block.span.subscripted(request.range))
-    }
-
     /// It needs no login, and so tells little more than `/metrics` does.
     func tellProxy(_ request: Request, _ responses: ResponseBuilder) throws(CallError) {
         if isStuckBehindSnapshot { throw .notCaughtUp }
         var response = Etcdserverpb.StatusResponse()
         response.header = .with { ($0.clusterID, $0.memberID) = (stamp.clusterID.rawValue, configuration.memberID.rawValue) }
         response.leader = (isElecting ? leadership.last : raft.leader).rawValue
-        response.isLearner = state.isLearner
+        (response.isLearner, response.lineage) = (state.isLearner, lineage)
         if sites.isInUse { response.raftTerm = raft.term.rawValue }
         if disk.isStalled || disk.isDatabaseStalled { response.errors = [CallError.diskStalled.text] }
         let start = responses.bytes.count
@@ -63,4 +59,8 @@ extension Replica {
         TrackedCall.append(index: callWindow.indexForCalls, toStatusResponse: &responses.bytes)
         responses.finishMessage(request.ticket, from: start)
     }
+}
+
+extension RequestBatch {
+    func isFromProxy(status request: Request) -> Bool { TrackedCall.isStatusRequest(block.span.subscripted(request.range)) }
 }

@@ -64,9 +64,9 @@ extension Replica {
     mutating func audit(_ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder) {
         guard let audit = responses.audit, request.method.isAudited else { return }
         // A proxy's health check.
-        if request.method == .status, Self.isFromProxy(status: request, batch) { return }
+        if request.method == .status, batch.isFromProxy(status: request) { return }
         let caller = batch.caller(of: request)
-        guard !request.method.isV2 else { return audit.begin(request, batch, user: nameV2(caller, batch.block)) }
+        guard !request.method.isV2 else { return audit.begin(request, batch, user: state.nameV2(caller, batch.block)) }
         let proved = request.method == .watch ? try? watchUser(of: request, batch) : try? user(caller, in: batch.block)
         audit.begin(request, batch, user: proved?.name ?? Bytes(batch.block, caller.certificateName))
     }

@@ -35,6 +35,8 @@ package enum CallError: Error, Equatable, Sendable {
     case otherOrigin
     /// Another site has taken over.
     case shutOut
+    /// Another history has prevailed in any other way.
+    case fenced
     /// A call about sites is refused. `mayPass`: it is worth repeating.
     case site(String, mayPass: Bool)
     /// This member's hash differs from a peer's, and no majority has said which is right.
@@ -95,7 +97,8 @@ package enum CallError: Error, Equatable, Sendable {
         case .malformed, .nameIsNoText: 13
         case .tooLargeToSend, .transactionTooCostly, .answerTooLarge: 8
         case .deadlineExceeded: 4
-        case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .dataContested, .authenticationPending, .shutOut: GRPCError.stopped.code
+        case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .dataContested, .authenticationPending, .shutOut, .fenced:
+            GRPCError.stopped.code
         case .site(_, let mayPass): mayPass ? 10 : 9
         case .notRun: TrackedCall.refusalCode
         case .quotaExceeded: 9
@@ -116,12 +119,13 @@ package enum CallError: Error, Equatable, Sendable {
         case .transactionTooCostly: "etcdserver: the transaction reads too much; nothing was changed"
         case .answerTooLarge: "etcdserver: the changes were made, but the answer is too large"
         case .deadlineExceeded: "context deadline exceeded"
-        case .databaseLost: "etcdserver: this member has lost its database and waits for a copy from the leader; ask another member"
-        case .notCaughtUp: "etcdserver: this member has not caught up with its cluster yet; ask another member"
+        case .databaseLost: Etcdserverpb.StatusResponse.databaseLost
+        case .notCaughtUp: Etcdserverpb.StatusResponse.notCaughtUp
         case .diskStalled: Etcdserverpb.StatusResponse.diskStalled
-        case .otherOrigin: "etcdserver: this member began with other data than the other members; its log says what to do"
+        case .otherOrigin: Etcdserverpb.StatusResponse.otherOrigin
         case .shutOut: Etcdserverpb.StatusResponse.shutOut
-        case .dataContested: "etcdserver: this member's data differs from that of another, and no majority is there to decide; its log says more"
+        case .fenced: Etcdserverpb.StatusResponse.fenced
+        case .dataContested: Etcdserverpb.StatusResponse.dataContested
         case .authenticationPending: "etcdserver: this member has a root password and waits until authentication is enabled; try again"
         case .earlyToken: GRPCError.invalidAuthToken.text
         case .notRun(let index): TrackedCall.refusalText(after: index)

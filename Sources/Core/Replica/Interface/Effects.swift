@@ -143,14 +143,9 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var isDiskLow = false
     /// How many members have other data than this one: they began with it and are refused, or they dispute this member's place.
     package var membersOfOtherOrigin = 0
-    /// They are so many that this member serves no clients.
-    package var isOutvoted = false
-    /// Another site has taken over. All streams are to be ended.
-    package var isShutOut: Bool = false
+    package var service: ServiceStatus = .starting
     /// The last one that this member knows of.
     package var takeover: Sitepb.Takeover?
-    /// It answers not even serializable reads.
-    package var isRestricted: Bool = false
     package var isLearner = false
     /// As a learner without `--learner-serves-clients`, it serves serializable ranges, status and snapshots only.
     package var isMereLearner = false

@@ -66,6 +66,7 @@ package struct PeerList: Sendable, Equatable {
     package var removed: Set<MemberID>
     /// The log has not named this member yet. So it has just joined, and `members` may lack anybody, its leader too.
     package var isJoining: Bool
+    package var lineage: Lineage = Lineage()
 
     package init(members: [Peer] = [], removed: Set<MemberID> = [], isJoining: Bool = false) {
         self.members = members

@@ -92,6 +92,12 @@ package struct ReplicaConfiguration: Sendable {
     package var site: String = ""
     /// As the leader, this member hands over at once (`--never-lead`).
     package var neverLeads: Bool = false
+    /// A leader that is there is heard more often than this.
+    var leaderSilenceMin: Interval { tick.scaled(by: 3) }
+    /// It begins a history at an address that the members of an older one may still dial.
+    package var mayBeClaimed: Bool = false
+    /// Nil once it was compared with the stored one.
+    package var statedMembership: StatedMembership?
     /// What earlier processes have stored (`Effects.siteMemory`).
     package var siteMemory: Sitepb.Memory = Sitepb.Memory()
     /// As the leader, this member hands over when its disk is much slower than the others' (`--slow-leader-handover`).

@@ -45,7 +45,7 @@ extension Replica {
         case .wait: break
         case .askLeader:
             let (method, body) = call.question
-            ask(raft.leader, method, body, for: .lease(number), into: &effects)
+            monitors.calls.ask(raft.leader, method, body, for: .lease(number), into: &effects)
         case .giveUp: call.giveUp(hasLeader: raft.leader != .zero, effects.responses[Int(call.loop)])
         }
     }

@@ -19,7 +19,7 @@ extension Replica {
     /// Part of every turn.
     mutating func inheritLeases(into effects: inout Effects) {
         guard let (member, term) = leaseLeadership.inherit(&state.lessor, now: now) else { return }
-        ask(member, .peerLeaseDeadlines, Bytes("\(term)"), for: .leaseDeadlines(term), into: &effects)
+        monitors.calls.ask(member, .peerLeaseDeadlines, Bytes("\(term)"), for: .leaseDeadlines(term), into: &effects)
     }
 
     mutating func proposeCheckpoints(_ records: [(id: LeaseID, remainingTTL: Int64)]) {

@@ -11,11 +11,11 @@ import StoreV2
 /// New requests. Each is checked, and then answered at once, queued for a read barrier, or proposed.
 extension Replica {
     mutating func admit(_ batch: RequestBatch, into effects: inout Effects) {
-        defer { if meter.work.noted > 0 { endReads() } }
+        defer { if meter.work.noted > 0 { meter.endReads(now: now) } }
         let responses = effects.responses[Int(batch.loop)]
         responses.deliveredBytes = batch.deliveredBytes
         responses.queuedBytes = batch.queuedBytes
-        let (demandsLogin, isRestricted) = (demandsLogin, isRestricted)
+        let (demandsLogin, isRestricted) = (state.demandsLogin, status != .serving)
         let isMereLearner = state.isLearner && !configuration.servesAsLearner
         for var request in batch.requests {
             request.separateTracking(in: batch.block.span)
@@ -27,7 +27,7 @@ extension Replica {
                     continue
                 }
                 if isMereLearner { try checkLearner(request, batch) }
-                if demandsLogin { try checkLogin(of: request, batch) }
+                if demandsLogin { try state.checkLogin(of: request, batch) }
                 if state.auth.isEnabled { try checkCaller(of: request, batch) }
                 switch request.method {
                 case .put: try admitPut(request, batch)
@@ -46,7 +46,7 @@ extension Replica {
                     let isAllowed = try watch(request, batch, responses)
                     responses.audit?.end(request.ticket, code: isAllowed ? 0 : GRPCError.permissionDenied.code)
                 case .alarm: try admitAlarm(request, batch)
-                case .status where Self.isFromProxy(status: request, batch): try tellProxy(request, responses)
+                case .status where batch.isFromProxy(status: request): try tellProxy(request, responses)
                 case .status: statusCall(request, responses)
                 case .defragment, .hash, .hashKV, .snapshot, .peerHashKV:
                     guard !isInstalling else {
@@ -77,11 +77,11 @@ extension Replica {
                 case .watchClients: tellWatchClients(request, responses)
                 case .v2, .v2Watch: try serveV2(request, batch, responses, into: &effects)
                 case .v2PasswordHash: hashPasswordV2(request, batch, into: &effects)
-                case .v2Statistics: tellV2Statistics(request, responses)
+                case .v2Statistics: state.tellV2Statistics(request, responses)
                 case .probeSerializable, .probeRoot: responses.finishMessage(request.ticket, from: responses.bytes.count)
                 }
             } catch {
-                if error == .noSpace, waitsForRoom(request, batch) { continue }
+                if error == .noSpace, space.waitsForRoom(request, batch, state, now: now) { continue }
                 if error == .earlyToken, !batch.hasWaited, !isLeaderless {
                     postpone(request, batch)
                 } else {
@@ -221,7 +221,7 @@ extension Replica {
         let message = batch.block.span.subscripted(request.range)
         var grant: Etcdserverpb.LeaseGrantRequest
         do throws(WireError) { grant = try .init(decoding: message) } catch { throw .malformed(error) }
-        try checkQuota(cost: Quota.leaseGrantCost)
+        try space.check(cost: Quota.leaseGrantCost, state, now: now)
         // When the client leaves the choice to the server, etcd uses a request id, made positive (formats.md §9).
         while grant.id == 0 { grant.id = Int64(bitPattern: proposals.nextID & (UInt64(Int64.max))) }
         var encoded = ByteBuffer(capacity: 32)

@@ -9,6 +9,7 @@ struct EarlyRequests {
     var hasCaughtUp = false
     /// The last entry that the member found at its start. It may have acknowledged all of them, although its log does not say that they are committed.
     let logEnd: LogPosition
+    fileprivate var ticks: Int = 0
     /// Since when the member has waited for a snapshot, or installed one.
     fileprivate var awaitsSnapshotSince: Instant?
     var waiting = Queue<(request: WaitingRequest, deadline: Instant)>()
@@ -29,23 +30,13 @@ struct EarlyRequests {
 
 /// When a member serves no clients, or only some of their requests. It says so at once, so that they can ask another member.
 extension Replica {
-    /// Whether `mayServe` has to be asked.
-    var isRestricted: Bool { !early.hasCaughtUp || isWithoutDatabase || origins.isOutvoted || monitors.corruption.isContested || sites.isRestricted }
-
     /// False: the request waits, and is admitted again.
     mutating func mayServe(_ request: Request, _ batch: RequestBatch) throws(CallError) -> Bool {
-        switch request.method {
-        // These say nothing about the data. Whoever keeps the process alive asks whether it reads, and must not end it while it waits.
-        case .probeSerializable, .watchClients, .probeRoot, .v2Statistics: return true
-        case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .peerState: return true
-        default: break
+        switch status.admission(of: request.method.kind) {
+        case .serve: return true
+        case .refuse(let error): throw refusing(request, error)
+        case .wait: break
         }
-        if sites.isRestricted { throw refusing(request, sites.isShutOut ? .shutOut : .notCaughtUp) }
-        if isWithoutDatabase { throw refusing(request, .databaseLost) }
-        if origins.isOutvoted { throw refusing(request, .otherOrigin) }
-        guard !request.method.isFromPeer else { return true }
-        if monitors.corruption.isContested { throw refusing(request, .dataContested) }
-        guard !early.hasCaughtUp else { return true }
         if let refusal = earlyRefusal {
             // The status says that there is no leader, and is what tells an operator which member has the most.
             if request.method == .status, refusal == .noLeader, hasRunBefore { return true }
@@ -60,8 +51,6 @@ extension Replica {
 
     /// Most members catch up within moments. Nil as long as that may be expected.
     private var earlyRefusal: CallError? {
-        if origins.isOutvoted { return .otherOrigin }
-        if sites.isShutOut { return .shutOut }
         // A member that applies its own log needs no leader for that.
         guard state.applied >= committedAtStart else { return nil }
         if isLeaderless { return .noLeader }
@@ -84,19 +73,23 @@ extension Replica {
     /// serves what it has, unless it may have acknowledged more than that, or a peer disputes its data.
     mutating func admitEarlyRequests(into effects: inout Effects) {
         guard !early.hasCaughtUp else { return }
-        let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore && accusers.isEmpty
-        early.hasCaughtUp = isCurrent && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.awaitsPeers
+        // A single voter needs nobody to serve. So it first gives the leader of an older history the time to reach it.
+        let listens: Bool = configuration.mayBeClaimed && raft.isOnlyVoter && early.ticks < 4
+        let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore && !history.disputes.hasClaims
+        early.hasCaughtUp =
+            isCurrent && !listens && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.surveys.awaitsFirst
         #if PLANTED_BUGS
             if PlantedBug.isActive(.newMemberAnswers) { early.hasCaughtUp = true }
             if PlantedBug.isActive(.restartedMemberAnswers), hasRunBefore, state.applied >= committedAtStart { early.hasCaughtUp = true }
         #endif
-        let refusal = earlyRefusal
-        while let (waiting, deadline) = early.waiting.first, early.hasCaughtUp || refusal != nil || deadline <= now {
+        reviewStatus(into: &effects)
+        let isDecided: Bool = early.hasCaughtUp || status.isFenced || status == .diverged || earlyRefusal != nil
+        while let (waiting, deadline) = early.waiting.first, isDecided || deadline <= now {
             _ = early.waiting.popFirst()
             early.bytes -= waiting.block.count + EarlyRequests.overheadBytes
             guard !early.dropped.contains(waiting.call) else { continue }
             let responses = effects.responses[Int(waiting.loop)]
-            if early.hasCaughtUp || refusal != nil {
+            if isDecided {
                 admit(waiting.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes), into: &effects)
             } else {
                 responses.fail(waiting.request.ticket, waiting.request.method, refusing(waiting.request, .notCaughtUp))
@@ -106,7 +99,8 @@ extension Replica {
     }
 
     /// With every tick.
-    mutating func noteSnapshotWait() {
+    mutating func tickEarlyRequests() {
+        early.ticks += 1
         let isWaiting = raft.lacksEntries || isInstalling || snapshots.receiving.hasArrived
         early.awaitsSnapshotSince = isWaiting ? early.awaitsSnapshotSince ?? now : nil
     }

@@ -129,7 +129,7 @@ extension Replica {
             do throws(StoreError) {
                 try outline.prepare(from: state.store, textMax: textMax, rowsMax: rowsPerPiece)
             } catch { throw CallError(error) }
-            try checkLength(of: outline, answer)
+            try answer.checkLength(of: outline)
             guard outline.isMeasured else { return longAnswers.add(answer, goesOn: true) }
         }
         let isFirst = outline.sentBytes == 0
@@ -165,15 +165,6 @@ extension Replica {
         return min(bytesMax, max(TurnBudget.besideParts(bytesMax), outline.cost * Self.shortRowBytes))
     }
 
-    /// A transaction may return less than a range.
-    private func checkLength(of outline: AnswerOutline, _ answer: LongAnswer) throws(CallError) {
-        let isTxn = answer.method == .txn
-        guard outline.bytes > (isTxn ? Store.txnAnswerBytesMax : ResponseBuilder.messageBytesMax) else { return }
-        if answer.isApplied { throw .answerTooLarge }
-        if isTxn { throw .transactionTooCostly }
-        throw .tooLargeToSend(outline.bytes)
-    }
-
     /// Returns what it has cost, in rows.
     private mutating func sendStreamPart(_ answer: LongAnswer, _ cursor: RangeCursor, _ responses: ResponseBuilder) throws(CallError) -> Int {
         var (answer, rows) = (answer, cursor)
@@ -201,5 +192,16 @@ extension Replica {
         responses.finishStreamMessage(answer.call.ticket, from: start, shared: nil)
         if rows.isAtEnd { responses.finishStream(answer.call.ticket) } else { longAnswers.suspend(answer) }
         return rows.cost - cursor.cost
+    }
+}
+
+extension LongAnswer {
+    /// A transaction may return less than a range.
+    fileprivate func checkLength(of outline: AnswerOutline) throws(CallError) {
+        let isTxn = method == .txn
+        guard outline.bytes > (isTxn ? Store.txnAnswerBytesMax : ResponseBuilder.messageBytesMax) else { return }
+        if isApplied { throw .answerTooLarge }
+        if isTxn { throw .transactionTooCostly }
+        throw .tooLargeToSend(outline.bytes)
     }
 }

@@ -70,12 +70,6 @@ extension Replica {
             into: &effects)
     }
 
-    mutating func endReads() {
-        if meter.work.noted > 0 { _ = meter.endLap() }
-        meter.stop()
-        meter.endAnswers(now: now)
-    }
-
     // MARK: Calls
 
     /// A client's call is answered `now`.
@@ -113,5 +107,13 @@ extension ResponseBuilder {
             }
         } catch { return nil }
         return keys
+    }
+}
+
+extension RequestMeter {
+    mutating func endReads(now: Instant) {
+        if work.noted > 0 { _ = endLap() }
+        stop()
+        endAnswers(now: now)
     }
 }

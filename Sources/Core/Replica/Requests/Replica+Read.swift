@@ -127,7 +127,7 @@ extension Replica {
                     effects.responses[Int(read.loop)].fail(read.request.ticket, read.request.method, .timeout)
                 }
             }
-            if !barrier.reads.isEmpty { endReads() }
+            if !barrier.reads.isEmpty { meter.endReads(now: now) }
         }
         reads.dealtWith(due)
     }

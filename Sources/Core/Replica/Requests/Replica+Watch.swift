@@ -48,7 +48,7 @@ extension Replica {
             }
             watches.hub.create(
                 stream, create, store: state.store, now: now, into: &watches.outputs)
-            guard mayBeFromLostHistory(create.startRevision) else { break }
+            guard create.startRevision > state.store.currentRevision + 1, wasRewoundLately else { break }
             if create.startRevision == .max {
                 // No member has that revision. With it, `etcd-proxy` asks whether the cluster was restored.
                 watches.hub.cancelFuture(stream, from: .max, store: state.store, into: &watches.outputs)
@@ -140,20 +140,8 @@ extension Replica {
             return nil
         } catch {
             if error == .earlyToken, !batch.hasWaited { throw error }
-            return Self.cancelReason(error)
+            return error.cancelReason
         }
-    }
-
-    /// errors.tsv, "watch-cancel-reason".
-    private static func cancelReason(_ error: CallError) -> String {
-        let (code, reason): (String, GRPCError) =
-            switch error {
-            case .earlyToken, .grpc(.invalidAuthToken): ("Unauthenticated", .invalidAuthToken)
-            case .grpc(.userEmpty): ("InvalidArgument", .userEmpty)
-            case .grpc(.authOldRevision): ("InvalidArgument", .authOldRevision)
-            default: ("PermissionDenied", .permissionDenied)
-            }
-        return "rpc error: code = \(code) desc = \(reason.text)"
     }
 
     /// Cancels the watches that could not be created any more. etcd checks permissions only when it creates a watch.
@@ -166,7 +154,7 @@ extension Replica {
             if case .unlimited = access { continue }
             let keptBefore = watches.hub.keptBytes(stream)
             watches.hub.revoke(stream, store: state.store, into: &watches.outputs) { key, rangeEnd in
-                do throws(AuthError) { try auth.checkRead(access, key, rangeEnd) } catch { return Self.cancelReason(CallError(error)) }
+                do throws(AuthError) { try auth.checkRead(access, key, rangeEnd) } catch { return CallError(error).cancelReason }
                 return nil
             }
             let difference = watches.hub.keptBytes(stream) - keptBefore
@@ -180,7 +168,9 @@ extension Replica {
         watches.hub.stamp = stamp
         // Before any event: the turn may have applied a write after the change of users.
         if watches.logins.isBehind(isEnabled: state.auth.isEnabled, revision: state.auth.revision) { revokeWatches(into: &effects) }
-        if sites.isInUse, withholdsEvents() { state.forgetChanges() }
+        // After a takeover all watchers have to list again.
+        if sites.hasLeapt { watches.hub.restored(revision: state.store.currentRevision) }
+        if exchange(&sites.hasLeapt, with: false) || status.isFenced { state.forgetChanges() }
         if !state.changes.isEmpty {
             watches.hub.publish(state.changes, store: state.store, into: &watches.outputs)
             state.forgetChanges()
@@ -222,5 +212,19 @@ extension Replica {
             }
             if start < responses.bytes.count { responses.finishStreamMessages(recipient.stream.rawValue, from: start, shared: nil) }
         }
+    }
+}
+
+extension CallError {
+    /// errors.tsv, "watch-cancel-reason".
+    fileprivate var cancelReason: String {
+        let (code, reason): (String, GRPCError) =
+            switch self {
+            case .earlyToken, .grpc(.invalidAuthToken): ("Unauthenticated", .invalidAuthToken)
+            case .grpc(.userEmpty): ("InvalidArgument", .userEmpty)
+            case .grpc(.authOldRevision): ("InvalidArgument", .authOldRevision)
+            default: ("PermissionDenied", .permissionDenied)
+            }
+        return "rpc error: code = \(code) desc = \(reason.text)"
     }
 }

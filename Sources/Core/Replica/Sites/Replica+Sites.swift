@@ -9,33 +9,51 @@ extension Replica {
     /// A standby gets the entries of so long a time in one message, so that a write costs the leader no work for it.
     private static var standbyInterval: Interval { .milliseconds(10) }
 
-    /// To be called once, at the start.
-    mutating func beginSites() {
-        refreshSites()
-        if sites.isBehind, published.joined.isEmpty {
-            published.joined = sites.memory.members.map(ClusterMember.init)
-            refreshSites()
-        }
-        if sites.isShutOut { raft.withdraw() }
-        // Another site may have taken over while this member was down.
-        sites.awaitsPeers = sites.isInUse && !sites.isShutOut && state.membership.members.values.contains { !$0.site.isEmpty }
+    var hearsLeader: Bool {
+        raft.isLeader || raft.leader != .zero && leaderWatch.heardAt.map { now - $0 < configuration.leaderSilenceMin } == true
     }
 
-    /// After a change of the membership, or of what is known about takeovers.
-    mutating func refreshSites() {
-        sites.update(applied: state.takeovers, members: state.membership.sorted + published.joined, me: configuration.memberID)
-        sites.membershipVersion = state.membershipVersion
-        raft.mayNotLead = sites.isRestricted
+    /// After a change of the membership, or of the applied takeovers.
+    mutating func refreshSites(into effects: inout Effects) {
+        sites.refresh(state, joined: published.joined)
         raft.deferredLearners = state.membership.standbys(of: configuration.site).map(\.id)
+        reviewStatus(into: &effects)
+    }
+
+    mutating func take(_ note: SiteNote, from peer: MemberID, isConfirmed: Bool, into effects: inout Effects) {
+        refreshSites(into: &effects)
+        sites.take(note, from: peer, isConfirmed: isConfirmed, own: ownState, now: now, into: &effects)
+        reviewStatus(into: &effects)
+    }
+
+    mutating func apply(_ takeover: Sitepb.Takeover, _ entry: Entry, into effects: inout Effects) {
+        _ = raft.applyTakeover(voters: takeover.voters.map { MemberID($0) }, at: entry.index)
+        guard state.apply(takeover, entry) else { return }
+        state.storeConfiguration(raft.confState)
+        sites.hasLeapt = true
+        refreshSites(into: &effects)
     }
 
     /// Part of every turn.
     mutating func tendSites(into effects: inout Effects) {
-        if sites.membershipVersion != state.membershipVersion { refreshSites() }
+        if sites.membershipVersion != state.membershipVersion { refreshSites(into: &effects) }
         guard sites.isInUse else { return }
-        if sites.awaitsPeers, sites.nextSurvey == 1 { beginSurvey(for: nil, into: &effects) }
-        if !sites.surveys.isEmpty { finishSurveys(into: &effects) }
-        if sites.order != nil || !sites.waiting.isEmpty { continueTakeover(into: &effects) }
+        let timeout: Interval = configuration.electionTimeout
+        if sites.surveys.awaitsFirst, sites.surveys.begun == 0 {
+            sites.surveys.begin(for: nil, own: ownState, electionTimeout: timeout, now: now, &monitors.calls, into: &effects)
+        }
+        while var survey = sites.surveys.takeFinished(electionTimeout: timeout, now: now) {
+            guard let request = survey.request else { continue }
+            survey.states[configuration.memberID] = ownState
+            do throws(CallError) { try serveSiteCall(request, survey.states, into: &effects) } catch {
+                effects.responses[Int(request.loop)].fail(request.request.ticket, error)
+            }
+        }
+        if !sites.attempt.isIdle {
+            let isLed: Bool = hearsLeader
+            sites.attempt.carryOut(with: &raft, hearsLeader: isLed, now: now)
+            sites.answerTakeovers(hasLeader: raft.leader != .zero, state.header(stamp), now: now, effects.responses)
+        }
         if configuration.neverLeads, raft.isLeader { passLeadershipOn() }
         if sites.sendsAt <= now {
             sites.sendsAt = .distantFuture
@@ -48,8 +66,9 @@ extension Replica {
     /// With every tick, before Raft's heartbeats leave.
     mutating func tickSites(into effects: inout Effects) {
         guard sites.isInUse else { return }
-        greetPeers(into: &effects)
-        remindOfShutOut(into: &effects)
+        let peers: Set<MemberID> = sites.takePeersToGreet(raft, connected: monitors.connectedSince)
+        if !peers.isEmpty { sites.greet(peers, ownState, into: &effects) }
+        sites.remind(now: now, into: &effects)
         sites.revisions.note(state.applied, revision: state.store.currentRevision, now: now)
         guard raft.isLeader else { return }
         sites.ledAt = now
@@ -60,34 +79,11 @@ extension Replica {
     private mutating func passLeadershipOn() {
         guard raft.transferee == .zero, state.appliedTerm == raft.term, !isInheritingLeases else { return }
         let voters: [MemberStatus] = raft.memberStatuses.filter { !$0.isLearner && $0.silentTicks <= 2 && $0.match > .zero }
-        guard let successor = successor(among: voters.filter { $0.id != configuration.memberID }) else { return }
+        guard let successor = state.membership.successor(among: voters.filter { $0.id != configuration.memberID }) else { return }
         do throws(RaftError) { try raft.transferLeadership(to: successor) } catch { return }
         leadership.expected = (.priority, now)
     }
 
-    /// Empty unless this member leads.
-    var standbys: [Etcdserverpb.Standby] {
-        guard raft.isLeader else { return [] }
-        return raft.deferredLearners.compactMap { raft.memberStatus(of: $0) }.map { status in
-            var standby: Etcdserverpb.Standby = Etcdserverpb.Standby()
-            (standby.id, standby.silent) = (status.id.rawValue, status.silentTicks > configuration.electionTicks)
-            standby.known = status.confirmedMatch > .zero
-            let wasShutOut: Bool =
-                sites.peers[status.id]?.shutOut ?? (sites.known.last?.shutOut.contains(standby.id) == true && sites.strangers.contains(status.id))
-            standby.shutOut = !standby.known && wasShutOut
-            guard standby.known else { return standby }
-            let lag = sites.revisions.lag(of: status.confirmedMatch, behind: state.applied, revision: state.store.currentRevision, now: now)
-            (standby.revisions, standby.milliseconds) = (lag.revisions, lag.time.milliseconds)
-            return standby
-        }
-    }
-
-    /// Whether the changes of this turn must not reach the watchers. After a takeover they all have to list again.
-    mutating func withholdsEvents() -> Bool {
-        guard exchange(&sites.hasLeapt, with: false) else { return sites.isShutOut }
-        watches.hub.restored(revision: state.store.currentRevision)
-        return true
-    }
 }
 
 extension ClusterMember {

@@ -1,28 +1,34 @@
 import Cluster
 import EtcdBase
 import EtcdWire
+import MVCC
 import Raft
 
 /// What a member knows of takeovers, whom it trusts because of them, and what it has under way about sites. Owned by the replica's thread.
 struct SiteTracking {
     /// False in a cluster without sites, for which nothing else here is looked at.
     private(set) var isInUse: Bool
+    let configuration: ReplicaConfiguration
     /// What this member has learnt from others. It is on the disk.
-    var memory: Sitepb.Memory { didSet { version += 1 } }
+    var memory: Sitepb.Memory
     /// The takeovers of the history that this member follows or has given way to: those of `memory`, until it has applied them.
     private(set) var known: [Sitepb.Takeover] = []
-    /// It has not applied the last of them. Its state is then of no use to clients, and its configuration no base for an election.
-    private(set) var isBehind: Bool = false
-    private(set) var isShutOut: Bool = false
-    private(set) var isRestricted: Bool = false
+    /// Nil unless one of these keeps the member from serving and from leading.
+    private(set) var status: ServiceStatus?
     /// Rises when one of these changes.
     private(set) var version: UInt64 = 0
-    /// The version of the membership that they are from; nil if they are outdated.
-    var membershipVersion: UInt64?
+    /// As of `membershipVersion`: the members, those of a cluster that this one joins, and the takeovers in its state.
+    private(set) var membership: Membership = Membership(clusterID: .zero)
+    private var joined: [ClusterMember] = []
+    private var applied: [Sitepb.Takeover] = []
+    private(set) var membershipVersion: UInt64?
 
     /// Peers that have shown that they know the last takeover.
-    var aware: Set<MemberID> = [] { didSet { if aware != oldValue { membershipVersion = nil } } }
-    /// The others, whose messages are ignored.
+    var aware: Set<MemberID> = []
+    /// The voters of a takeover that this member has seen under way. In its term they need not show that. Later they must: a voter that lacks its entry may
+    /// have followed the old site, which can reach the same terms.
+    private(set) var participants: Set<MemberID> = []
+    /// The others, whose messages are otherwise ignored.
     private(set) var strangers: Set<MemberID> = []
     /// Peers that are greeted at the next tick, besides the strangers.
     var doubted: Set<MemberID> = []
@@ -31,18 +37,10 @@ struct SiteTracking {
     /// The greatest term that is known not to hide a takeover.
     var vettedTerm: UInt64 = 0
 
-    var surveys: [MemberSurvey] = []
-    var nextSurvey: UInt64 = 1
-    /// Peers that did not answer a survey, and until when another need not wait for them.
-    var silentUntil: [MemberID: Instant] = [:]
+    var surveys: MemberSurveys = MemberSurveys()
     /// The last tick at which this member led.
     var ledAt: Instant?
-    /// The survey at the start has not ended.
-    var awaitsPeers: Bool = false
-    /// The takeover that this member is to lead.
-    var order: (order: Sitepb.Order, deadline: Instant)?
-    /// Clients that wait for a takeover after this revision.
-    var waiting: [(client: WaitingClient, after: Int64)] = []
+    var attempt: TakeoverAttempt = TakeoverAttempt()
 
     var revisions: RevisionHistory = RevisionHistory()
     /// When the standby gets the entries that it lacks.
@@ -52,42 +50,68 @@ struct SiteTracking {
     var nextReminder: Instant = Instant(nanoseconds: .min)
 
     init(_ configuration: ReplicaConfiguration) {
-        memory = configuration.siteMemory
+        (self.configuration, memory) = (configuration, configuration.siteMemory)
         isInUse = !configuration.site.isEmpty || configuration.neverLeads
     }
 
-    var nextDeadline: Instant { surveys.isEmpty ? sendsAt : min(sendsAt, surveys[0].deadline) }
+    var nextDeadline: Instant { min(sendsAt, surveys.nextDeadline) }
+    var isShutOut: Bool { memory.shutOut }
+    /// It has not applied the last takeover. Its state is then of no use to clients, and its configuration no base for an election.
+    var isBehind: Bool { status == .rejoining }
 
     /// The peer's log contradicts this member's.
     mutating func doubt(_ peer: MemberID) { if isInUse { doubted.insert(peer) } }
 
-    /// `applied`: the takeovers of this member's state. `members`: all that it knows.
-    mutating func update(applied: [Sitepb.Takeover], members: [ClusterMember], me: MemberID) {
-        let before: Sitepb.Takeover? = known.last
-        isShutOut = memory.shutOut
-        isBehind = !isShutOut && memory.takeovers.last.map { !applied.contains(where: $0.isSame) } == true
+    /// Adds what this part knows.
+    func completed(_ own: Sitepb.MemberState) -> Sitepb.MemberState {
+        var own: Sitepb.MemberState = own
+        (own.takeovers, own.shutOut, own.sharedRevision) = (known, isShutOut, memory.sharedRevision)
+        own.lacksData = own.lacksData || isBehind || status == .fenced
+        return own
+    }
+
+    mutating func refresh(_ state: borrowing ReplicatedState, joined: [ClusterMember]) {
+        (membership, self.joined, applied, membershipVersion) = (state.membership, joined, state.takeovers, state.membershipVersion)
+        update()
+    }
+
+    mutating func remember(into effects: inout Effects, _ change: (inout Sitepb.Memory) -> Void) {
+        change(&memory)
+        effects.siteMemory = memory
+        update()
+    }
+
+    mutating func update() {
+        let (before, members, me): (Sitepb.Takeover?, [ClusterMember], MemberID) = (known.last, membership.sorted + joined, configuration.memberID)
+        let lacksLast: Bool = memory.takeovers.last.map { !applied.contains(where: $0.isSame) } == true
+        status = isShutOut ? .shutOut : !memory.fencedBecause.isEmpty ? .fenced : lacksLast ? .rejoining : nil
         let isLater: Bool = applied.last?.revision ?? 0 > memory.takeovers.last?.revision ?? 0
-        known = isShutOut || isBehind || !isLater ? memory.takeovers : applied
-        isRestricted = isShutOut || isBehind
-        isInUse = isInUse || isShutOut || !known.isEmpty || members.contains { $0.id == me && !$0.site.isEmpty }
+        known = isShutOut || lacksLast || !isLater ? memory.takeovers : applied
+        isInUse = isInUse || status != nil || !known.isEmpty || members.contains { $0.id == me && !$0.site.isEmpty }
         version += 1
         guard let last = known.last else { return strangers = [] }
         if before?.isSame(as: last) != true {
-            // Who takes part in a takeover need not be told of it.
-            aware = last.confirmed ? [] : Set(last.voters.map { MemberID($0) })
+            (aware, participants) = ([], last.confirmed ? [] : Set(last.voters.map { MemberID($0) }))
         }
         // A member without a site may be of a release that answers no greeting.
         let concerned: [ClusterMember] = members.filter { !$0.site.isEmpty || last.shutOut.contains($0.id.rawValue) }
         strangers = Set(concerned.map(\.id)).subtracting(aware).subtracting([me])
     }
-}
 
-/// A question to all other members for their state.
-struct MemberSurvey {
-    let number: UInt64
-    /// Nil: the member has just started.
-    let request: WaitingRequest?
-    let deadline: Instant
-    var awaited: Set<MemberID>
-    var states: [MemberID: Sitepb.MemberState] = [:]
+    /// Empty unless this member leads.
+    func standbys(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, now: Instant) -> [Etcdserverpb.Standby] {
+        guard raft.isLeader else { return [] }
+        return raft.deferredLearners.compactMap { raft.memberStatus(of: $0) }.map { status in
+            var standby: Etcdserverpb.Standby = Etcdserverpb.Standby()
+            (standby.id, standby.silent) = (status.id.rawValue, status.silentTicks > configuration.electionTicks)
+            standby.known = status.confirmedMatch > .zero
+            let wasShutOut: Bool =
+                peers[status.id]?.shutOut ?? (known.last?.shutOut.contains(standby.id) == true && strangers.contains(status.id))
+            standby.shutOut = !standby.known && wasShutOut
+            guard standby.known else { return standby }
+            let lag = revisions.lag(of: status.confirmedMatch, behind: state.applied, revision: state.store.currentRevision, now: now)
+            (standby.revisions, standby.milliseconds) = (lag.revisions, lag.time.milliseconds)
+            return standby
+        }
+    }
 }

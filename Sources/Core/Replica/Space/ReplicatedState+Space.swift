@@ -14,8 +14,8 @@ struct SpaceNotes {
 /// The space quota (limits.tsv, "quota"), and who has raised the alarms.
 extension ReplicatedState {
     /// Whether a write that adds about `cost` bytes stays within the quota. The file may grow to twice the quota: large values leave gaps that
-    /// only small ones can fill.
-    func fits(_ cost: Int64) -> Bool { !isDiskLow && fitsQuota(cost) }
+    /// only small ones can fill. A learner stores every write anyway, and so leaves the decision to the voters.
+    func fits(_ cost: Int64) -> Bool { !isDiskLow && (isLearner || fitsQuota(cost)) }
 
     func fitsQuota(_ cost: Int64) -> Bool {
         let quota = configuration.quotaBytes

@@ -95,17 +95,15 @@ extension Replica {
         }
     }
 
-    private mutating func announceAgain() {
-        (leadership.isAnnounced, leadership.nextAnnouncement) = (false, now)
-    }
-
     mutating func react(to notices: AppliedRequest.Notices) {
         guard !notices.isEmpty else { return }
-        if notices.contains(.exceededQuota) { raiseAlarm(Alarms.noSpace) }
-        if notices.contains(.alarmChanged) { monitors.alarmProposedUntil = now }
+        if notices.contains(.exceededQuota) { space.alarms.raiseNoSpace(state, now: now) }
+        if notices.contains(.alarmChanged) { space.alarms.proposedUntil = now }
         // A member that rejoins finds announcements in the log that it has made before the takeover.
         if notices.contains(.announced), !sites.isBehind { leadership.isAnnounced = true }
-        if notices.contains(.siteLearnt), leadership.isAnnounced, !configuration.site.isEmpty { announceAgain() }
+        if notices.contains(.siteLearnt), leadership.isAnnounced, !configuration.site.isEmpty {
+            (leadership.isAnnounced, leadership.nextAnnouncement) = (false, now)
+        }
         if notices.contains(.clusterVersionSet) { monitors.versions.proposedUntil = now }
     }
 }

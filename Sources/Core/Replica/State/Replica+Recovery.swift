@@ -135,7 +135,6 @@ extension Replica {
         if found.retained != nil { replica.snapshots.receiving.replacesLost = LostDatabaseReminder(now: now) }
         replica.monitors.unixOffset = wallMilliseconds &* 1_000_000 &- now.nanoseconds
         replica.beginAffairs()
-        replica.beginSites()
         return RecoveredMember(replica: replica, writer: writer)
     }
 

@@ -132,7 +132,7 @@ extension Replica {
     }
 
     private mutating func comparePassword(_ job: PasswordQueue.Job, into effects: inout Effects) throws(CallError) {
-        let message = try credentials(job)
+        let message = try job.credentials()
         let hash: [UInt8]
         do throws(AuthError) { hash = try state.auth.passwordHash(ofUser: Array(message.name.utf8)) } catch { throw CallError(error) }
         var job = job
@@ -153,7 +153,7 @@ extension Replica {
     private mutating func continueLogin(_ job: PasswordQueue.Job, _ prefix: String, into effects: inout Effects) throws(CallError) {
         guard job.deadline > now else { throw .timeout }
         guard hasSamePassword(job) else { return try comparePassword(job, into: &effects) }
-        let user = try credentials(job).name
+        let user = try job.credentials().name
         let login = Etcdserverpb.InternalAuthenticateRequest.with { ($0.name, $0.simpleToken) = (user, prefix) }
         let id = proposals.nextID
         try proposals.add(
@@ -171,7 +171,7 @@ extension Replica {
         responses.bytes.truncate(to: start)
         do throws(CallError) {
             guard isCurrent else { return try comparePassword(job, into: &effects) }
-            let user = Array(try credentials(job).name.utf8)
+            let user = Array(try job.credentials().name.utf8)
             let mark = state.auth.passwordMark(of: user.rawSpan)
             passwords.start(.sign(user: user, authRevision: state.auth.revision, passwordMark: mark), for: job, into: &effects)
         } catch {
@@ -181,16 +181,18 @@ extension Replica {
 
     /// The user's password is still the one that was compared.
     private func hasSamePassword(_ job: PasswordQueue.Job) -> Bool {
-        let name = Bytes((try? credentials(job))?.name ?? "")
+        let name = Bytes((try? job.credentials())?.name ?? "")
         return state.auth.holdsLogin(of: name.span, revision: job.authRevision)
-    }
-
-    private func credentials(_ job: PasswordQueue.Job) throws(CallError) -> Etcdserverpb.AuthenticateRequest {
-        try decoded(Etcdserverpb.AuthenticateRequest.self, job.request.block.span.subscripted(job.request.request.range))
     }
 
     private func answerLogin(_ request: WaitingRequest, _ token: String, _ responses: ResponseBuilder) {
         let header = state.header(stamp)
         responses.answer(request.request.ticket, Etcdserverpb.AuthenticateResponse.with { ($0.header, $0.token) = (header, token) })
+    }
+}
+
+extension PasswordQueue.Job {
+    fileprivate func credentials() throws(CallError) -> Etcdserverpb.AuthenticateRequest {
+        try decoded(Etcdserverpb.AuthenticateRequest.self, request.block.span.subscripted(request.request.range))
     }
 }

@@ -19,31 +19,8 @@ struct RootSetup {
 /// These entries name no user. So every member refuses them if authentication is enabled when they are applied, and they cannot replace the password
 /// of a cluster that has one.
 extension Replica {
-    var demandsLogin: Bool { configuration.rootPasswordHash != nil }
-
     /// The member serves no data at present.
-    var awaitsAuthentication: Bool { demandsLogin && !state.auth.isEnabled }
-
-    /// Refuses what could be carried out without a login. Where the request has its effect, authentication may have been disabled through another member.
-    func checkLogin(of request: Request, _ batch: RequestBatch) throws(CallError) {
-        let caller = batch.caller(of: request)
-        let isAnonymous = caller.token.isEmpty && caller.user.isEmpty && caller.certificateName.isEmpty
-        switch request.method {
-        // These tell no data, come from other members, or check their client themselves.
-        case .authenticate, .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines,
-            .peerPromote,
-            .peerHashKV, .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash, .siteState, .siteMove, .siteTakeOver, .siteLost,
-            .siteRejoin, .peerState:
-            return
-        case .status where Self.isFromProxy(status: request, batch): return
-        // A watch is refused by a message of its stream.
-        case .watch where state.auth.isEnabled: return
-        case .authStatus where state.auth.isEnabled: return
-        default: if isAnonymous { throw .grpc(.userEmpty) }
-        }
-        // This member may only lag behind the one that has answered the login.
-        guard state.auth.isEnabled else { throw batch.hasWaited ? .authenticationPending : .earlyToken }
-    }
+    var awaitsAuthentication: Bool { state.demandsLogin && !state.auth.isEnabled }
 
     /// A client that is told that authentication is disabled would go on without a token.
     mutating func holdLogin(_ request: WaitingRequest) throws(CallError) {
@@ -93,5 +70,30 @@ extension Replica {
                 effects.responses[Int(login.loop)].fail(login.request.ticket, login.request.method, error)
             }
         }
+    }
+}
+
+extension ReplicatedState {
+    var demandsLogin: Bool { configuration.rootPasswordHash != nil }
+
+    /// Refuses what could be carried out without a login. Where the request has its effect, authentication may have been disabled through another member.
+    func checkLogin(of request: Request, _ batch: RequestBatch) throws(CallError) {
+        let caller = batch.caller(of: request)
+        let isAnonymous = caller.token.isEmpty && caller.user.isEmpty && caller.certificateName.isEmpty
+        switch request.method {
+        // These tell no data, come from other members, or check their client themselves.
+        case .authenticate, .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines,
+            .peerPromote,
+            .peerHashKV, .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash, .siteState, .siteMove, .siteTakeOver, .siteLost,
+            .siteRejoin, .peerState:
+            return
+        case .status where batch.isFromProxy(status: request): return
+        // A watch is refused by a message of its stream.
+        case .watch where auth.isEnabled: return
+        case .authStatus where auth.isEnabled: return
+        default: if isAnonymous { throw .grpc(.userEmpty) }
+        }
+        // This member may only lag behind the one that has answered the login.
+        guard auth.isEnabled else { throw batch.hasWaited ? .authenticationPending : .earlyToken }
     }
 }

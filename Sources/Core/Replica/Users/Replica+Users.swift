@@ -14,7 +14,7 @@ extension Replica {
     mutating func user(_ caller: Caller, in block: ByteBlock) throws(CallError) -> AuthenticatedUser? {
         guard state.auth.isEnabled else {
             // It was enabled when the request was admitted.
-            if demandsLogin { throw .authenticationPending }
+            if state.demandsLogin { throw .authenticationPending }
             return nil
         }
         return try state.user(caller, in: block, now: now)
@@ -44,7 +44,7 @@ extension Replica {
         case .children, .search, .top, .authStatus: return
         // `admitSiteCall` checks these, whose request may have a password.
         case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .peerState: return
-        case .status where Self.isFromProxy(status: request, batch): return
+        case .status where batch.isFromProxy(status: request): return
         case .leaseGrant, .leaseRevoke, .leaseTimeToLive, .status:
             try state.requireUser(try user(of: request, batch))
         case .alarm:
@@ -83,7 +83,7 @@ extension Replica {
         typealias Messages = Etcdserverpb
         switch request.method {
         case .authEnable: try admitChange(Messages.AuthEnableRequest.self, field: .authEnable, request, batch)
-        case .authDisable where demandsLogin:
+        case .authDisable where state.demandsLogin:
             throw .other("etcdserver: authentication cannot be disabled while ETCD_ROOT_PASSWORD is set; start the members without it first")
         case .authDisable: try admitChange(Messages.AuthDisableRequest.self, field: .authDisable, request, batch)
         case .userAdd: try admitUserAdd(request, batch, into: &effects)
@@ -114,9 +114,7 @@ extension ReplicatedState {
         let revision = auth.revision
         if !caller.user.isEmpty {
             let name = Bytes(block, caller.user)
-            guard auth.holdsLogin(of: name.span, revision: caller.authRevision, passwordMark: caller.passwordMark) else {
-                throw .grpc(.authOldRevision)
-            }
+            guard holdsLogin(of: name.span, caller) else { throw caller.authRevision > revision ? .earlyToken : .grpc(.authOldRevision) }
             return AuthenticatedUser(name: name, authRevision: max(revision, caller.authRevision))
         }
         if !caller.token.isEmpty {
@@ -127,6 +125,15 @@ extension ReplicatedState {
         guard !caller.certificateName.isEmpty else { return nil }
         return AuthenticatedUser(name: Bytes(block, caller.certificateName), authRevision: revision)
     }
+
+    /// After a restore or a takeover, the revision in a signed token may be of another history, and so only its password counts. Otherwise the revision has
+    /// to: members with data of etcd 3.4 have different hashes of one password.
+    func holdsLogin(of name: RawSpan, _ caller: Caller) -> Bool {
+        if hasForked, auth.hasOtherPassword(name, revision: caller.authRevision, than: caller.passwordMark) { return false }
+        return auth.holdsLogin(of: name, revision: caller.authRevision, passwordMark: caller.passwordMark)
+    }
+
+    var hasForked: Bool { !takeovers.isEmpty || configuration.origin?.rewoundAt ?? 0 > 0 }
 
     /// It may be of a login that this member has yet to apply.
     func isEarly(token: RawSpan) -> Bool { SimpleTokens.index(in: token).map { $0 >= applied } ?? false }

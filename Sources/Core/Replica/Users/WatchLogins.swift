@@ -29,8 +29,9 @@ struct WatchLogins {
     private static func login(_ caller: Caller, in block: ByteBlock, _ state: inout ReplicatedState, now: Instant) -> Login? {
         if !caller.user.isEmpty {
             let name = Bytes(copying: block.span.subscripted(caller.user))
-            guard state.auth.holdsLogin(of: name.span, revision: caller.authRevision, passwordMark: caller.passwordMark) else { return nil }
-            guard caller.authRevision > state.auth.revision else { return presentLogin(of: name, state.auth) }
+            guard state.holdsLogin(of: name.span, caller) else { return nil }
+            let isOfPresent: Bool = caller.passwordMark != 0 && caller.passwordMark == state.auth.passwordMark(of: name.span)
+            guard caller.authRevision > state.auth.revision, !isOfPresent else { return presentLogin(of: name, state.auth) }
             // The token is of a state that this member has yet to reach.
             return Login(name: name, revision: caller.authRevision, passwordMark: caller.passwordMark)
         }

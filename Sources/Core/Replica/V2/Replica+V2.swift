@@ -50,7 +50,7 @@ extension Replica {
             return refuseV2(request.ticket, V2Error(.raftInternal, reason), responses)
         }
         guard !isApplyingLate, !proposals.isFull else { throw .grpc(.requestTooManyRequests) }
-        if message.method != .delete { try checkQuota(cost: Int64(message.path.count + message.value.count)) }
+        if message.method != .delete { try space.check(cost: Int64(message.path.count + message.value.count), state, now: now) }
         // The client's bytes stay as they are, because names and values need not be text. Of a field that occurs twice, the last one counts.
         var entry = ByteBuffer(capacity: bytes.byteCount + 11)
         entry.append(bytes)
@@ -97,12 +97,6 @@ extension Replica {
             responses.bytes.truncate(to: start)
             refuseV2(request.ticket, error, responses)
         }
-    }
-
-    func tellV2Statistics(_ request: Request, _ responses: ResponseBuilder) {
-        let start = responses.bytes.count
-        state.v2.writeStatistics(into: &responses.bytes)
-        responses.finishMessage(request.ticket, from: start)
     }
 
     private func v2Answer(_ status: UInt16, _ action: V2Event.Action?, index: UInt64) -> V2Answer {
@@ -202,5 +196,13 @@ extension Replica {
             }
             if delivery.isLast { responses.finishStream(delivery.client.ticket) }
         }
+    }
+}
+
+extension ReplicatedState {
+    func tellV2Statistics(_ request: Request, _ responses: ResponseBuilder) {
+        let start = responses.bytes.count
+        v2.writeStatistics(into: &responses.bytes)
+        responses.finishMessage(request.ticket, from: start)
     }
 }

@@ -44,7 +44,7 @@ extension Replica {
         if isKnown, let asked = monitors.v2.asked, now - asked.at < V2Clearance.lifetime { return true }
         if monitors.v2.round == nil {
             monitors.v2.round = .init(number: monitors.v2.nextNumber, waitingFor: Set(others))
-            for member in others { ask(member, .peerVersion, for: .v2(round: monitors.v2.nextNumber), into: &effects) }
+            for member in others { monitors.calls.ask(member, .peerVersion, for: .v2(round: monitors.v2.nextNumber), into: &effects) }
             monitors.v2.nextNumber += 1
         }
         if !isKnown { monitors.v2.waiting.append(WaitingRequest(request, of: batch)) }

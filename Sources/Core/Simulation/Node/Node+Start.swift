@@ -93,8 +93,8 @@ extension Node {
 
     private func recover(_ found: FoundLog) throws(Stop) {
         let wall = (world.now.nanoseconds / 1_000_000) + 1_700_000_000_000
-        origins = Origins(own: origins.own)
-        configuration.origin = origins.own
+        origins = [:]
+        configuration.origin = origin
         do throws(RecoveryError) {
             let recovered = try Replica.recover(
                 configuration, from: found, engine: database.engine, places: .init(database: "\(name)/lmdb", log: "\(name)/wal"),

@@ -44,7 +44,9 @@ final class Node {
     /// The log and the database finish nothing, whichever process uses them.
     var isDiskStalled = false
     /// Its own is on its disk; those of the others are learnt by each process.
-    var origins = Origins()
+    var origin: Origin?
+    /// What this process has been told by the others.
+    var origins: [MemberID: Origin] = [:]
     /// An operator has restored it from another snapshot than the other founders.
     var isMismatched = false
 

@@ -47,7 +47,9 @@ final class TakeoverLoad: WorldLoad {
         var range: Etcdserverpb.RangeRequest = Etcdserverpb.RangeRequest()
         if isQuiet {
             let nodes: [Node] = world.nodes.filter { $0.condition != .removed }
-            guard nodes.allSatisfy({ $0.status.isReady && !$0.status.isRestricted && $0.status.leader == nodes[0].status.leader }) else { return [] }
+            guard nodes.allSatisfy({ $0.status.isReady && $0.status.service == .serving && $0.status.leader == nodes[0].status.leader }) else {
+                return []
+            }
             // With one small message in flight, a member at the other site needs a round trip for each entry.
             guard nodes.allSatisfy({ $0.reportedApplied == nodes[0].reportedApplied }) else { return [] }
             (range.key, range.rangeEnd, range.keysOnly) = (Array("k".utf8), Array("l".utf8), true)

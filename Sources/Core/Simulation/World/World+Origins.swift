@@ -9,12 +9,12 @@ extension World {
     /// The founders begin empty. In some runs an operator has restored a snapshot for one of them alone, which is replaced later.
     func chooseOrigins() {
         let empty = Origin(of: Backend.inMemory(), rewoundAt: 0)
-        for node in nodes { node.origins = Origins(own: empty) }
+        for node in nodes { node.origin = empty }
         guard [.disks, .membership, .hostile].contains(profile.kind), nodes.count >= 3, operatorDice.happens(1, in: 3) else { return }
         let node = operatorDice.pick(nodes)
         var restored = Backend.inMemory()
         restored.append(Revision(main: 2, sub: 0), tombstone: false, Bytes("restored").span)
-        node.origins = Origins(own: Origin(of: restored, rewoundAt: 1))
+        node.origin = Origin(of: restored, rewoundAt: 1)
         node.isMismatched = true
         // The operator changes nothing else meanwhile.
         (operations.isBusy, operations.damaged) = (true, node.slot)
@@ -40,10 +40,14 @@ extension World {
 
     /// What the transports of two members do when they connect. False: they refuse each other.
     func agreeOnOrigin(_ node: Node, _ sender: Node) -> Bool {
-        var isNews = node.origins.note(sender.origins.own, of: sender.memberID)
-        if node.origins.awaitsLeader, node.origins.adopt(from: node.status.leader) != nil { isNews = true }
-        if isNews { node.post(.origins(node.origins)) }
-        return Origins.conflict(sender.origins.own, with: node.origins.own) == nil
+        if exchange(&node.origins[sender.memberID], with: sender.origin) != sender.origin {
+            node.post(.met(Encounter(with: sender.memberID, .origin(sender.origin, isYounger: false))))
+        }
+        if node.origin == nil, let origin = node.origins[node.status.leader] {
+            node.origin = origin
+            node.post(.adopted(origin))
+        }
+        return Origin.conflict(sender.origin, with: node.origin) == nil
     }
 
     func checkAnswer(_ answer: Answer, of node: Node) {

@@ -72,7 +72,7 @@ extension World {
             takeOverSoon(elsewhere)
         case .siteMoved: move(to: operatorDice.pick(["a", "b"]), calls: operatorDice.within(1...40))
         case .takeover: takeOver(at: node, isForced: operatorDice.happens(1, in: 8))
-        default: for member in runningNodes where member.status.isShutOut && operatorDice.happens(2, in: 3) { rejoin(member) }
+        default: for member in runningNodes where member.status.service.isFenced && operatorDice.happens(2, in: 3) { rejoin(member) }
         }
         // Those three count when they succeed.
         return kind == .sitesCut || kind == .siteLost
@@ -140,10 +140,12 @@ extension World {
     private func restoreSites(leaderless: Int = 0) {
         guard sites.isComplete else { return }
         guard profile.kind == .takeover else { return move(to: operatorDice.pick(["a", "b"]), calls: 2000) }
-        for node in runningNodes where node.status.isShutOut { rejoin(node) }
+        for node in runningNodes where node.status.service.isFenced { rejoin(node) }
         let isLed: Bool = runningNodes.contains(where: \.status.isLeader)
         // The voters that are left of a takeover may be too few.
-        if leaderless > 10, let node = runningNodes.filter({ !$0.status.isShutOut }).randomPick(&operatorDice) { takeOver(at: node, isForced: true) }
+        if leaderless > 10, let node = runningNodes.filter({ !$0.status.service.isFenced }).randomPick(&operatorDice) {
+            takeOver(at: node, isForced: true)
+        }
         at(.seconds(3)) { [unowned self] in restoreSites(leaderless: isLed ? 0 : leaderless + 1) }
     }
 

@@ -39,9 +39,7 @@ extension ClientLoop {
         guard !partedAnswers.forget(stream) else { return server.breakOff(stream) }
         // The replica would keep the stream's watchers otherwise: what is forgotten here is not reported when it closes.
         if case .watch = calls.streams[stream] { link.signal(stream, .watchClosed) }
-        if code == GRPCCode.unavailable, calls.streams[stream] == nil, message == Etcdserverpb.StatusResponse.shutOut {
-            return refuseAsShutOut(stream)
-        }
+        if code == GRPCCode.unavailable, calls.streams[stream] == nil { return refuse(stream, message) }
         calls.finish(stream, code: message == LearnerRefusal.text ? LearnerRefusal.code(for: stream, of: server) : code, message)
     }
 

@@ -16,7 +16,7 @@ extension ClientLoop: GRPCService {
         guard case .replica(let method) = handler else { return serve(stream, handler, message, metadata) }
         if metadata.hasLeader, !shared.expectsLeader {
             if method.isTrackable { replicaMetrics.countRefusedWrite() }
-            return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader)
+            return refuse(stream, shared.service == .fenced ? Etcdserverpb.StatusResponse.fenced : Self.noLeader)
         }
         link.add(stream, method, message, token: metadata.tokenBytes)
     }
@@ -25,28 +25,30 @@ extension ClientLoop: GRPCService {
     private func serve(_ stream: StreamHandle, _ handler: MethodHandler, _ message: RawSpan, _ metadata: borrowing CallMetadata) {
         guard case .coordination(let method) = handler else {
             do throws(GRPCStatus) {
-                let answer = handler == .health(.healthList) ? HealthService.servingList : try HealthService.check(message)
+                let answer = handler == .health(.healthList) ? HealthService.list(shared.service) : try HealthService.check(message, shared.service)
                 return server.respond(stream, message: answer)
             } catch { return server.fail(stream, code: error.code, message: error.message) }
         }
-        if shared.isShutOut { return refuseAsShutOut(stream) }
+        if shared.service.isFenced { return refuse(stream, shared.service.refusal ?? "") }
         if shared.isMereLearner { return server.fail(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text) }
-        if metadata.hasLeader, !shared.expectsLeader { return server.fail(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
+        if metadata.hasLeader, !shared.expectsLeader { return refuse(stream, Self.noLeader) }
         coordinated.begin(stream, method, message, token: Bytes(copying: metadata.tokenBytes))
     }
 
-    /// etcd's Go client repeats a write at another endpoint only after a learner's refusal. To the new site, this member is a learner.
-    func refuseAsShutOut(_ stream: StreamHandle) {
-        guard server.field("user-agent", of: stream)?.contains("grpc-go/") == true else {
-            return calls.finish(stream, code: GRPCCode.unavailable, Etcdserverpb.StatusResponse.shutOut)
-        }
+    /// Fails a unary call as unavailable. etcd's Go client repeats a write at another endpoint only after a learner's refusal, and so gets that one if the
+    /// call had no effect. A voter that starts or lacks a leader keeps etcd's words: the client then waits and repeats its reads.
+    func refuse(_ stream: StreamHandle, _ text: String) {
+        let hadNoEffect: Bool = text == Self.noLeader || Etcdserverpb.StatusResponse.refusals.contains(text)
+        guard hadNoEffect, server.field("user-agent", of: stream)?.contains("grpc-go/") == true,
+            shared.service.refusal != nil || shared.value.isLearner
+        else { return calls.finish(stream, code: GRPCCode.unavailable, text) }
         calls.finish(stream, code: LearnerRefusal.code(for: stream, of: server), LearnerRefusal.text)
     }
 
     func streamOpened(_ stream: StreamHandle, method: UInt8, _ metadata: borrowing CallMetadata) {
         let method = GRPCMethod(rawValue: method)!
-        guard method != .healthWatch else { return calls.streams[stream] = .healthWatch }
-        if shared.isShutOut { return server.finish(stream, code: GRPCCode.unavailable, message: Etcdserverpb.StatusResponse.shutOut) }
+        guard method != .healthWatch else { return calls.streams[stream] = .healthWatch(isAboutServer: false) }
+        if shared.service.isFenced { return server.finish(stream, code: GRPCCode.unavailable, message: shared.service.refusal ?? "") }
         if shared.isMereLearner, method != .snapshot {
             return server.finish(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text)
         }
@@ -82,7 +84,11 @@ extension ClientLoop: GRPCService {
             addStreamed(stream, .rangeStream, message)
         case .snapshot: addStreamed(stream, .snapshot, message)
         case .healthWatch:
-            do throws(GRPCStatus) { server.send(stream, message: try HealthService.watch(message)) } catch {
+            do throws(GRPCStatus) {
+                let isAboutServer: Bool = try HealthService.isAboutServer(message)
+                calls.streams[stream] = .healthWatch(isAboutServer: isAboutServer)
+                server.send(stream, message: isAboutServer ? HealthService.answer(service).encoded() : HealthService.unknown)
+            } catch {
                 calls.finish(stream, code: error.code, error.message)
             }
         case .observe: coordinated.begin(stream, .observe, message, token: calls.tokens[stream] ?? Bytes())

@@ -45,6 +45,8 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
     let pageQuestions: PageQuestions
 
     var slowLog: SlowLog
+    /// The status that the open streams have been told.
+    private(set) var service: ServiceStatus = .starting
     private var turnedAway: TurnedAwayLog
     private let onDrained: @Sendable () -> Void
     private var delivered: [ResponseBatch] = []
@@ -100,7 +102,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
     func turn(now: Instant) {
         if shared.isLeaderless, !calls.leaderBound.isEmpty { endLeaderBound() }
         if shared.isLeftBehind { endWatches() }
-        if shared.isShutOut { endStreamsOfShutOutMember() }
+        if shared.service != service { follow(shared.service) }
         if commands.hasItems { takeCommands() }
         if answers.hasItems { takeAnswers() }
     }
@@ -156,10 +158,16 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         link.send()
     }
 
-    private func endStreamsOfShutOutMember() {
+    /// Watchers of the health are told. A fenced member ends all other streams.
+    private func follow(_ status: ServiceStatus) {
+        if (exchange(&service, with: status) == .serving) != (status == .serving) {
+            for case (let stream, .healthWatch(true)) in calls.streams { server.send(stream, message: HealthService.answer(status).encoded()) }
+        }
+        guard status.isFenced else { return }
         for stream in Set(calls.streams.keys).union(coordinated.streams) {
+            if case .healthWatch = calls.streams[stream] { continue }
             abandon(stream, calls.streams[stream])
-            calls.finish(stream, code: GRPCCode.unavailable, Etcdserverpb.StatusResponse.shutOut)
+            calls.finish(stream, code: GRPCCode.unavailable, status.refusal ?? "")
             coordinated.abandon(stream)
         }
         pageQuestions.endFollowers()

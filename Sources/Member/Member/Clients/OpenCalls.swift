@@ -12,7 +12,7 @@ final class OpenCalls {
         case snapshot(SnapshotTransfer?)
         /// RangeStream. The call has one request; whatever else the client sends is ignored.
         case range(isAsked: Bool)
-        case healthWatch
+        case healthWatch(isAboutServer: Bool)
         /// The rest is in `CoordinatedCalls`.
         case observe
     }

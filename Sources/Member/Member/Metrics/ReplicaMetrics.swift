@@ -35,13 +35,20 @@ final class ReplicaMetrics: Sendable {
             ("etcd_server_is_learner", "1 if this member is a learner, 0 if not.", { $0.isLearner }),
             ("etcd_swift_disk_stalled", "1 while the disk of the log or the database does not answer, 0 otherwise.", { $0.isDiskStalled }),
             ("etcd_swift_disk_nearly_full", "1 while the disk of the log is nearly full, 0 otherwise.", { $0.isDiskLow }),
-            ("etcd_swift_shut_out", "1 while this member serves nothing because another site has taken over, 0 otherwise.", { $0.isShutOut }),
+            (
+                "etcd_swift_shut_out", "1 while this member serves nothing because another site has taken over, 0 otherwise.",
+                { $0.service == .shutOut }
+            ),
         ]
         registry.sampled("etcd_swift_members_of_other_origin", help: "Members that began with other data than this one, or contradict it.") {
             [self] in
             Double(latest.withLock { $0.status.membersOfOtherOrigin })
         }
         for (name, help, isTrue) in roles { registry.sampled(name, help: help) { [self] in isTrue(latest.withLock { $0.status }) ? 1 : 0 } }
+        registry.collected("etcd_swift_status", help: "1 for the status that this member has, and 0 for the others.", .gauge) { [self] lines in
+            let present: ServiceStatus = latest.withLock { $0.status.service }
+            for status in ServiceStatus.allCases { lines.add(MetricsRegistry.text([("status", status.rawValue)]), status == present ? 1.0 : 0.0) }
+        }
         registerTimes(registry)
         registerWatchers(registry)
         registerV2(registry)

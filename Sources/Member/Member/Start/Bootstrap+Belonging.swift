@@ -57,10 +57,13 @@ extension Bootstrap {
         // A compaction that the snapshot has asked for goes on without any entry.
         let isCompacting = database.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) != nil
         // No log continues that origin: it may be left from the files that the restored ones have replaced.
-        if found.entries.isEmpty, !isCompacting || stored.isEmpty { return try newOrigin(of: database, isRewound: true, directory) }
+        if found.entries.isEmpty, !isCompacting || stored.isEmpty {
+            if try Files.kind(directory.siteMemoryFile) != nil { try Files.remove(directory.siteMemoryFile) }
+            return try newOrigin(of: database, isRewound: true, directory)
+        }
         guard !isCompacting else { return stored }
-        let present = try origin(of: database, rewoundAt: 0)
-        guard present.differs(from: stored) else { return stored }
+        let present = try origin(of: database, rewoundAt: stored.rewoundAt)
+        guard present.differs(from: stored), present.forced.differs(from: stored) else { return stored }
         throw StartError(
             "the log in \(walDirectory) continues \(stored) (\(directory.originFile)), but the database in \(directory.snap) is one with \(present): they are of different "
                 + "restores. Put the files back that belong together, or restore into a new directory; nothing was changed")
@@ -78,6 +81,14 @@ extension Bootstrap {
         let origin = try origin(of: database, rewoundAt: isRewound ? Clock.wallNanoseconds / 1_000_000_000 : 0)
         try directory.write(origin: origin.text)
         if !origin.isEmpty { logger.info("this member begins a cluster with \(origin)") }
+        return origin
+    }
+
+    /// It is later than the one before, whatever the clock says.
+    func forcedOrigin(of database: borrowing Backend, after former: Origin?, _ directory: DataDirectory) throws -> Origin {
+        let origin: Origin = try origin(of: database, rewoundAt: max(Clock.wallNanoseconds / 1_000_000_000, (former?.rewoundAt ?? 0) &+ 1)).forced
+        try directory.write(origin: origin.text)
+        logger.info("this member begins a cluster with \(origin)")
         return origin
     }
 

@@ -47,7 +47,7 @@ struct Bootstrap<Peers: RemotePeers> {
         do {
             let memory: Sitepb.Memory = try siteMemory(directory)
             if memory.rejoinSeconds != 0 { return try rejoin(memory, directory, walDirectory, now: now) }
-            if try WALReader.exists(walDirectory) { return try restart(directory, walDirectory, now: now) }
+            if try WALReader.exists(walDirectory) { return try forcingOnce(memory, directory).restart(directory, walDirectory, now: now) }
             return try begin(directory, walDirectory, now: now)
         } catch let error as StartError {
             throw error
@@ -227,9 +227,9 @@ struct Bootstrap<Peers: RemotePeers> {
             let database = try Backend(engine)
             try found.checkCovers(databaseAt: database.appliedIndex, .init(database: directory.snap, log: walDirectory))
             // This reads all of the database. What is forced stays in the log, so that it has to be readable before.
-            origin = try newOrigin(of: database, isRewound: true, directory)
+            origin = try forcedOrigin(of: database, after: origin, directory)
             try force(&found, &wal, removed: (try? Membership(clusterID: found.clusterID, from: database).removed) ?? [])
-            try forgetTakeovers(directory)
+            try noteForced(directory)
         }
         logger.info(
             "restarting local member",
@@ -318,6 +318,12 @@ struct Bootstrap<Peers: RemotePeers> {
     ) throws -> Bootstrapped {
         var configuration = replicaConfiguration
         configuration.origin = origin
+        let isLocal: Bool = flags.advertisePeerURLs.allSatisfy {
+            $0.isUnix || $0.host == "localhost" || SocketAddress(numericHost: $0.host, port: 0)?.isLoopback == true
+        }
+        configuration.mayBeClaimed = !isLocal && (flags.forceNewCluster || found.entries.last?.term ?? found.base.term == Term(1))
+        // A member that joins goes through the members of the past.
+        if !found.remotes.isEmpty { configuration.statedMembership = nil }
         configuration.siteMemory = try siteMemory(directory)
         configuration.takesOverFromEtcd = try Files.kind(directory.goDatabase) == .file
         let recovered = try Replica.recover(

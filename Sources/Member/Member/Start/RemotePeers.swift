@@ -18,6 +18,8 @@ struct RemoteAnswer {
 
 struct RemoteFailure: Error, Equatable, CustomStringConvertible {
     var description: String
+    /// Something listens there, and TLS has failed, or the connection was closed after the handshake.
+    var isOfTLS: Bool = false
 }
 
 /// Sends requests over HTTP and waits for the answers.
@@ -32,7 +34,11 @@ struct HTTPRemotePeers: RemotePeers {
         var request = HTTP1ClientRequest("GET", path)
         request.deadline = timeout
         switch PooledHTTPClient.sendNow(request, to: [address], dialer: dialer) {
-        case .failure(let failure): return .failure(RemoteFailure(description: "\(failure)"))
+        case .failure(let failure):
+            let isClosed: Bool = failure.kind == .closed && url.hasPrefix("https")
+            let hint: String = isClosed ? "; it may have refused this member's TLS certificate, and then its log says why" : ""
+            let isOfTLS: Bool = isClosed || ["tls: ", "x509: "].contains { failure.reason.contains($0) }
+            return .failure(RemoteFailure(description: "\(failure)\(hint)", isOfTLS: isOfTLS))
         case .success(let response):
             let id = response.header("x-etcd-cluster-id").flatMap { UInt64($0, radix: 16) }
             return .success(RemoteAnswer(status: response.status, body: response.body, clusterID: id.map { ClusterID($0) }))

@@ -53,6 +53,12 @@ extension ReplicaConfiguration {
         maxClusterVersion = flags.maxClusterVersion.flatMap { Version($0 + ".0") }
         autoPromotionDelay = flags.learnerAutoPromotion
         servesAsLearner = flags.servesAsLearner
+        var stated: StatedMembership = StatedMembership()
+        if flags.settings?.hasDefault("initial-advertise-peer-urls") == false { stated.peerURLs = flags.advertisePeerURLs.map(\.text) }
+        if flags.settings?.hasDefault("initial-cluster") == false {
+            for founder in flags.initialCluster { stated.members[founder.name] = founder.peerURLs.map(\.text) }
+        }
+        statedMembership = stated
         (site, neverLeads) = (flags.site, flags.neverLeads)
         spareAfter = flags.spareAfter
         leaderPriority = flags.leaderPriority

@@ -87,10 +87,12 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     /// What the members say. All are asked: two answers from different clusters mean that somebody has to decide.
     private func findCluster(_ failures: inout [String]) throws(Obstacle) -> RemoteCluster? {
         var found: (url: String, cluster: RemoteCluster)?
+        var isRefused: Bool = false
         for url in otherURLs {
             let answer: RemoteCluster
             do throws(RemoteFailure) { answer = try RemoteCluster.ask(url, peers, Self.answerTimeout).get() } catch {
                 failures.append("\(url): \(error)")
+                isRefused = isRefused || error.isOfTLS
                 continue
             }
             guard !answer.members.isEmpty else { throw Obstacle("\(url) has only just started and does not know its cluster yet") }
@@ -100,6 +102,11 @@ struct SelfAnnouncement<Peers: RemotePeers> {
                 )
             }
             found = found ?? (url, answer)
+        }
+        guard found != nil || !isRefused else {
+            throw Obstacle(
+                "a member runs, but TLS fails\(RemoteCluster.explanation(failures)). Check --peer-trusted-ca-file, and that --peer-cert-file names "
+                    + "this member's address")
         }
         return found?.cluster
     }

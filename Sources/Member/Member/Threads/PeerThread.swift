@@ -38,7 +38,8 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     private let logger: Logger
     private let directories: KnownDirectories
     private let directory: DataDirectory
-    private var origins: Origins
+    /// Of the other members, for as long as this one has none. It takes its data from the leader, and the origin with it.
+    private var origins: [MemberID: Origin] = [:]
     /// As of the last turn of the loop's own thread.
     private var isReceivingDatabase = false
     let databaseCheck: DatabaseCheck
@@ -71,7 +72,6 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         self.databaseCheck = databaseCheck
         directories = KnownDirectories(directory.member, logger: logger)
         self.directory = directory
-        origins = Origins(own: identity.origin)
         work = Mailbox(waker: loop.waker)
         answers = Mailbox(waker: loop.waker)
         transport = PeerTransport(
@@ -145,21 +145,20 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     func received(_ messages: [Message]) {
         shared.traffic.received(messages)
         if arrived.isEmpty { arrived = messages } else { arrived.append(contentsOf: messages) }
-        if origins.awaitsLeader { adoptOrigin() }
+        if !origins.isEmpty { adoptOrigin() }
     }
 
     private func adoptOrigin() {
-        guard let origin = origins.adopt(from: shared.leaderID) else { return }
+        guard let origin = origins[shared.leaderID] else { return }
+        origins = [:]
         transport.adopt(origin)
-        replica.post(.input(.origins(origins)))
+        replica.post(.input(.adopted(origin)))
         keeper.giveUp()
         // The next start adopts it again.
         do throws(FileError) { try directory.write(origin: origin.text) } catch {
             logger.warn("the origin of the cluster's data cannot be saved", ["error": .error(error)])
         }
     }
-
-    func told(_ origin: Origin?, by id: MemberID) { if origins.note(origin, of: id) { replica.post(.input(.origins(origins))) } }
 
     var isLeader: Bool { shared.isLeader }
 
@@ -205,12 +204,13 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         requests.append(Request(ticket: request.token, method: request.question, range: range))
     }
 
-    func accused(_ accusation: Accusation) {
-        if case .removed(let spare?) = accusation.charge, !exchange(&hasNamedSpare, with: true) {
+    func met(_ encounter: Encounter) {
+        if case .origin(let origin, _) = encounter.finding, transport.identity.origin == nil { origins[encounter.peer] = origin }
+        if case .removed(let spare?) = encounter.finding, !exchange(&hasNamedSpare, with: true) {
             logger.warn(
-                "a member says that a spare has taken this one's place", ["told-by": .string(accusation.peer.hex), "spare-id": .string(spare.hex)])
+                "a member says that a spare has taken this one's place", ["told-by": .string(encounter.peer.hex), "spare-id": .string(spare.hex)])
         }
-        replica.post(.input(.accused(accusation)))
+        replica.post(.input(.met(encounter)))
     }
 
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? {

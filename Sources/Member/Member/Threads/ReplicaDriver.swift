@@ -239,12 +239,12 @@ struct ReplicaDriver: ~Copyable {
         self.status.update(status)
         // A script that looks for the leader in the metrics must not find the one before.
         if old.leader != status.leader || old.isDiskStalled != status.isDiskStalled || old.isDiskLow != status.isDiskLow
-            || old.isShutOut != status.isShutOut
+            || old.service != status.service
         {
             metrics.update(replica.counters, status)
         }
         // Who has streams that need a leader has to look.
-        if status.isLeaderless && !wasLeaderless || status.isLeftBehind && !old.isLeftBehind || status.isShutOut != old.isShutOut {
+        if status.isLeaderless && !wasLeaderless || status.isLeftBehind && !old.isLeftBehind || status.service != old.service {
             for loop in loops { loop.waker.wake() }
         }
         if status.isReady, !isReady {

@@ -18,7 +18,7 @@ final class SharedStatus: Sendable {
     private let leaderless = Atomic(false)
     private let ledOrElecting = Atomic(false)
     private let leftBehind = Atomic(false)
-    private let shutOut: Atomic<Bool> = Atomic(false)
+    private let serving: Atomic<Bool> = Atomic(false)
     private let learner = Atomic(false)
     private let leader = Atomic<UInt64>(0)
     private let leads = Atomic(false)
@@ -29,7 +29,7 @@ final class SharedStatus: Sendable {
     /// No leader for so long that streams which need one are to end.
     var isLeaderless: Bool { leaderless.load(ordering: .relaxed) }
     var isLeftBehind: Bool { leftBehind.load(ordering: .relaxed) }
-    var isShutOut: Bool { shutOut.load(ordering: .relaxed) }
+    var service: ServiceStatus { serving.load(ordering: .relaxed) ? .serving : current.withLock { $0.service } }
     var isMereLearner: Bool { learner.load(ordering: .relaxed) }
     var isLeader: Bool { leads.load(ordering: .relaxed) }
     var leaderID: MemberID { MemberID(leader.load(ordering: .relaxed)) }
@@ -45,7 +45,7 @@ final class SharedStatus: Sendable {
         if old != status.leader { traffic.leaderChanged() }
         leaderless.store(status.isLeaderless, ordering: .relaxed)
         leftBehind.store(status.isLeftBehind, ordering: .relaxed)
-        shutOut.store(status.isShutOut, ordering: .relaxed)
+        serving.store(status.service == .serving, ordering: .relaxed)
         ledOrElecting.store(status.leader.rawValue != 0 || status.isElecting, ordering: .relaxed)
         learner.store(status.isMereLearner, ordering: .relaxed)
         leads.store(status.isLeader, ordering: .relaxed)

@@ -19,7 +19,8 @@ extension StatusNews {
         note(\.isLeaderless, .quorum, begins: "\(own) has no leader, and refuses reads and writes", ends: "\(own) has a leader again")
         note(\.isDiskStalled, .disk, begins: "the disk of \(own) stalled", ends: "the disk of \(own) answers again")
         note(\.isDiskLow, .disk, begins: "the disk of \(own) is nearly full", ends: "the disk of \(own) has room again")
-        note(\.isShutOut, .member, begins: "\(own) is shut out, because another site has taken over", ends: "")
+        let cause: String = new.service == .shutOut ? "shut out, because another site has taken over" : "fenced, because another history goes on"
+        note(\.service.isFenced, .member, begins: "\(own) is \(cause)", ends: "")
         if hasBeenReady, let takeover = new.takeover, takeover != old.takeover {
             let detail: String = "site \(takeover.site), after revision \(takeover.sharedRevision)"
             events.append(TimelineEvent(.member, .critical, "a site took over, and went on from revision \(takeover.revision)", detail: detail))

@@ -33,6 +33,9 @@ struct StatusNews {
         if old.leader != new.leader || old.isLeader != new.isLeader { news.append(leader(old, new, me)) }
         if !old.isLeaderless, new.isLeaderless { news.append(noLeader(new, me)) }
         if old.isDiskStalled != new.isDiskStalled { news.append(disk(new, me)) }
+        if old.service != new.service {
+            news.append(StatusNews(.info, "changed status", ["from": .string(old.service.rawValue), "to": .string(new.service.rawValue)]))
+        }
         // What a start finds is told by the start itself.
         if !old.members.isEmpty, old.members != new.members { appendMembers(old, new, me, to: &news) }
         if old.alarms != new.alarms { appendAlarms(old, new, me, to: &news) }

@@ -1,6 +1,7 @@
 import Cluster
 import EtcdBase
 import EtcdHTTP
+import EtcdWire
 
 /// The header fields by which members identify themselves, and the checks on them (formats.md §7.1).
 enum PeerHeaders {
@@ -21,6 +22,8 @@ enum PeerHeaders {
     static let refusedName = "X-Etcd-Swift-Refused"
     /// `Origin.text`.
     static let originName = "X-Etcd-Swift-Origin"
+    /// The revision and the time of the last takeover. With the origin, that is the `Lineage`. Earlier releases do not send it.
+    static let takeoverName: String = "X-Etcd-Swift-Takeover"
     /// Who answers. An outdated DNS record may lead to another member than the one that was asked.
     static let memberName = "X-Etcd-Swift-Member"
     /// In a request: the number that the sender knows for the receiver's data directory.
@@ -35,7 +38,16 @@ enum PeerHeaders {
     /// What this member says about its data directory, in requests and in answers.
     static func directory(_ identity: PeerIdentity) -> [(name: String, value: String)] {
         guard identity.incarnation != 0 else { return [] }
-        return incarnation(identity) + [(memberName, identity.memberID.hex)] + (identity.origin.map { [(originName, $0.text)] } ?? [])
+        let takeover: String = "\(identity.takeover.revision) \(identity.takeover.seconds)"
+        return incarnation(identity) + [(memberName, identity.memberID.hex), (takeoverName, takeover)]
+            + (identity.origin.map { [(originName, $0.text)] } ?? [])
+    }
+
+    static func lineage(_ header: (String) -> String?) -> Lineage {
+        var lineage: Lineage = Lineage(origin(header))
+        let numbers: [Int64] = header(takeoverName.lowercased())?.split(separator: " ").compactMap { Int64($0) } ?? []
+        if numbers.count == 2 { (lineage.takeoverRevision, lineage.takenOverAt) = (numbers[0], numbers[1]) }
+        return lineage
     }
 
     static func origin(_ header: (String) -> String?) -> Origin? { header(originName.lowercased()).flatMap(Origin.init(text:)) }

@@ -1,5 +1,6 @@
 import Cluster
 import EtcdBase
+import EtcdWire
 
 /// This member's identity, which the headers of every request to a peer carry.
 package struct PeerIdentity: Sendable {
@@ -13,6 +14,14 @@ package struct PeerIdentity: Sendable {
     package var incarnation: UInt64
     /// With which data this member's cluster began; nil as long as it does not know.
     package var origin: Origin?
+    /// The last takeover in its data, as `Lineage` has it.
+    package var takeover: (revision: Int64, seconds: Int64) = (0, 0)
+
+    var lineage: Lineage {
+        var lineage: Lineage = Lineage(origin)
+        (lineage.takeoverRevision, lineage.takenOverAt) = takeover
+        return lineage
+    }
 
     package init(memberID: MemberID, clusterID: ClusterID, serverVersion: String, peerURLs: [String], incarnation: UInt64 = 0) {
         self.memberID = memberID

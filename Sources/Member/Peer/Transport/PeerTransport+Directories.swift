@@ -2,14 +2,17 @@ import Cluster
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
+import EtcdWire
 
-/// What members say about their data directories when they connect. Two things keep a member out: it began with other data (`Origins`), or it has lost what
+/// What members say about their data directories when they connect. Two things keep a member out: it began with other data (`Origin`), or it has lost what
 /// it had (`Incarnations`).
 extension PeerTransport {
     /// False: the request was answered with an error.
     func isSameDirectory(_ stream: StreamHandle, _ request: HTTPRequest, _ headers: [(String, String)]) -> Bool {
-        guard let from = sender(of: request), !removed.contains(from) else { return true }
-        if let reason = Origins.conflict(PeerHeaders.origin { request.header($0) }, with: identity.origin) {
+        guard let from = sender(of: request) else { return true }
+        noteHistory(of: request, from: from)
+        guard !removed.contains(from) else { return true }
+        if let reason = Origin.conflict(PeerHeaders.origin { request.header($0) }, with: identity.origin) {
             // Anybody may have sent this. What the member's own address answers is what counts, and what the log is told of.
             link(to: from)?.isHeardOf()
             refuse(stream, 412, reason, headers + [clusterHeader])
@@ -56,6 +59,7 @@ extension PeerTransport {
     func objection(toAnswerOf id: MemberID, status: Int, header: (String) -> String?, text: String) -> String? {
         // The address may belong to a member of another cluster, or to another service.
         guard header("x-etcd-cluster-id") == identity.clusterID.hex, link(to: id)?.isConfirmed != false else { return nil }
+        let isYounger: Bool = noteHistory(at: id, status: status, header: header)
         let answerer = header(PeerHeaders.memberName.lowercased())
         guard answerer.map({ $0 == id.hex }) ?? (text != "to field mismatch") else {
             return
@@ -63,37 +67,29 @@ extension PeerTransport {
                 + "was removed, stop it, and start the new member there with an empty data directory. Otherwise check the address and its DNS record"
         }
         let hasQuorum = header(PeerHeaders.quorumName.lowercased()) != nil
-        if header(PeerHeaders.refusedName.lowercased()) != nil {
-            delegate.accused(Accusation(by: id, .otherData(text), hasQuorum: hasQuorum))
+        if header(PeerHeaders.refusedName.lowercased()) != nil, !isYounger {
+            delegate.met(Encounter(with: id, .otherData(text), hasQuorum: hasQuorum))
             return "it refuses this member's data directory"
         }
         let origin = PeerHeaders.origin(header)
-        delegate.told(origin, by: id)
-        if let conflict = Origins.conflict(origin, with: identity.origin) { return conflict }
+        delegate.met(Encounter(with: id, .origin(origin, isYounger: isYounger)))
+        if let conflict = Origin.conflict(origin, with: identity.origin) { return conflict }
         // A number counts as the member's own only once the two have accepted each other.
         if let number = PeerHeaders.incarnation(header(PeerHeaders.incarnationName.lowercased())),
             let reason = delegate.judge(id, incarnation: number, isConfirmed: status == 200)
         {
-            return noteOtherDirectory(of: id, reason, hasQuorum: hasQuorum)
+            if mayLog("\(reason) \(id.hex)") {
+                logger.warn("the answer of a member that lost its data directory is ignored", ["remote-peer-id": "\(id.hex)", "error": "\(reason)"])
+            }
+            return "the remote peer's data directory is refused"
         }
         guard status == 403 || status == 410 else { return nil }
+        let isSuperseded: Bool =
+            header(PeerHeaders.takeoverName.lowercased()) != nil && PeerHeaders.lineage(header).relation(to: identity.lineage) == .superseded
+        guard !isYounger, !isSuperseded else { return "it has removed this member from another history of the cluster" }
         let spare = header(PeerHeaders.spareName.lowercased()).flatMap(PeerHeaders.member)
-        delegate.accused(Accusation(by: id, .removed(spare: spare), hasQuorum: hasQuorum))
+        delegate.met(Encounter(with: id, .removed(spare: spare), hasQuorum: hasQuorum))
         return "the member has been permanently removed from the cluster"
     }
 
-    /// A member that has lost its data finds no quorum. If this one has, a new cluster runs at the addresses of this member's.
-    private func noteOtherDirectory(of id: MemberID, _ reason: String, hasQuorum: Bool) -> String {
-        if hasQuorum {
-            let text =
-                "member \(id.hex) has another data directory than before, and works in a cluster without this member: that cluster was founded anew, and "
-                + "this data directory is left from the earlier one. To join the new cluster, move the directory away, and add this member as a new "
-                + "one. Keep the directory if the earlier cluster's data is needed: it may hold the last copy"
-            delegate.accused(Accusation(by: id, .otherData(text), hasQuorum: true))
-        }
-        if mayLog("\(reason) \(id.hex)") {
-            logger.warn("the answer of a member that lost its data directory is ignored", ["remote-peer-id": "\(id.hex)", "error": "\(reason)"])
-        }
-        return "the remote peer's data directory is refused"
-    }
 }

@@ -25,8 +25,8 @@ package protocol PeerTransportDelegate: AnyObject {
     func answered(_ call: UInt64, _ answer: PeerAnswer)
     /// A peer asks something. Answer with `PeerTransport.answer`, now or later.
     func requested(_ request: PeerRequest)
-    /// A peer's own address says that this member was removed, or has the wrong data directory. It says so again with each answer.
-    func accused(_ accusation: Accusation)
+    /// A peer's own address says something about its history, or this member's. It says so again with each answer.
+    func met(_ encounter: Encounter)
     /// Messages have begun or ceased to reach the member.
     func activityChanged(of id: MemberID, isActive: Bool)
     /// The member has answered a question after that time; nil: it has not.
@@ -42,8 +42,6 @@ package protocol PeerTransportDelegate: AnyObject {
     /// Why a member with this data directory is refused, if it is. `isConfirmed`: the member's own address has named the directory, and not a request
     /// that anybody can send.
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String?
-    /// The member's own address has said with which data it began; nil: it does not tell.
-    func told(_ origin: Origin?, by id: MemberID)
     var isLeader: Bool { get }
     var hasLeader: Bool { get }
     /// The number of the member's data directory, if it is known.
@@ -68,7 +66,6 @@ extension PeerTransportDelegate {
     package func spare(replacing id: MemberID) -> MemberID? { nil }
     package func appendsBegin(from id: MemberID) {}
     package func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? { nil }
-    package func told(_ origin: Origin?, by id: MemberID) {}
     package var isLeader: Bool { false }
     package var hasLeader: Bool { false }
     package func incarnation(of id: MemberID) -> UInt64? { nil }

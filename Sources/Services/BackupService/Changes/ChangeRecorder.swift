@@ -30,10 +30,13 @@ final class ChangeRecorder {
     func run() {
         readEarlier()
         var (turn, failures) = (0, 0)
+        var histories: KnownHistories = KnownHistories()
         while !isStopping {
             let endpoints = settings.client.endpoints
             let session = RecorderSession(settings.client, at: endpoints[turn % endpoints.count], queue)
+            session.histories = histories
             let end = session.run { header in self.recording(of: header) }
+            histories = session.histories
             recording?.finish()
             if session.witness != nil { (witness, gapsInRow) = (session.witness, 0) }
             failures = session.witness != nil ? 0 : failures + 1

@@ -22,6 +22,9 @@ final class RecorderSession: WatchReceiver {
 
     /// The member, and when it has last confirmed that nothing is missing.
     private(set) var witness: (member: UInt64, time: Instant)?
+    /// The recorder hands them from one session to the next.
+    var histories: KnownHistories = KnownHistories()
+    private var nextSurvey: Instant = Clock.now
     private var member: UInt64 = 0
     private let source: ClientConfiguration
     private let endpoint: Endpoint
@@ -64,6 +67,10 @@ final class RecorderSession: WatchReceiver {
         do throws(ClientError) { client = try EtcdClient(configuration) } catch { return failure(error) }
         defer { client.take()?.close() }
         do throws(End) {
+            let told: Result<Bytes, ClientError> = try ask(.status, TrackedCall.statusRequest)
+            if case .failure(let error) = told, error.message == Etcdserverpb.StatusResponse.fenced { histories[endpoint.text] = nil }
+            histories[endpoint.text] = try result(told) as Etcdserverpb.StatusResponse
+            try compareHistories()
             let (recording, isInDoubt) = choose(try result(of: ask(.range, Self.read(at: 0))))
             self.recording = recording
             try check(recording, at: 0)
@@ -135,6 +142,19 @@ final class RecorderSession: WatchReceiver {
         Etcdserverpb.RangeRequest.with { ($0.key, $0.countOnly, $0.revision) = ([0], true, revision) }.encoded()
     }
 
+    /// Leaves a member whose history another one has replaced. All are asked every few seconds, and nobody waits for their answers.
+    private func compareHistories() throws(End) {
+        if source.endpoints.count > 1, nextSurvey <= Clock.now {
+            nextSurvey = Clock.now + .seconds(3)
+            for other in source.endpoints {
+                _ = client?.channel(to: other).unary(.status, TrackedCall.statusRequest, deadline: nextSurvey) { [weak self] outcome in
+                    if let told = try? Etcdserverpb.StatusResponse(answer: outcome) { self?.histories[other.text] = told }
+                }
+            }
+        }
+        if histories.isOutdated(endpoint.text) { throw .failed(SnapshotSource.outdated(endpoint)) }
+    }
+
     /// The read fails if the cluster is compacted beyond `revision`.
     private func check(_ recording: Recording, at revision: Int64) throws(End) {
         let (recorded, time) = (recording.file, recording.now)
@@ -148,6 +168,10 @@ final class RecorderSession: WatchReceiver {
         }
         let header = try result(of: answer)
         let status: Etcdserverpb.StatusResponse = try result(ask(.status, Bytes()))
+        try compareHistories()
+        if histories[endpoint.text]?.isSuperseded(at: header.revision, byBackupOf: recorded.last, seconds: recorded.until / 1000) == true {
+            throw .failed(SnapshotSource.outdated(endpoint))
+        }
         if let reason = HistoryCheck.objection(to: recorded, header, status) { throw .gap(reason) }
         if let appliedIndex { recording.note(idleEntries: saturatingDifference(appliedIndex, header.revision)) }
         appliedIndex = Int64(clamping: status.raftAppliedIndex)

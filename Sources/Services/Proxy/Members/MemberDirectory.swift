@@ -160,6 +160,7 @@ final class MemberDirectory: TimerHandler {
     private func take(_ answer: StatusQuestion.Answer, of endpoint: Endpoint) {
         if let callIndex = answer.callIndex { channel.note(callIndex: callIndex, of: endpoint) }
         let isThere: Bool = answer.state != .away && answer.state != .unknown && members.contains { $0.endpoint == endpoint }
+        if let history = answer.history { sides.histories[endpoint.text] = history }
         if isThere { sides.note(answer.side, of: endpoint) } else { sides.forget(endpoint) }
         for stranger in sides.strangers { set(.stranger, of: stranger) }
         guard answer.state.takesCalls, answer.state != .unknown, !answer.isOurs else { return answered(endpoint, answer.state) }

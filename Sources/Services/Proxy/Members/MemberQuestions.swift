@@ -12,6 +12,8 @@ final class StatusQuestion: GRPCClientCallHandler {
         /// It has given the short answer that ours have for proxies.
         var isOurs: Bool = false
         var side: MemberSides.Side?
+        /// For `KnownHistories`. Nil: it has told nothing about that.
+        var history: Etcdserverpb.StatusResponse??
     }
 
     private let done: (Answer) -> Void
@@ -24,13 +26,14 @@ final class StatusQuestion: GRPCClientCallHandler {
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         guard status.isOK, let response, let answer = try? Etcdserverpb.StatusResponse(decoding: response) else {
             if status.message == GRPCError.noLeader.text { return done(Answer(state: .leaderless)) }
+            if status.message == Etcdserverpb.StatusResponse.fenced { return done(Answer(state: .away, history: .some(nil))) }
             let isAway = [GRPCCode.unavailable, GRPCCode.deadlineExceeded, GRPCCode.cancelled].contains(status.code)
             return done(isAway ? Answer(state: .away) : Answer(state: .answers, callIndex: 0))
         }
         let side: MemberSides.Side? =
-            answer.leader == 0 ? nil : MemberSides.Side(cluster: answer.header?.clusterID ?? 0, leader: answer.leader, term: answer.raftTerm)
+            answer.leader == 0 ? nil : MemberSides.Side(cluster: answer.header?.clusterID ?? 0, leader: answer.leader)
         let callIndex: UInt64? = TrackedCall.index(inStatusResponse: response.span)
-        done(Answer(state: Self.state(answer), callIndex: callIndex, isOurs: answer.version.isEmpty, side: side))
+        done(Answer(state: Self.state(answer), callIndex: callIndex, isOurs: answer.version.isEmpty, side: side, history: .some(answer)))
     }
 
     private static func state(_ answer: Etcdserverpb.StatusResponse) -> MemberDirectory.State {

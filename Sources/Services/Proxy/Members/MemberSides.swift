@@ -9,10 +9,7 @@ struct MemberSides {
         /// Zero if the member does not tell.
         var cluster: UInt64
         var leader: UInt64
-        /// Zero if the member does not tell.
-        var term: UInt64 = 0
 
-        func isTakenOver(by other: Side) -> Bool { term != 0 && !isOfOtherCluster(than: other) && Sitepb.Takeover.leap(from: term) <= other.term }
         func isOfOtherCluster(than other: Side) -> Bool { cluster != other.cluster && cluster != 0 && other.cluster != 0 }
         func agrees(with other: Side) -> Bool { leader == other.leader && !isOfOtherCluster(than: other) }
     }
@@ -23,12 +20,11 @@ struct MemberSides {
     /// A later answer of another member has agreed with these processes. If one names another leader now, it has only heard of an election
     /// earlier or later.
     private var confirmed: Set<Endpoint> = []
-    /// The side with the greatest term. It is remembered while its site elects a leader.
-    private var newest: Side?
+    /// Its owner tells it each answer before `note` or `forget`.
+    var histories: KnownHistories = KnownHistories()
 
     mutating func note(_ side: Side?, of endpoint: Endpoint) {
         sides[endpoint] = .some(side)
-        if let side, side.term > newest?.term ?? 0 { newest = side }
         for (other, theirs) in sides where other != endpoint {
             if let side, theirs?.agrees(with: side) == true { confirmed.insert(other) }
         }
@@ -50,12 +46,10 @@ struct MemberSides {
     }
 
     private mutating func judge() {
-        var named: [Endpoint: Side] = sides.compactMapValues { $0 }
         // However many they are.
-        for (endpoint, side) in named where newest.map(side.isTakenOver) == true {
-            strangers.insert(endpoint)
-            named[endpoint] = nil
-        }
+        let outdated: Set<Endpoint> = Set(sides.keys.filter { histories.isOutdated($0.text) })
+        let named: [Endpoint: Side] = sides.compactMapValues { $0 }.filter { !outdated.contains($0.key) }
+        strangers.formUnion(outdated)
         func size(of side: Side) -> Int { named.values.count(where: side.agrees) }
         for (endpoint, side) in named {
             let rivals: [Side] = named.values.filter { !$0.agrees(with: side) }
@@ -67,6 +61,6 @@ struct MemberSides {
             }
         }
         // A stranger stays one while the others elect a leader. When they are all gone, it may be the cluster that an operator has forced.
-        if sides.keys.allSatisfy(strangers.contains) { (strangers, newest) = ([], nil) }
+        if sides.keys.allSatisfy(strangers.contains) { strangers = outdated }
     }
 }

@@ -107,7 +107,7 @@ final class ClusterSurvey {
             guard isFirst || header.clusterID == clusterID else { return }
             clusterID = header.clusterID
             if isFirst || linearizable { clusters[header.clusterID]?.members = list.members }
-            if linearizable { clusters[header.clusterID]?.lists[header.memberID] = Set(list.members.map(\.id)) }
+            if linearizable { clusters[header.clusterID]?.note(list.members, by: header.memberID) }
             // The status may be from an election that has ended since.
             if linearizable, clusters[header.clusterID]?.confirmed.insert(header.memberID).inserted == true { askStatus(endpoint) }
             let advertised = list.members.flatMap(\.clientURLs).map { Endpoint($0) }

@@ -16,11 +16,14 @@ final class SiteClient {
 
     /// For how long a command goes on without progress.
     let patience: Interval
+    let began: Instant = Clock.now
     /// Of the last poll, by id.
     private(set) var found: [UInt64: Found] = [:]
     /// Of the last poll. The sites may have different passwords.
     private(set) var refusals: [String] = []
     private(set) var members: [Etcdserverpb.Member] = []
+    /// In the present poll, each of the given endpoints has answered or failed.
+    private(set) var hasHeardGiven: Bool = false
     private let client: EtcdClient
     let given: [Endpoint]
     private let login: (user: String, password: String)
@@ -101,6 +104,9 @@ final class SiteClient {
         found.merge(earlier) { new, _ in new }
     }
 
+    /// A member of another site has answered, and names a leader.
+    func mayBeLed(besides site: String) -> Bool { found.values.contains { member($0.state.id).site != site && $0.state.leader != 0 } }
+
     /// Asks all members at once for their state. Throws if none answers.
     func poll(within timeout: Interval = pollTimeout, until isEnough: () -> Bool = { false }) throws(ExitError) {
         let deadline: Instant = Clock.now + timeout
@@ -108,20 +114,21 @@ final class SiteClient {
         var (failures, clusterID): ([Endpoint: ClientError], UInt64?) = ([:], nil)
         var done: Set<Endpoint> = []
         defer { for call in calls.values { call.cancel() } }
-        found = [:]
+        (found, hasHeardGiven) = ([:], false)
         while !isEnough(), Clock.now < deadline {
             for endpoint in given + members.flatMap(\.clientURLs).map({ Endpoint($0) }) where calls[endpoint] == nil {
                 let request: Bytes = signed(Sitepb.SiteRequest()).encoded()
                 calls[endpoint] = client.channel(to: endpoint).unary(.siteState, request, deadline: deadline) { outcomes[endpoint] = $0 }
             }
             guard calls.keys.contains(where: { !done.contains($0) && client.channel(to: $0).connectionError == nil }) else { break }
-            if outcomes.isEmpty { client.loop.turn(until: deadline) }
+            if outcomes.isEmpty { client.loop.turn(until: min(deadline, Clock.now + .milliseconds(50))) }
             for (endpoint, outcome) in exchange(&outcomes, with: [:]) {
                 done.insert(endpoint)
                 do throws(ClientError) { take(try Sitepb.SiteResponse(answer: outcome), from: endpoint, &clusterID) } catch {
                     failures[endpoint] = error
                 }
             }
+            hasHeardGiven = given.allSatisfy { done.contains($0) || client.channel(to: $0).connectionError != nil }
         }
         refusals = failures.filter { !Self.mayPass($0.value) }.map { "\($0.key) refuses: \(reason($0.value, at: $0.key))" }.sorted()
         guard found.isEmpty else { return }

@@ -84,9 +84,11 @@ enum SiteCommand {
 
     /// This command may reach a site that the members do not. That one has to be stopped if it is among the endpoints; otherwise it gets a warning.
     private static func checkOtherSites(than site: String, _ client: SiteClient) throws(ExitError) -> String {
-        guard !serving(besides: site, client).isEmpty else { return "" }
-        // It may have been stopped since.
-        try? client.poll(within: .milliseconds(200))
+        // A distant site needs several round trips, which began with the command. One that was not named must not hold up a takeover.
+        let least: Instant = Clock.now + .milliseconds(serving(besides: site, client).isEmpty ? 0 : 200)
+        try? client.poll(within: max(client.began + .milliseconds(1500) - Clock.now, .milliseconds(750))) {
+            client.hasHeardGiven && (Clock.now >= least && !client.mayBeLed(besides: site) || !serving(besides: site, client).isEmpty)
+        }
         let led: [SiteClient.Found] = serving(besides: site, client)
         guard !led.isEmpty else { return "" }
         let text: String = "\(client.labels(led.map(\.state.id))), which have a leader and serve clients"

@@ -5,8 +5,8 @@ import Raft
 import Replica
 import Testing
 
-@Suite struct AccusationTests {
-    static let charges: [Accusation.Charge] = [.removed(spare: nil), .otherData("it has another directory")]
+@Suite struct DisputeTests {
+    static let charges: [Encounter.Finding] = [.removed(spare: nil), .otherData("it has another directory")]
 
     private func servingCluster() throws -> TestCluster {
         let cluster = try TestCluster()
@@ -16,18 +16,18 @@ import Testing
     }
 
     /// Once a second, as a transport does.
-    private func accuse(_ members: [TestMember], of accusation: Accusation, seconds: Int, in cluster: TestCluster) {
+    private func accuse(_ members: [TestMember], of accusation: Encounter, seconds: Int, in cluster: TestCluster) {
         for _ in 0..<seconds {
-            for member in members { member.step(.accused(accusation), now: cluster.now) }
+            for member in members { member.step(.met(accusation), now: cluster.now) }
             cluster.advance(.seconds(1))
         }
     }
 
     @Test(arguments: charges)
-    func `the word of one stray ends no member of a majority, also while that has no leader`(charge: Accusation.Charge) throws {
+    func `the word of one stray ends no member of a majority, also while that has no leader`(charge: Encounter.Finding) throws {
         let cluster = try servingCluster()
         let (stray, accused) = (cluster.followers[0], [cluster.elect(), cluster.followers[1]])
-        let accusation = Accusation(by: stray.id, charge, hasQuorum: false)
+        let accusation = Encounter(with: stray.id, charge, hasQuorum: false)
         cluster.crash(stray)
         accuse(accused, of: accusation, seconds: 5, in: cluster)
         #expect(accused.allSatisfy { $0.isUp && $0.status.membersOfOtherOrigin == 1 })
@@ -41,18 +41,18 @@ import Testing
     }
 
     @Test(arguments: charges)
-    func `a member ends when its accusers leave it no quorum`(charge: Accusation.Charge) throws {
+    func `a member ends when its accusers leave it no quorum`(charge: Encounter.Finding) throws {
         let cluster = try servingCluster()
         let member = cluster.elect()
-        for other in cluster.followers { member.step(.accused(Accusation(by: other.id, charge, hasQuorum: false)), now: cluster.now) }
+        for other in cluster.followers { member.step(.met(Encounter(with: other.id, charge, hasQuorum: false)), now: cluster.now) }
         cluster.settle()
         #expect(!member.isUp && member.isStopped == (charge == .removed(spare: nil)))
     }
 
     @Test(arguments: charges)
-    func `a peer with a quorum is believed only by a member without one`(charge: Accusation.Charge) throws {
+    func `a peer with a quorum is believed only by a member without one`(charge: Encounter.Finding) throws {
         let cluster = try servingCluster()
-        let (member, accusation) = (cluster.followers[0], Accusation(by: cluster.followers[1].id, charge, hasQuorum: true))
+        let (member, accusation) = (cluster.followers[0], Encounter(with: cluster.followers[1].id, charge, hasQuorum: true))
         accuse([member], of: accusation, seconds: 5, in: cluster)
         #expect(member.isUp)
         cluster.cutOff = [member.id]
@@ -68,7 +68,7 @@ import Testing
         cluster.crash(stray)
         cluster.lets = { $0.to != member.id || !$0.entries.isEmpty }
         _ = try #require(try cluster.call(leader, .put, put("a", "1"), Etcdserverpb.PutResponse.self))
-        member.step(.accused(Accusation(by: stray.id, .otherData("it has another directory"), hasQuorum: false)), now: cluster.now)
+        member.step(.met(Encounter(with: stray.id, .otherData("it has another directory"), hasQuorum: false)), now: cluster.now)
         cluster.settle()
         #expect(member.isUp)
     }

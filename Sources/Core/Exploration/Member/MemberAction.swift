@@ -1,0 +1,53 @@
+import EtcdBase
+import Raft
+
+/// What can happen to one member, besides the arrival of a message.
+enum MemberAction: Hashable {
+    /// The raw values are the words of scripts.
+    enum Plain: String, CaseIterable {
+        /// One heartbeat interval passes.
+        case tick
+        /// The election timeout passes. A leader hears nobody meanwhile, and its heartbeats are lost.
+        case timeout
+        /// The member finds that the leader of its term is gone.
+        case giveUp = "give-up"
+        /// Its turn has come to succeed that leader.
+        case succeed
+        /// It asks for a fence.
+        case fence
+        case read
+        /// Its slow disk finishes the oldest write.
+        case persist
+        /// It saves its store, and removes the applied entries.
+        case compact
+        /// It stays down until `restart`, and messages to it are lost.
+        case crash
+        /// It starts from its disk. If it runs, it crashes first.
+        case restart
+        /// It restarts with its log and without its store.
+        case loseStore = "lose-store"
+        /// It proposes the entry that ends its time as the newcomer.
+        case announce
+    }
+
+    case plain(Plain)
+    case propose(String)
+    case change(ConfigurationChange.Kind, MemberID)
+    case transfer(to: MemberID)
+    case takeover(voters: [MemberID])
+}
+
+/// A message under way. A snapshot has its sender's store beside it.
+struct ModelPacket {
+    var message: Message
+    var store: ModelStore?
+}
+
+/// What others see of one step of a member.
+struct ModelEffects {
+    var sent: [ModelPacket] = []
+    var served: [ReadState] = []
+    var refusals: [Refusal] = []
+    /// Why the action was not carried out.
+    var failure: String?
+}

@@ -1,0 +1,38 @@
+import EtcdBase
+
+/// The first line of a script: `cluster voters=1,2 learners=3 joiners=4 slow-disks=1 pre-vote=off`. All members begin with the founding state at
+/// entry 1. Joiners run, and are not in its configuration.
+struct ModelLayout {
+    private(set) var voters: [MemberID] = []
+    private(set) var learners: [MemberID] = []
+    private var joiners: [MemberID] = []
+    private(set) var slowDisks: [MemberID] = []
+    /// Check-quorum goes with it. Without them, any timeout begins a term at once.
+    private(set) var hasPreVote: Bool = true
+
+    var members: [MemberID] { (voters + learners + joiners).sorted() }
+
+    init(_ words: [String]) throws(ScriptMistake) {
+        guard words.first == "cluster" else { throw ScriptMistake("begin with a line such as `cluster voters=1,2,3`") }
+        for word in words.dropFirst() {
+            let parts: [Substring] = word.split { $0 == "=" || $0 == "," }
+            let ids: [MemberID] = parts.dropFirst().map { MemberID(UInt64($0) ?? 0) }.sorted()
+            switch parts.first {
+            case "voters": voters = ids
+            case "learners": learners = ids
+            case "joiners": joiners = ids
+            case "slow-disks": slowDisks = ids
+            case "pre-vote" where word == "pre-vote=off": hasPreVote = false
+            default: throw ScriptMistake("\(word): write voters=, learners=, joiners=, slow-disks= or pre-vote=off")
+            }
+        }
+        guard !voters.isEmpty, (1...9).starts(with: members.map(\.rawValue)), slowDisks.allSatisfy(members.contains) else {
+            throw ScriptMistake("number the members from 1 to at most 9 without a gap, and name at least one voter")
+        }
+    }
+
+    func member(_ word: String) throws(ScriptMistake) -> MemberID {
+        guard let id = members.first(where: { $0.description == word }) else { throw ScriptMistake("\(word): name one of \(members.scriptText)") }
+        return id
+    }
+}

@@ -1,0 +1,247 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+import Lease
+import MVCC
+import Raft
+import Storage
+
+/// Compares this member's data with that of the others. There is one comparison at a time:
+///
+/// ```
+///   due ─▶ own hash (computed, or kept from a compaction) ─▶ hashes of the others ─▶ everything committed by now is applied
+///       ─▶ for the whole data: own hash again ─▶ verdict
+/// ```
+struct CorruptionMonitor {
+    enum Kind: Equatable {
+        /// Compares this member with the others before it serves clients.
+        case initial
+        /// The leader compares the whole data every `--corrupt-check-time`.
+        case periodic
+        /// The leader compares the hashes that all members computed during a compaction.
+        case compaction
+        /// Under the alarm, the leader compares the whole data again. The alarm ends if all members have the same.
+        case recheck
+    }
+
+    struct Comparison {
+        var number: UInt64
+        var kind: Kind
+        var term: Term
+        /// Nil until it is computed.
+        var own: HashReport?
+        var waitingFor: Set<MemberID> = []
+        var answers: [HashComparison.Answer] = []
+        /// The leader's commit index when the last answer came. It must be applied before the answers are compared.
+        var settleAt: LogIndex?
+        /// The whole data is being hashed a second time.
+        var isRepeated = false
+        /// A hash that is complete, and not looked at yet.
+        var computed: HashReport?
+    }
+
+    enum Step {
+        case hash(comparison: UInt64, HashInputs)
+        case ask(comparison: UInt64, [MemberID], request: Bytes)
+        case raise([Alarms.Alarm])
+        case end([Alarms.Alarm])
+    }
+
+    private let configuration: ReplicaConfiguration
+    private var underWay: Comparison?
+    private var nextNumber: UInt64 = 1
+    /// Whether the comparison before serving clients is not done yet.
+    private(set) var isInitialDue = false
+    /// That comparison has found a difference, and too few voters have answered to tell who is right. It is repeated at `nextInitial`.
+    private(set) var isContested = false
+    private var nextInitial = Instant(nanoseconds: .min)
+    private var nextPeriodic = Instant.distantFuture
+    private var nextCompaction = Instant.distantFuture
+    /// All members agree on the compactions up to this revision.
+    private var checkedRevision: Int64 = 0
+    /// Compactions whose hashes may differ between healthy members.
+    private var incomparable: Set<Int64> = []
+    /// Hashes of compactions that are still to be compared in this round, newest first.
+    private var candidates: [KeyValueHash] = []
+
+    private(set) var nextRecheck = Instant(nanoseconds: .min)
+    private var recheckPause = Interval.zero
+
+    static let recheckPauseMax = Interval.seconds(60)
+
+    init(_ configuration: ReplicaConfiguration, now: Instant) {
+        (self.configuration, isInitialDue) = (configuration, configuration.initialCorruptCheck)
+        if let interval = configuration.corruptCheckInterval { nextPeriodic = now + interval }
+        if let interval = configuration.compactHashCheckInterval { nextCompaction = now + interval }
+    }
+
+    private mutating func endInitial() { (isInitialDue, isContested) = (false, false) }
+
+    mutating func recheckSoon() { (nextRecheck, recheckPause) = (Instant(nanoseconds: .min), .zero) }
+
+    /// Each pause is twice the last, since all members read their whole database.
+    mutating func recheckLater(atLeast least: Interval = .seconds(1), now: Instant) {
+        recheckPause = min(max(least, recheckPause.scaled(by: 2)), Self.recheckPauseMax)
+        nextRecheck = now + recheckPause
+    }
+
+    /// Without an alarm, nothing is to be done unless this holds.
+    func isDue(now: Instant) -> Bool { underWay?.number != nil || isInitialDue || nextPeriodic <= now || nextCompaction <= now }
+
+    /// A compaction is complete. If no key was alive at its revision, its hash cannot be compared: a member that has not compacted yet
+    /// includes a tombstone that the others leave out (formats.md §4.5, §5.1).
+    mutating func noteCompaction(_ revision: Int64, _ state: borrowing ReplicatedState) {
+        incomparable.formIntersection(state.store.rememberedHashes.map(\.revision))
+        if !state.store.hasLiveKeys(at: revision) { incomparable.insert(revision) }
+    }
+
+    // MARK: The beginning
+
+    mutating func begin(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, isCurrent: Bool, now: Instant) -> Step? {
+        guard underWay == nil else { return nil }
+        if isInitialDue { return nextInitial <= now ? begin(.initial, raft.term, state) : nil }
+        if nextPeriodic <= now, let interval = configuration.corruptCheckInterval {
+            nextPeriodic = now + interval
+            return raft.isLeader ? begin(.periodic, raft.term, state) : nil
+        }
+        if nextCompaction <= now, let interval = configuration.compactHashCheckInterval {
+            nextCompaction = now + interval
+            guard raft.isLeader else { return nil }
+            candidates = state.store.rememberedHashes
+                .filter { $0.revision > checkedRevision && !incomparable.contains($0.revision) }.sorted { $0.revision > $1.revision }
+            return compareNextCompaction(raft, state.membership)
+        }
+        guard raft.isLeader, nextRecheck <= now, isCurrent, !state.corruptionsFound.isEmpty else { return nil }
+        recheckLater(now: now)
+        return begin(.recheck, raft.term, state)
+    }
+
+    private mutating func begin(_ kind: Kind, _ term: Term, _ state: borrowing ReplicatedState) -> Step? {
+        guard let inputs = try? state.store.hashInputs(revision: 0, readsValues: false) else {
+            endInitial()
+            return nil
+        }
+        return .hash(comparison: newComparison(kind, term), inputs)
+    }
+
+    private mutating func newComparison(_ kind: Kind, _ term: Term) -> UInt64 {
+        precondition(underWay == nil, "there is one comparison at a time")
+        defer { nextNumber += 1 }
+        underWay = Comparison(number: nextNumber, kind: kind, term: term)
+        return nextNumber
+    }
+
+    private mutating func compareNextCompaction(_ raft: borrowing RaftNode, _ membership: Membership) -> Step? {
+        guard !candidates.isEmpty else { return nil }
+        let hash: KeyValueHash = candidates.removeFirst()
+        let own: HashReport = HashReport(hash: hash.hash, compactRevision: hash.compactRevision, revision: 0, hashRevision: hash.revision)
+        return ask(newComparison(.compaction, raft.term), own, membership, committed: raft.committed)
+    }
+
+    // MARK: The hashes
+
+    /// This member's hash is computed, or that failed.
+    mutating func hashed(_ number: UInt64, _ result: JobResult, _ inputs: HashInputs) {
+        guard underWay?.number == number else { return }
+        guard case .hash(let hash) = result else {
+            underWay = nil
+            return endInitial()
+        }
+        underWay?.computed = HashReport(
+            hash: hash, compactRevision: inputs.compactRevision, revision: inputs.currentRevision, hashRevision: inputs.revision)
+    }
+
+    private mutating func ask(_ number: UInt64, _ own: HashReport, _ membership: Membership, committed: LogIndex) -> Step {
+        let others: [MemberID] = membership.sorted.map(\.id).filter { $0 != configuration.memberID }
+        underWay?.own = own
+        underWay?.waitingFor = Set(others)
+        if others.isEmpty { underWay?.settleAt = committed }
+        return .ask(comparison: number, others, request: HashReport.request(revision: own.hashRevision))
+    }
+
+    mutating func answered(_ number: UInt64, by member: MemberID, _ answer: PeerAnswer, _ raft: borrowing RaftNode) {
+        guard underWay?.number == number else { return }
+        let awaited: MemberID? = underWay?.waitingFor.remove(member)
+        precondition(awaited != nil, "each member is asked once in a comparison")
+        var report: HashReport?
+        // Whatever answers at the address of a member that does not follow this leader may have the data of another cluster.
+        let isFollower: Bool = raft.memberStatus(of: member).map { $0.match > .zero && $0.silentTicks <= configuration.electionTicks } == true
+        if underWay?.kind == .initial || isFollower, case .body(let body) = answer { report = try? HashReport(json: body.span) }
+        underWay?.answers.append(.init(member: member, report: report))
+        if underWay?.waitingFor.isEmpty == true { underWay?.settleAt = raft.committed }
+    }
+
+    // MARK: The verdict
+
+    /// The next step of the comparison that is under way.
+    mutating func advance(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, now: Instant, into effects: inout Effects) -> Step? {
+        guard var comparison = underWay else { return nil }
+        underWay?.computed = nil
+        guard let own = comparison.own else {
+            guard let computed = comparison.computed else { return nil }
+            return ask(comparison.number, computed, state.membership, committed: raft.committed)
+        }
+        guard let settleAt = comparison.settleAt, settleAt <= state.applied, !comparison.isRepeated || comparison.computed != nil else { return nil }
+        underWay = nil
+        // In another term, another leader may have committed more.
+        guard comparison.kind == .initial || raft.isLeader && raft.term == comparison.term else { return nil }
+        switch comparison.kind {
+        case .initial:
+            concludeInitial(own, comparison.answers, state.membership, now: now, into: &effects)
+            return nil
+        case .periodic:
+            if let again = comparison.computed {
+                return raise(HashComparison.periodic(leader: raft.id, own: own, again: again, comparison.answers).corrupt, state.alarms, now: now)
+            }
+            guard let inputs = try? state.store.hashInputs(revision: 0, readsValues: false) else { return nil }
+            comparison.isRepeated = true
+            underWay = comparison
+            return .hash(comparison: comparison.number, inputs)
+        case .recheck:
+            let agree: Bool = comparison.answers.allSatisfy { $0.report?.compactRevision == own.compactRevision && $0.report?.hash == own.hash }
+            return agree && comparison.answers.count + 1 == state.membership.members.count ? .end(state.corruptionsFound) : nil
+        case .compaction:
+            let verdict = HashComparison.compaction(leader: raft.id, own: own, comparison.answers)
+            if verdict.corrupt.isEmpty, !verdict.isComplete { return compareNextCompaction(raft, state.membership) }
+            candidates = []
+            if verdict.corrupt.isEmpty { checkedRevision = max(checkedRevision, own.hashRevision) }
+            return raise(verdict.corrupt, state.alarms, now: now)
+        }
+    }
+
+    private mutating func concludeInitial(
+        _ own: HashReport, _ answers: [HashComparison.Answer], _ membership: Membership, now: Instant, into effects: inout Effects
+    ) {
+        endInitial()
+        let mismatches = HashComparison.mismatches(own: own, answers)
+        guard !mismatches.isEmpty else { return }
+        let text =
+            "\(configuration.memberID.hex) found data inconsistency with peers: at revision \(own.hashRevision) its hash \(own.hash) differs from "
+            + "that of \(mismatches.map(\.hex).joined(separator: ", ")). "
+        let silent = answers.filter { $0.report?.compactRevision != own.compactRevision }.map(\.member)
+        if !membership.voters.contains(where: { mismatches.contains($0.id) }) || membership.hasQuorum(without: mismatches + silent) {
+            effects.errors.append(text + "No majority is against this member, which goes on. Replace the others. " + Advice.keepData)
+        } else if membership.hasQuorum(without: mismatches) {
+            effects.errors.append(text + "It serves no clients until enough voters answer to tell who is right. Start those that are down")
+            (isInitialDue, isContested) = (true, true)
+            nextInitial = now + configuration.patience
+        } else {
+            effects.fatal =
+                text + "If the others agree with each other, remove this member from the cluster and add it anew with an empty data directory. "
+                + Advice.keepData
+        }
+    }
+
+    /// A member is zero if it is unknown which one is corrupt.
+    private mutating func raise(_ members: [MemberID], _ raised: Alarms, now: Instant) -> Step? {
+        let alarms: [Alarms.Alarm] = members.map { Alarms.Alarm(member: $0, kind: Alarms.corrupt) }.filter { !raised.all().contains($0) }
+        guard !alarms.isEmpty else { return nil }
+        recheckLater(atLeast: Self.recheckPauseMax, now: now)
+        return .raise(alarms)
+    }
+}
+
+extension ReplicatedState {
+    /// The alarms of the kind CORRUPT that no operator has raised.
+    fileprivate var corruptionsFound: [Alarms.Alarm] { alarms.all(kind: Alarms.corrupt).filter { !heldAlarms.contains($0) } }
+}

@@ -1,0 +1,154 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+import MVCC
+import Raft
+
+/// How the news of a takeover spreads, and how a member is shut out.
+///
+/// After a takeover a member ignores each peer until that one has shown that it knows of it. They tell each other by *greetings*, which have their
+/// `MemberState`. Only what comes from a member's own address can change this member's mind.
+extension SiteTracking {
+    /// Whether Raft may see the message. `term`: this member's.
+    mutating func admits(_ message: borrowing Message, isConfirmed: Bool, term: Term, hearsLeader: Bool) -> Bool {
+        guard status?.isFenced != true else { return false }
+        if !strangers.isEmpty, strangers.contains(message.from), let last = known.last {
+            guard participants.contains(message.from), !last.confirmed || max(term, message.term).rawValue <= last.term else { return false }
+        }
+        guard message.term > term, term != .zero || !known.isEmpty else { return true }
+        if message.kind == .vote, message.context == RaftNode.takeoverContext { return isConfirmed && isOfOwnSite(message.from) && !hearsLeader }
+        let vetted: UInt64 = max(term.rawValue, vettedTerm, known.last?.term ?? 0)
+        guard message.term.rawValue >= Sitepb.Takeover.leap(from: vetted), membership[message.from]?.site.isEmpty != true else { return true }
+        doubt(message.from)
+        return false
+    }
+
+    private func isOfOwnSite(_ peer: MemberID) -> Bool { !configuration.site.isEmpty && membership[peer]?.site == configuration.site }
+
+    // MARK: Greetings
+
+    /// With every tick.
+    mutating func takePeersToGreet(_ raft: borrowing RaftNode, connected: [MemberID: Instant]) -> Set<MemberID> {
+        // A leader's heartbeats go to all members, and must not be the first that the old site hears.
+        var peers: Set<MemberID> = raft.isLeader ? strangers : strangers.filter { connected[$0] != nil }
+        for voter in known.last?.voters.map({ MemberID($0) }) ?? [] {
+            // A voter that could not be asked may have later writes, and perhaps cannot answer.
+            if known.last?.confirmed == false || raft.isLeader && raft.memberStatus(of: voter)?.confirmedMatch == .zero { peers.insert(voter) }
+        }
+        return peers.union(exchange(&doubted, with: []))
+    }
+
+    func greet(_ peers: Set<MemberID>, _ own: Sitepb.MemberState, wantsAnswer: Bool = true, into effects: inout Effects) {
+        var own: Sitepb.MemberState = completed(own)
+        (own.wantsAnswer, own.listed) = (wantsAnswer, [])
+        for peer in peers.sorted() where peer != configuration.memberID { send(.greeting(own), to: peer, into: &effects) }
+    }
+
+    func send(_ note: SiteNote, to peer: MemberID, into effects: inout Effects) {
+        effects.messages.append(OutgoingMessage(message: Message(note, from: configuration.memberID, to: peer), after: nil))
+    }
+
+    mutating func take(_ note: SiteNote, from peer: MemberID, isConfirmed: Bool, own: Sitepb.MemberState, now: Instant, into effects: inout Effects) {
+        guard status != .fenced else { return }
+        switch note {
+        case .order(let order): if isConfirmed, isOfOwnSite(peer) { attempt.order = (order, now + configuration.electionTimeout) }
+        case .greeting(let theirs):
+            guard theirs.id == peer.rawValue else { return }
+            if isConfirmed { learn(theirs, own: own, now: now, into: &effects) }
+            noteAwareness(theirs)
+            if theirs.wantsAnswer { greet([peer], own, wantsAnswer: false, into: &effects) }
+        }
+    }
+
+    /// `theirs` comes from that member's own address.
+    private mutating func learn(_ theirs: Sitepb.MemberState, own: Sitepb.MemberState, now: Instant, into effects: inout Effects) {
+        peers[MemberID(theirs.id)] = theirs
+        surveys.silentUntil[MemberID(theirs.id)] = nil
+        let confirmed: [Sitepb.Takeover] = theirs.takeovers.filter(\.confirmed)
+        switch TakeoverNews(own: own, theirs: theirs.takeovers) {
+        case .follow: remember(into: &effects) { $0.takeovers = confirmed }
+        case .shutOut(let revision): shutOut(by: confirmed, sharedRevision: revision, own: own, now: now, into: &effects)
+        case .none:
+            // This member has applied a takeover, and the other voters have gone on with the old site before they knew that it was committed.
+            guard !isShutOut, let last = known.last, !last.confirmed, let first = known.first(where: { !$0.confirmed }),
+                last.voters.count(where: { peers[MemberID($0)]?.hasPassed(last) == true }) * 2 >= last.voters.count
+            else { return }
+            shutOut(by: known.filter(\.confirmed), sharedRevision: first.sharedRevision, own: own, now: now, into: &effects)
+        }
+    }
+
+    private mutating func noteAwareness(_ theirs: Sitepb.MemberState) {
+        let me: UInt64 = configuration.memberID.rawValue
+        let unknown: [Sitepb.Takeover] = theirs.takeovers.filter { takeover in !known.contains(where: takeover.isSame) }
+        // A takeover was interrupted and has left only its term, or it is under way and this member takes part.
+        if unknown.allSatisfy({ $0.voters.contains(me) && !$0.confirmed }), !theirs.shutOut { vettedTerm = max(vettedTerm, theirs.term) }
+        guard let last = known.last, theirs.takeovers.contains(where: last.isSame), strangers.contains(MemberID(theirs.id)),
+            last.confirmed
+        else { return }
+        aware.insert(MemberID(theirs.id))
+        update()
+    }
+
+    // MARK: Being fenced
+
+    private mutating func shutOut(
+        by takeovers: [Sitepb.Takeover], sharedRevision: Int64, own: Sitepb.MemberState, now: Instant, into effects: inout Effects
+    ) {
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.oldSiteServes), own.leader == own.id { return }
+        #endif
+        guard memory.rejoinSeconds == 0 else { return }
+        remember(into: &effects) { ($0.takeovers, $0.shutOut, $0.sharedRevision, $0.members) = (takeovers, true, sharedRevision, []) }
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.shutOutForgotten) { effects.siteMemory = nil }
+        #endif
+        remind(now: now, into: &effects)
+        greet(Set(membership.members.keys), own, into: &effects)
+    }
+
+    mutating func fence(because reason: String, now: Instant, into effects: inout Effects) {
+        remember(into: &effects) { $0.fencedBecause = reason }
+        remind(now: now, into: &effects)
+    }
+
+    mutating func remind(now: Instant, into effects: inout Effects) {
+        guard status?.isFenced == true, nextReminder <= now else { return }
+        nextReminder = now + .seconds(60)
+        guard isShutOut else {
+            return effects.errors.append(
+                "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To go on with the others, replace this member: "
+                    + "etcdctl member remove, etcdctl member add, and a start with an empty --data-dir and --initial-cluster-state=existing. To go on "
+                    + "with this member's data, stop all others, and start it with --force-new-cluster. See docs/recovery.md, \"A member is fenced\"")
+        }
+        let cause: String = known.last.map { "site \($0.site) has taken over" } ?? "its takeover was interrupted, and the cluster went on without it"
+        effects.errors.append(
+            "this member is shut out and serves nothing: \(cause). Its writes after revision \(memory.sharedRevision) may be in no other "
+                + "place. Run etcdctl site rejoin, which saves them and makes this member a learner")
+    }
+}
+
+/// What members of ours send each other about sites, by their Raft streams.
+enum SiteNote {
+    case greeting(Sitepb.MemberState)
+    case order(Sitepb.Order)
+}
+
+/// A note travels as the context of a ballot of term 1. No election has that term, so that any other program ignores it.
+extension Message {
+    fileprivate init(_ note: SiteNote, from: MemberID, to: MemberID) {
+        switch note {
+        case .greeting(let state): self.init(.voteResponse, from: from, to: to, term: Term(1), reject: true, context: state.encoded())
+        case .order(let order): self.init(.preVoteResponse, from: from, to: to, term: Term(1), reject: true, context: order.encoded())
+        }
+    }
+
+    var siteNote: SiteNote? {
+        guard term == Term(1) else { return nil }
+        if kind == .preVoteResponse, !context.isEmpty { return (try? Sitepb.Order(decoding: context.span)).map(SiteNote.order) }
+        return greeting.map(SiteNote.greeting)
+    }
+
+    package var greeting: Sitepb.MemberState? {
+        kind == .voteResponse && term == Term(1) && !context.isEmpty ? try? Sitepb.MemberState(decoding: context.span) : nil
+    }
+}

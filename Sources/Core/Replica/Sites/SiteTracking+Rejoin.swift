@@ -1,0 +1,51 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+import MVCC
+
+/// The way back for a member that is shut out.
+extension SiteTracking {
+    private static var lostPageBytes: Int { 2 << 20 }
+
+    func lostWrites(after revision: Int64, _ state: borrowing ReplicatedState, isApplied: Bool) throws(CallError) -> Sitepb.SiteResponse {
+        guard isShutOut else { throw .site("this member is not shut out", mayPass: false) }
+        guard isApplied else { throw .site("this member is still applying its log", mayPass: true) }
+        var response: Sitepb.SiteResponse = Sitepb.SiteResponse()
+        do throws(StoreError) {
+            (response.kvs, response.revision) = try state.store.latestChanges(
+                after: max(revision, memory.sharedRevision), bytesMax: Self.lostPageBytes)
+        } catch { throw CallError(error) }
+        (response.done, response.compactRevision) = (response.revision == state.store.currentRevision, state.store.compactRevision)
+        return response
+    }
+
+    /// The driver puts the data aside, and starts this member again without any.
+    mutating func rejoin(
+        _ message: Sitepb.SiteRequest, _ states: [MemberID: Sitepb.MemberState], unixSeconds: Int64, into effects: inout Effects
+    ) throws(CallError) -> Sitepb.SiteResponse {
+        guard isShutOut else { throw .site("this member is not shut out", mayPass: false) }
+        // No survey reaches the members that were added since, or that this site has removed. They dial this one.
+        let callers: [Sitepb.MemberState] = peers.values.filter { theirs in
+            theirs.listed.contains { $0.id == theirs.id && $0.peerURLs != membership[MemberID($0.id)]?.peerURLs }
+        }
+        let led: [Sitepb.MemberState] = (states.values + callers).filter { theirs in
+            theirs.leader != 0 && !theirs.shutOut && !theirs.lacksData && known.last.map { theirs.takeovers.contains(where: $0.isSame) } ?? true
+        }
+        guard !led.isEmpty else { throw .site("it reaches no member of the new site that has a leader", mayPass: true) }
+        guard message.dryRun || led.contains(where: { $0.members.contains(configuration.memberID.rawValue) }) else {
+            throw .site("it is no member of the cluster any more; stop it, move its data directory away, and add it as a learner", mayPass: false)
+        }
+        if !message.dryRun, memory.rejoinSeconds == 0 {
+            let newest: [Etcdserverpb.Member] = led.max { ($0.appliedIndex, $0.id) < ($1.appliedIndex, $1.id) }?.listed ?? []
+            (memory.clusterID, memory.memberID) = (configuration.clusterID.rawValue, configuration.memberID.rawValue)
+            memory.members = newest.isEmpty ? states[configuration.memberID]?.listed ?? [] : newest
+            remember(into: &effects) { $0.rejoinSeconds = max(1, unixSeconds) }
+        }
+        return .with { $0.done = true }
+    }
+}
+
+extension Sitepb.Memory {
+    /// What a member knows once its data is put aside.
+    package var rejoined: Sitepb.Memory { .with { ($0.takeovers, $0.members, $0.forcedAt) = (takeovers, members, forcedAt) } }
+}

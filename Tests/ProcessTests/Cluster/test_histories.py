@@ -1,0 +1,158 @@
+"""Two histories of one cluster meet: one goes on, and the other is fenced and keeps its data."""
+
+import shutil
+import subprocess
+
+import pytest
+
+from etcdtest import ctl, paths, utl
+from etcdtest.pair import http
+from etcdtest.waiting import PATIENCE, until
+
+FORCE = "--force-new-cluster"
+
+
+@pytest.fixture
+def grown(clusters):
+    """As kubeadm builds it: the flags of the first member name only itself."""
+    cluster = clusters("ours", flags=["--strict-reconfig-check=false"])
+    grow(cluster)
+    cluster.any().put(b"k", b"v")
+    cluster.same_hash()
+    return cluster
+
+
+def grow(cluster) -> list:
+    for _ in range(2):
+        cluster.join("ours")
+        cluster.wait_health()
+    return cluster.members[-2:]
+
+
+def restore(member, snapshot, *flags) -> None:
+    member.forget()
+    utl.utl(
+        "snapshot", "restore", snapshot, "--data-dir", member.data, "--name", member.name, "--initial-cluster", member.initial_cluster,
+        "--initial-advertise-peer-urls", member.peer_url, "--initial-cluster-token", member.cluster.token, *flags)
+
+
+def wait_fenced(*members) -> None:
+    for member in members:
+        until(lambda member=member: "is fenced" in str(member.answer("Range", key=b"k", serializable=True, timeout=2)), member.log)
+        assert [http(member.endpoint + path)[0] for path in ("/health", "/readyz", "/livez")] == [503, 503, 200]
+        assert member.metric('etcd_swift_status{status="fenced"}') == 1
+
+
+@pytest.mark.parametrize("way", ["wiped", "restored", "forced"])
+def test_a_member_that_began_anew_yields_to_the_majority_that_starts_after_it(grown, tmp_path, way):
+    first, *others = grown.members
+    snapshot = utl.save(first, tmp_path / "snapshot")
+    for member in grown.members:
+        member.kill()
+    if way == "forced":
+        first.flags.append(FORCE)
+    elif way == "restored":
+        restore(first, snapshot)
+    else:
+        first.forget()
+    first.start()
+    until(lambda: first.put(b"own", b"1"), first.log)
+    others[0].spawn()
+    until(lambda: "the cluster has no leader" in others[0].log(), others[0].log)
+    others[1].start()
+    wait_fenced(first)
+    grown.wait_health(others)
+    assert [(member.get(b"k"), member.get(b"own")) for member in others] == [(b"v", None)] * 2
+
+    for member in grown.members:
+        member.kill()
+    first.flags = [flag for flag in first.flags if flag != FORCE]
+    first.spawn()
+    wait_fenced(first)
+    first.kill()
+    first.flags.append(FORCE)
+    first.start()
+    assert until(lambda: first.get(b"own"), first.log) == b"1"
+
+
+def test_an_empty_member_serves_nothing_while_one_with_the_data_dials_it(grown):
+    first, second, third = grown.members
+    for member in (first, third):
+        member.kill()
+    first.forget()
+    first.spawn()
+    until(lambda: "this member is empty and serves no clients" in first.log(), first.log)
+    assert first.answer("Put", key=b"k").code == "UNAVAILABLE"
+    assert second.get(b"k", serializable=True) == b"v"
+
+
+def test_a_forced_cluster_with_new_members_ignores_the_flag_and_fences_the_old_majority(grown):
+    first, *old = grown.members
+    for member in grown.members:
+        member.kill()
+    grown.members = [first]
+    try:
+        first.flags.append(FORCE)
+        first.start()
+        new = grow(grown)
+    finally:
+        grown.members += old
+    first.kill()
+    until(lambda: new[0].put(b"k", b"meanwhile"), grown.tails)
+    first.start()
+    assert "--force-new-cluster is ignored" in first.log()
+    assert until(lambda: first.get(b"k"), first.log) == b"meanwhile"
+    for member in old:
+        member.spawn()
+    wait_fenced(*old)
+    grown.wait_health([first, *new])
+
+
+def test_a_copy_that_is_forced_at_its_own_address_works_beside_the_original(grown, clusters):
+    first, other = grown.members[0], clusters("ours", start=False, flags=["--strict-reconfig-check=false"])
+    [copy] = other.members
+    first.stop()
+    shutil.copytree(first.data, copy.data)
+    first.start()
+    copy.flags.append(FORCE)
+    other.start()
+    assert f"etcdctl member update {copy.id:x} --peer-urls={copy.peer_url}" in copy.log()
+    copy.call("MemberUpdate", ID=copy.id, peerURLs=[copy.peer_url])
+    # Its new members replay the log, which names the original's.
+    grow(other)
+    for cluster in (grown, other):
+        cluster.check_serving()
+
+
+def test_members_that_were_restored_without_their_flags_warn_and_the_tools_count_the_clusters(three, tmp_path):
+    snapshot = utl.save(three.any(), tmp_path / "snapshot")
+    for member in three.members:
+        member.kill()
+        member.forget()
+        utl.utl("snapshot", "restore", snapshot, "--data-dir", member.data)
+    for member in three.members:
+        member.start()
+        assert "the stored membership has only this member" in member.log() and f"--initial-cluster {member.initial_cluster}" in member.log()
+    endpoints = ",".join(member.address for member in three.members)
+    done = subprocess.run(
+        [paths.ETCDCTL, "--endpoints", endpoints, "doctor", "--observe=500ms"], capture_output=True, text=True, timeout=PATIENCE,
+        env=ctl.environment())
+    assert done.returncode != 0 and "3 clusters have the id" in " ".join(done.stdout.split()), done
+
+
+def test_the_term_does_not_fall_with_a_restore(clusters, tmp_path):
+    cluster = clusters("ours")
+    [member] = cluster.members
+
+    def restart() -> int:
+        member.kill()
+        member.start()
+        return until(lambda: member.put(b"k"), member.log).header.raft_term
+
+    saved = max(restart(), restart())
+    snapshot = utl.save(member, tmp_path / "snapshot")
+    later = restart()
+    for flags, least in (([], saved), (["--bump-revision=1000", "--mark-compacted"], later)):
+        member.kill()
+        restore(member, snapshot, *flags)
+        assert restart() >= least

@@ -19,11 +19,13 @@ extension Lineage {
         if origin != other.origin, origin != 0, other.origin != 0 {
             return beganAt == other.beganAt ? .unordered : beganAt < other.beganAt ? .beganEarlier : .beganLater
         }
-        // One snapshot may be restored twice, with a takeover in between.
-        if takeoverRevision < other.takeoverRevision { return beganAt > max(other.takenOverAt, other.beganAt) ? .beganLater : .superseded }
-        if takeoverRevision > other.takeoverRevision { return other.beganAt > max(takenOverAt, beganAt) ? .beganEarlier : .supersedes }
+        if takeoverRevision < other.takeoverRevision { return hasBegun(since: other) ? .beganLater : .superseded }
+        if takeoverRevision > other.takeoverRevision { return other.hasBegun(since: self) ? .beganEarlier : .supersedes }
         return .same
     }
+
+    /// One snapshot may be restored twice, with a takeover in between.
+    private func hasBegun(since other: Lineage) -> Bool { beganAt > other.beganAt && beganAt >= other.takenOverAt }
 }
 
 extension Etcdserverpb.StatusResponse {

@@ -175,6 +175,9 @@ extension Diagnosis {
     }
 
     private func cure(forBehind member: Member) -> String {
+        if member.metrics?.labels(.status, "status") == ["fenced"] {
+            return "It is fenced, because another history of the cluster goes on. See docs/recovery.md, \"A member is fenced\"."
+        }
         if member.metrics?[.databaseLost] == 1 {
             return "It has lost its database and waits for the leader's. Check its disk. See docs/recovery.md, \"The database file is damaged\"."
         }

@@ -44,6 +44,7 @@ package struct ScrapedMetrics {
         case forcedNewCluster = "etcd_swift_forced_new_cluster"
         case databaseLost = "etcd_swift_database_lost"
         case otherOrigins = "etcd_swift_members_of_other_origin"
+        case status = "etcd_swift_status"
         case shutOut = "etcd_swift_shut_out"
         case standbyConnected = "etcd_swift_standby_connected"
         case standbyRevisions = "etcd_swift_standby_lag_revisions"

@@ -31,8 +31,8 @@ package struct Disputes: Sendable {
         var renewedAt: Instant
         /// Since when the two have had leaders of their own.
         var ledSince: Instant?
-        /// This member had a leader when it was told.
-        var isBesideLeader: Bool = false
+        /// The members with which the peer would form a quorum. Empty unless this member had another leader when it was told.
+        var supported: [UInt64] = []
         /// The peer's log contradicts this member's, and its messages of this term are ignored. Zero for other findings.
         var term: Term = .zero
     }
@@ -65,8 +65,10 @@ package struct Disputes: Sendable {
         case .origin(let theirs, let isYounger): origins[encounter.peer] = theirs.map { ($0, isYounger) }
         case .removed, .otherData: claims[encounter.peer] = record
         case .older(let theirs), .younger(let theirs):
-            record.isBesideLeader = leader != .zero && theirs.leader != leader.rawValue
-            if record.isBesideLeader, theirs.leader != 0 { record.ledSince = rivals[encounter.peer]?.ledSince ?? now }
+            if leader != .zero, theirs.leader != leader.rawValue {
+                record.supported = theirs.members
+                if theirs.leader != 0 { record.ledSince = rivals[encounter.peer]?.ledSince ?? now }
+            }
             rivals[encounter.peer] = theirs.shutOut || theirs.lacksData ? nil : record
         case .successor: break
         }
@@ -123,8 +125,7 @@ package struct Disputes: Sendable {
         for (peer, record) in rivals.sorted(by: { $0.key < $1.key }) {
             guard case .younger(let theirs) = record.encounter.finding, theirs.leader != 0, !theirs.blank || own.blank else { continue }
             if theirs.prevails(overOlder: own) {
-                return .fenced(
-                    "the cluster was bootstrapped, restored or forced anew at the address of member \(peer.hex), and has a quorum of new members")
+                return .fenced("the cluster was bootstrapped, restored or forced anew at the address of member \(peer.hex), and goes on there")
             }
             if !strangers.contains(peer) { replaced.append(peer) }
         }
@@ -144,7 +145,7 @@ package struct Disputes: Sendable {
         for (peer, record) in rivals.sorted(by: { $0.key < $1.key }) {
             guard case .older(let theirs) = record.encounter.finding, theirs.counts(me), !own.prevails(overOlder: theirs) else { continue }
             let place: String = "member \(peer.hex)" + (theirs.listed.first { $0.id == theirs.id }?.peerURLs.first.map { " at \($0)" } ?? "")
-            if contact == .current, isLongLed(record) || theirs.hasQuorum(of: { rivals[MemberID($0.id)]?.isBesideLeader == true }) {
+            if contact == .current, isLongLed(record) || theirs.hasQuorum(of: { rivals[MemberID($0.id)]?.supported.contains(theirs.id) == true }) {
                 return .fenced(
                     "it was bootstrapped empty, restored or forced, but a majority of its cluster runs and counts it as a member, says \(place)")
             }

@@ -47,7 +47,18 @@ extension Sitepb.MemberState {
         listed.count { !$0.isLearner && isCounted($0) } * 2 > listed.count { !$0.isLearner }
     }
 
-    /// Both sides decide by this which of two working histories goes on. The younger one does if it needs none of the older one's members. Otherwise those
-    /// members yield, which leaves it without a quorum.
-    func prevails(overOlder older: Self) -> Bool { !blank && hasQuorum { !older.counts($0) } }
+    /// Both sides decide by this which of two working histories goes on. The younger one does if it continues a takeover from the older one, or needs none
+    /// of that one's members. Otherwise those members yield, which leaves it without a quorum.
+    func prevails(overOlder older: Self) -> Bool {
+        let known: Int64 = older.takeovers.last?.revision ?? 0
+        return takeovers.contains { $0.confirmed && $0.revision > known && $0.shutOut.contains(older.id) }
+            || !blank && hasQuorum { !older.counts($0) }
+    }
+
+    /// An upstream member, of which only the member list is known.
+    package init(of id: MemberID, listing members: [ClusterMember]) {
+        self.init()
+        (self.id, self.members) = (id.rawValue, members.map(\.id.rawValue))
+        listed = members.map { member in .with { ($0.id, $0.peerURLs, $0.isLearner) = (member.id.rawValue, member.peerURLs, member.isLearner) } }
+    }
 }

@@ -158,6 +158,7 @@ extension Sitepb {
         package var members: [Etcdserverpb.Member] = []
         package var fencedBecause: String = ""
         package var forcedAt: [String] = []
+        package var forcedOut: [UInt64] = []
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -172,6 +173,7 @@ extension Sitepb {
                 case 7: try cursor.message(span, tag, appendingTo: &self.members)
                 case 8: self.fencedBecause = try cursor.string(span, tag)
                 case 9: self.forcedAt.append(try cursor.string(span, tag))
+                case 10: try cursor.uint64s(span, tag, into: &self.forcedOut)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -187,6 +189,7 @@ extension Sitepb {
             for value in self.members { size &+= FieldSize.of(0x3a, always: value) }
             size &+= FieldSize.of(0x42, string: self.fencedBecause)
             for value in self.forcedAt { size &+= FieldSize.of(0x4a, always: value) }
+            size &+= FieldSize.of(0x52, packed: self.forcedOut)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -199,8 +202,9 @@ extension Sitepb {
             for value in self.members { buffer.field(0x3a, always: value) }
             buffer.field(0x42, string: self.fencedBecause)
             for value in self.forcedAt { buffer.field(0x4a, always: value) }
+            buffer.field(0x52, packed: self.forcedOut)
         }
-        package static var jsonNames: StaticString { "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt" }
+        package static var jsonNames: StaticString { "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("takeovers", list: self.takeovers)
@@ -212,6 +216,7 @@ extension Sitepb {
             json.field("members", list: self.members)
             json.field("fenced_because", string: self.fencedBecause)
             json.field("forced_at", list: self.forcedAt)
+            json.field("forced_out", list: self.forcedOut)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -228,6 +233,7 @@ extension Sitepb {
                 case 6: try json.read(list: &self.members)
                 case 7: if let value = try json.string() { self.fencedBecause = value }
                 case 8: try json.read(list: &self.forcedAt)
+                case 9: try json.read(list: &self.forcedOut)
                 default: break
                 }
             }
@@ -260,6 +266,7 @@ extension Sitepb {
         package var listed: [Etcdserverpb.Member] = []
         package var blank: Bool = false
         package var lacksRoom: Bool = false
+        package var fenced: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -288,6 +295,7 @@ extension Sitepb {
                 case 21: try cursor.message(span, tag, appendingTo: &self.listed)
                 case 22: self.blank = try cursor.bool(span, tag)
                 case 23: self.lacksRoom = try cursor.bool(span, tag)
+                case 24: self.fenced = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -317,6 +325,7 @@ extension Sitepb {
             for value in self.listed { size &+= FieldSize.of(0xaa, always: value) }
             size &+= FieldSize.of(0xb0, bool: self.blank)
             size &+= FieldSize.of(0xb8, bool: self.lacksRoom)
+            size &+= FieldSize.of(0xc0, bool: self.fenced)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -343,8 +352,9 @@ extension Sitepb {
             for value in self.listed { buffer.field(0xaa, always: value) }
             buffer.field(0xb0, bool: self.blank)
             buffer.field(0xb8, bool: self.lacksRoom)
+            buffer.field(0xc0, bool: self.fenced)
         }
-        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom" }
+        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("ID", uint64: self.id)
@@ -370,6 +380,7 @@ extension Sitepb {
             json.field("listed", list: self.listed)
             json.field("blank", bool: self.blank)
             json.field("lacks_room", bool: self.lacksRoom)
+            json.field("fenced", bool: self.fenced)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -400,6 +411,7 @@ extension Sitepb {
                 case 20: try json.read(list: &self.listed)
                 case 21: if let value = try json.bool() { self.blank = value }
                 case 22: if let value = try json.bool() { self.lacksRoom = value }
+                case 23: if let value = try json.bool() { self.fenced = value }
                 default: break
                 }
             }

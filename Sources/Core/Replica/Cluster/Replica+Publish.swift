@@ -52,9 +52,9 @@ extension Replica {
         let joined: [ClusterMember] = published.joined
         let logged: [ClusterMember] = published.members.filter { member in !sites.isBehind || !joined.contains { $0.id == member.id } }
         let others = (logged + joined).filter { $0.id != configuration.memberID }
-        var list = PeerList(
-            members: others.map { PeerList.Peer(id: $0.id, peerURLs: $0.peerURLs) }, removed: state.membership.removed,
-            isJoining: isJoining)
+        // Upstream members exit when anybody says that they were removed. One forced member must not end a majority of them.
+        let removed: Set<MemberID> = state.membership.removed.subtracting(others.isEmpty ? sites.memory.forcedOut.map { MemberID($0) } : [])
+        var list = PeerList(members: others.map { PeerList.Peer(id: $0.id, peerURLs: $0.peerURLs) }, removed: removed, isJoining: isJoining)
         list.lineage = lineage
         guard list != published.peers else { return }
         published.peers = list

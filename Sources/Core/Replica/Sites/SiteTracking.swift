@@ -66,7 +66,7 @@ struct SiteTracking {
     func completed(_ own: Sitepb.MemberState) -> Sitepb.MemberState {
         var own: Sitepb.MemberState = own
         (own.takeovers, own.shutOut, own.sharedRevision) = (known, isShutOut, memory.sharedRevision)
-        own.lacksData = own.lacksData || isBehind || status == .fenced
+        (own.fenced, own.lacksData) = (status == .fenced, own.lacksData || isBehind || status == .fenced)
         return own
     }
 

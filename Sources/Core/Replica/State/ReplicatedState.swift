@@ -135,7 +135,26 @@ struct ReplicatedState: ~Copyable {
         if store.backend.appliedIndex < applied { store.backend.setAppliedIndex(applied, term: appliedTerm) }
         if hasOutdatedV2 { V2Store.deleteRows(in: &store.backend) }
         // The rows belong to the database's position in the log. So they wait for the end of a replay.
-        if replaysV2, applied >= consistentIndex { keepV2() }
+        guard applied >= consistentIndex else { return }
+        if replaysV2 { keepV2() }
+        correctMembers()
+    }
+
+    /// The log decides who the members are. etcd 3.5 does not read their rows, and overwrites them with the members as they were added when it replays its log.
+    private mutating func correctMembers() {
+        guard let logged = replayedMembership else { return }
+        let announced: Membership = Membership(clusterID: configuration.clusterID, v2Files: v2.files(below: "/0"))
+        for stored in membership.sorted {
+            let id: MemberID = stored.id
+            if membership.removed.contains(id) { membership.remove(id) }
+            if let member = logged[id] { membership.update(id, peerURLs: member.peerURLs, isLearner: member.isLearner) }
+            if stored.clientURLs.isEmpty, let member = announced[id], !member.clientURLs.isEmpty {
+                membership.setAttributes(id, name: member.name, clientURLs: member.clientURLs, endsOnV2: false)
+            }
+            guard membership[id] != stored else { continue }
+            membershipVersion += 1
+            storeMember(id)
+        }
     }
 
     private static func recoverLeases(_ backend: borrowing Backend, _ lessor: inout Lessor, _ now: Instant) throws(RecoveryError) {
@@ -193,6 +212,7 @@ struct ReplicatedState: ~Copyable {
         precondition(entry.index == applied.next && entry.term >= appliedTerm, "entries are applied in the order of the log")
         applied = entry.index
         appliedTerm = entry.term
+        if applied == consistentIndex { correctMembers() }
     }
 
     /// Stores the position together with what was applied since the last call.
@@ -234,12 +254,7 @@ struct ReplicatedState: ~Copyable {
         let id = change.member
         v2.note(change, membership[id])
         keepV2()
-        if case .remove = change {
-            store.backend.delete(.members, key: Bytes(id.hex).span)
-            store.backend.put(.membersRemoved, key: Bytes(id.hex).span, value: Bytes("removed").span)
-        } else {
-            storeMember(id)
-        }
+        storeMember(id)
     }
 
     /// To be called after a change has had its effect. A removal may name the spare that takes the place. A spare no longer waits for its promotion
@@ -261,8 +276,12 @@ struct ReplicatedState: ~Copyable {
     }
 
     private mutating func storeMember(_ id: MemberID) {
-        guard let member = membership[id] else { return }
-        store.backend.put(.members, key: Bytes(id.hex).span, value: Bytes(member.json).span)
+        if let member = membership[id] {
+            store.backend.put(.members, key: Bytes(id.hex).span, value: Bytes(member.json).span)
+        } else if membership.removed.contains(id) {
+            store.backend.delete(.members, key: Bytes(id.hex).span)
+            store.backend.put(.membersRemoved, key: Bytes(id.hex).span, value: Bytes("removed").span)
+        }
     }
 
     mutating func storeConfiguration(_ configuration: ConfState) {

@@ -35,14 +35,15 @@ extension Bootstrap {
     }
 
     /// A forced cluster owes nothing to another history.
-    func noteForced(_ directory: DataDirectory) throws {
+    func noteForced(_ directory: DataDirectory, removing members: [ClusterMember]) throws {
         let memory: Sitepb.Memory = try siteMemory(directory)
         if memory.shutOut, let revision = memory.takeovers.last?.revision {
             logger.warn(
                 "this member was shut out, and clients of the other site have seen later revisions than it has; restart them",
                 ["revision-of-takeover": .int(revision)])
         }
-        try directory.write(Sitepb.Memory.with { $0.forcedAt = flags.advertisePeerURLs.map(\.text) })
+        let ids: [UInt64] = Set(memory.forcedOut + members.map(\.id.rawValue)).sorted()
+        try directory.write(Sitepb.Memory.with { ($0.forcedAt, $0.forcedOut) = (flags.advertisePeerURLs.map(\.text), ids) })
     }
 
     /// `etcdctl site rejoin` has saved this member's writes. It keeps its id, and begins without data like a new member.

@@ -228,8 +228,9 @@ struct Bootstrap<Peers: RemotePeers> {
             try found.checkCovers(databaseAt: database.appliedIndex, .init(database: directory.snap, log: walDirectory))
             // This reads all of the database. What is forced stays in the log, so that it has to be readable before.
             origin = try forcedOrigin(of: database, after: origin, directory)
+            let former: [ClusterMember] = found.members
             try force(&found, &wal, removed: (try? Membership(clusterID: found.clusterID, from: database).removed) ?? [])
-            try noteForced(directory)
+            try noteForced(directory, removing: former)
         }
         logger.info(
             "restarting local member",

@@ -11,20 +11,23 @@ import Replica
 /// history counts only when it dials this member, and a younger one only when it answers at the address of a member.
 extension PeerTransport {
     func noteHistory(of request: HTTPRequest, from id: MemberID) {
-        guard let number = PeerHeaders.incarnation(request.header(PeerHeaders.incarnationName.lowercased())) else { return }
         let (own, theirs): (Lineage, Lineage) = (identity.lineage, PeerHeaders.lineage { request.header($0) })
         let relation: Lineage.Relation = theirs.relation(to: own)
+        let number: UInt64? = PeerHeaders.incarnation(request.header(PeerHeaders.incarnationName.lowercased()))
         let known: UInt64? = delegate.incarnation(of: id)
-        guard known ?? number == number else { return }
-        let urls: [TransportURL] = PeerHeaders.urls(request.header("x-peerurls") ?? "")
+        // A cluster of one adds its members itself, so whoever else dials it belongs to another history.
+        var isOlder: Bool =
+            peers.isEmpty && !isJoining && !removed.contains(id) && (relation == .beganEarlier || theirs.origin == 0 && own.origin != 0)
+        guard isOlder || number != nil && known ?? number == number else { return }
         // It has accepted a member at this address before. A directory of etcd has no origin, and a forced start has removed its member.
-        if let expected = PeerHeaders.incarnation(request.header(PeerHeaders.expectedName.lowercased())),
-            relation == .beganEarlier || known == nil && (expected != identity.incarnation || removed.contains(id) && own.isRewound(since: theirs))
-        {
-            askState(of: id, at: urls, number: number, Encounter.Finding.older)
-        } else if relation == .supersedes {
-            askState(of: id, at: urls, number: number, Encounter.Finding.successor)
+        if !isOlder, let expected = PeerHeaders.incarnation(request.header(PeerHeaders.expectedName.lowercased())) {
+            isOlder =
+                relation == .beganEarlier
+                || known == nil && (expected != identity.incarnation || removed.contains(id) && own.isRewound(since: theirs))
         }
+        guard isOlder || relation == .supersedes else { return }
+        let urls: [TransportURL] = PeerHeaders.urls(request.header("x-peerurls") ?? "")
+        askState(of: id, at: urls, number: number, theirs, isOlder ? Encounter.Finding.older : Encounter.Finding.successor)
     }
 
     /// For an answer from the address of that member, whoever has given it. Returns whether a younger history is there.
@@ -35,31 +38,37 @@ extension PeerTransport {
         let (own, theirs): (Lineage, Lineage) = (identity.lineage, PeerHeaders.lineage(header))
         let relation: Lineage.Relation = theirs.relation(to: own)
         let answerer: MemberID = header(PeerHeaders.memberName.lowercased()).flatMap(PeerHeaders.member) ?? id
-        if let known = delegate.incarnation(of: id),
-            answerer == id && known != number || relation == .beganLater || status == 410 && theirs.isRewound(since: own)
-        {
-            askState(of: id, at: urls, number: number, Encounter.Finding.younger)
+        let hasBegunAnew: Bool = delegate.incarnation(of: id).map { answerer == id && $0 != number || relation == .beganLater } == true
+        if hasBegunAnew || status == 410 && !isJoining && theirs.isRewound(since: own) {
+            askState(of: id, at: urls, number: number, theirs, Encounter.Finding.younger)
             return true
         }
-        if relation == .supersedes, status != 200 { askState(of: answerer, at: urls, number: number, Encounter.Finding.successor) }
+        if relation == .supersedes, status != 200 { askState(of: answerer, at: urls, number: number, theirs, Encounter.Finding.successor) }
         return false
     }
 
-    /// The answer counts if it comes from the data directory with that `number`. Anybody can cause such questions, so their rate is limited.
-    private func askState(of id: MemberID, at urls: [TransportURL], number: UInt64, _ finding: @escaping (Sitepb.MemberState) -> Encounter.Finding) {
+    /// The answer counts if it comes from the data directory with that `number` and origin; an upstream member has neither. Anybody can cause such questions,
+    /// so their rate is limited.
+    private func askState(
+        of id: MemberID, at urls: [TransportURL], number: UInt64?, _ lineage: Lineage, _ finding: @escaping (Sitepb.MemberState) -> Encounter.Finding
+    ) {
         stateQuestions = stateQuestions.filter { $0.value > loop.now }
         guard stateQuestions[id] == nil, stateQuestions.count < limits.remotesMax || peers[id] != nil else { return }
         stateQuestions[id] = .distantFuture
-        var question: HTTP1ClientRequest = HTTP1ClientRequest("GET", PeerRoute.of(.peerState).path)
+        var question: HTTP1ClientRequest = HTTP1ClientRequest("GET", number == nil ? "/members" : PeerRoute.of(.peerState).path)
         question.deadline = limits.callTimeout
         client.send(question, to: Array(urls.prefix(4)), bodyBytesMax: limits.callResponseBytesMax) { [weak self] result in
             guard let self, !isClosed else { return }
             stateQuestions[id] = loop.now + limits.redialDelay
             guard case .success(let response) = result, response.status == 200, response.header("x-etcd-cluster-id") == identity.clusterID.hex,
                 PeerHeaders.incarnation(response.header(PeerHeaders.incarnationName.lowercased())) == number,
-                let state = try? Sitepb.MemberState(decoding: response.body.span)
+                PeerHeaders.lineage({ response.header($0) }).origin == lineage.origin
             else { return }
-            delegate.met(Encounter(with: id, finding(state)))
+            let state: Sitepb.MemberState? =
+                if number == nil { try? Sitepb.MemberState(of: id, listing: [ClusterMember](membersJSON: response.body.span)) } else {
+                    try? Sitepb.MemberState(decoding: response.body.span)
+                }
+            if let state { delegate.met(Encounter(with: id, finding(state))) }
         }
     }
 }

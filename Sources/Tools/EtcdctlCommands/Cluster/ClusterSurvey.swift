@@ -15,14 +15,15 @@ final class ClusterSurvey {
         var openCalls: [GRPCMethod] = []
         /// A learner of etcd 3.5 refuses the member list as "unavailable", so the client would try until the time is up.
         var refusesAsLearner = false
-        var isShutOut: Bool = false
+        /// What a fenced member has answered. The client would try until the time is up.
+        var fencing: String?
         var failure: ClientError?
         /// A proxy with --advertise-client-url answers for the member list itself, without a header.
         var listsProxies = false
         /// The header of its last answer.
         var header: Etcdserverpb.ResponseHeader?
 
-        var isAwaited: Bool { !isShutOut && (refusesAsLearner ? openCalls.contains(.status) : !openCalls.isEmpty) }
+        var isAwaited: Bool { fencing == nil && (refusesAsLearner ? openCalls.contains(.status) : !openCalls.isEmpty) }
     }
 
     private let client: EtcdClient
@@ -71,8 +72,8 @@ final class ClusterSurvey {
         if let split = answers.split { throw ExitError(ExitError.Status.error, "\(split.text). \(answers.cureForSplit)") }
         for member in answers.members where !member.clientURLs.isEmpty {
             answers.failures[member.id] = member.clientURLs.map { failure(Endpoint($0)) }.joined(separator: ", ")
-            guard member.clientURLs.contains(where: { addresses[Endpoint($0)]?.isShutOut == true }) else { continue }
-            answers.shutOut.insert(member.id)
+            guard let fencing = member.clientURLs.compactMap({ addresses[Endpoint($0)]?.fencing }).first else { continue }
+            if fencing == Etcdserverpb.StatusResponse.shutOut { answers.shutOut.insert(member.id) }
             answers.reached.insert(member.id)
         }
         return answers
@@ -128,7 +129,9 @@ final class ClusterSurvey {
         channel.onAttemptFailed = { [self] attempt, status in
             client.channel.onAttemptFailed?(attempt, status)
             if status.message == GRPCError.notSupportedForLearner.text { addresses[endpoint]?.refusesAsLearner = true }
-            if status.message == Etcdserverpb.StatusResponse.shutOut { addresses[endpoint]?.isShutOut = true }
+            if [Etcdserverpb.StatusResponse.shutOut, Etcdserverpb.StatusResponse.fenced].contains(status.message) {
+                addresses[endpoint]?.fencing = status.message
+            }
         }
         channel.unary(method, request.encoded(), deadline: client.deadline) { [self] outcome in
             if let position = addresses[endpoint]?.openCalls.firstIndex(of: method) { addresses[endpoint]?.openCalls.remove(at: position) }
@@ -158,7 +161,7 @@ final class ClusterSurvey {
     private func failure(_ endpoint: Endpoint) -> String {
         if let error = connectionError(endpoint) { return "no answer from \(endpoint) (\(error))" }
         let address = addresses[endpoint] ?? Address()
-        if address.isShutOut { return "\(endpoint) answers: \(Etcdserverpb.StatusResponse.shutOut)" }
+        if let fencing = address.fencing { return "\(endpoint) answers: \(fencing)" }
         if address.listsProxies { return "\(endpoint) is a proxy that lists itself instead of the members, so give a member's address" }
         if address.refusesAsLearner, clusterID == nil { return "\(endpoint) is a learner, so give a voter's address" }
         if let header = address.header, let clusterID, header.clusterID != clusterID { return "another cluster answers at \(endpoint)" }

@@ -45,10 +45,13 @@ struct SiteRejoin {
                 rejoined.append(member.state.id)
             } catch { failures.append(error.message) }
         }
-        try waitForData(rejoined + client.found.values.filter { $0.state.lacksData && !$0.state.shutOut }.map(\.state.id))
+        try waitForData(rejoined + client.found.values.filter { $0.state.lacksData && !$0.state.shutOut && !$0.state.fenced }.map(\.state.id))
         if group.isEmpty { client.print("No member that answers is shut out.\n") }
         if !rejoined.isEmpty {
             client.print("Rejoined: \(client.labels(rejoined)). Each keeps its earlier data in a folder shut-out-* of its data directory.\n")
+        }
+        for id in client.found.values.filter(\.state.fenced).map(\.state.id).sorted() {
+            failures.append("\(client.labels([id])) has another history, and cannot rejoin. Replace it: see docs/recovery.md, \"A member is fenced\"")
         }
         guard failures.isEmpty else { throw SiteClient.failure(failures.joined(separator: "; ")) }
         let rest: [UInt64] = all.map(\.state.id).filter { !rejoined.contains($0) }

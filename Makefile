@@ -206,7 +206,7 @@ kubernetes-fields: ## renew the table of the fields of Kubernetes' objects from 
 	@Sources/Scripts/setup.sh packages kubernetes-api
 	python3 Sources/Scripts/kubernetes_fields.py
 
-references: ## write the manual's pages of flags and metrics from the built programs
+references: ## write the manual's pages of flags, metrics and alerts from the built programs and the rules
 	@Sources/Scripts/setup.sh packages venv
 	@Sources/Scripts/release.sh etcd-suite
 	$(PYTHON) Tests/Support/references.py

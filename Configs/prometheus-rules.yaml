@@ -1,5 +1,6 @@
 # Alert rules for Prometheus, for members of this suite and of the official etcd alike. The alerts have the names of etcd's own rules, so that
 # routes and silences fit both. They expect that the name of the scrape job contains "etcd".
+# `make references` writes docs/alerts.md from the annotations.
 #
 #     scrape_configs:
 #       - job_name: etcd
@@ -38,7 +39,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} can't write any more if one more member fails"
-          action: Bring the missing members back, or replace them.
+          action: Restart and upgrade nothing. Start or replace the missing member, which `etcdctl cluster status` names.
 
   - name: etcd
     rules:
@@ -51,7 +52,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} member(s) of {{ $labels.job }} are down, or the others cannot reach them"
-          action: Look at the process and its log; replace the member if its disk is lost.
+          action: Read its log, and start it. If its disk is lost, see docs/recovery.md#replace-a-member.
 
       # A target that is down keeps its last role for a day. Where members list their peers, a majority of voters with a leader overrules the targets.
       - alert: etcdInsufficientMembers
@@ -63,7 +64,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "only {{ $value }} voter(s) of {{ $labels.job }} are up: the cluster can't write"
-          action: Bring members back. Only if most of them are lost for good, restore a snapshot.
+          action: Start the missing members. Restore a snapshot only if most are lost for good. See docs/recovery.md#no-leader.
 
       - alert: etcdNoLeader
         expr: etcd_server_has_leader{job=~".*etcd.*"} == 0
@@ -71,7 +72,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} knows no leader"
-          action: Its log names the members that it can't reach.
+          action: If the others have one, check port 2380 and the certificates between them. Otherwise see docs/recovery.md#no-leader.
 
       - alert: etcdHighNumberOfLeaderChanges
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m])) >= 4
@@ -79,7 +80,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has changed its leader {{ $value | humanize }} times in 15 minutes"
-          action: Look for slow disks, a busy network, or processors that are shared with too much else.
+          action: Look for members that restart, slow disks, packet loss and CPU throttling. Then see docs/failover.md#choose-the-election-timeout.
 
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
@@ -90,7 +91,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanize }}% of the calls of {{ $labels.grpc_method }} fail on {{ $labels.instance }}"
-          action: The status codes in grpc_server_handled_total say why.
+          action: >-
+            Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means a full database or another limit
+            (docs/resources.md), and `FailedPrecondition` often a quota on a prefix.
 
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
@@ -101,7 +104,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanize }}% of the calls of {{ $labels.grpc_method }} fail on {{ $labels.instance }}"
-          action: The status codes in grpc_server_handled_total say why.
+          action: >-
+            Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means a full database or another limit
+            (docs/resources.md), and `FailedPrecondition` often a quota on a prefix.
 
       # Needs --metrics=extensive. Lock and Campaign wait for others by design.
       - alert: etcdGRPCRequestsSlow
@@ -113,7 +118,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "one in a hundred calls of {{ $labels.grpc_method }} takes {{ $value | humanizeDuration }} or more on {{ $labels.instance }}"
-          action: The log names slow requests ("apply request took too long", "request stats").
+          action: >-
+            Search the log for `apply request took too long` and `request stats`, which name the keys. `etcdctl top` names the client. This rule needs
+            `--metrics=extensive`.
 
       - alert: etcdMemberCommunicationSlow
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.15
@@ -121,7 +128,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for member {{ $labels.To }}"
-          action: Every write waits for a majority of the members. Bring them closer together, or raise --heartbeat-interval.
+          action: Check the network and the CPU of both. If they are far apart, see docs/failover.md#choose-the-election-timeout.
 
       - alert: etcdHighNumberOfFailedProposals
         expr: rate(etcd_server_proposals_failed_total{job=~".*etcd.*"}[15m]) > 5
@@ -129,7 +136,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the cluster does not agree in time on {{ $value | humanize }} writes a second of {{ $labels.instance }}"
-          action: Look for changes of the leader and for slow disks.
+          action: Look for elections and slow disks, and see docs/failover.md#when-a-member-works-only-in-part.
 
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.5
@@ -137,7 +144,7 @@ groups:
         labels: {severity: warning}
         annotations: &sync
           summary: "the disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a sync"
-          action: Every write waits for a sync. Give the log a faster disk, or one of its own (--wal-dir).
+          action: Find what else uses the disk, or give the log its own with `--wal-dir`.
 
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 1
@@ -151,7 +158,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to commit to its database"
-          action: The disk is too slow, or busy with something else.
+          action: Find what else uses the disk of the data directory, or move it to a faster one.
 
       # In our members, which alone have etcd_swift_disk_stalled, the space in use counts towards the quota. In Go members the whole file does.
       - alert: etcdDatabaseQuotaLowSpace
@@ -166,7 +173,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the database of {{ $labels.instance }} has {{ $value | humanize }}% of the size at which writes are refused"
-          action: etcdctl doctor says what takes the space. Raise --quota-backend-bytes, or compact; delete keys last.
+          action: >-
+            `etcdctl doctor` says what takes the space; in an upstream member the whole file counts. Raise the quota or compact, and delete keys last. See
+            docs/recovery.md#no-space.
 
       - alert: etcdExcessiveDatabaseGrowth
         expr: |
@@ -180,7 +189,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the database of {{ $labels.instance }} grows so fast that writes will be refused within four hours"
-          action: Find who writes so much, and compact more often (--auto-compaction-retention).
+          action: Check that compactions run. `etcdctl du` and `top` show who writes. To stop that client, see docs/quotas.md.
 
       - alert: etcdDatabaseHighFragmentationRatio
         expr: |
@@ -191,7 +200,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "only {{ $value | humanizePercentage }} of the database of {{ $labels.instance }} hold data"
-          action: Not urgent, because the space is reused. etcd-swift shrinks the file by itself, or logs why not. Upstream etcd needs etcdctl defrag.
+          action: This is not urgent, because the space is reused. etcd-swift shrinks the file by itself, or logs why not. Upstream etcd needs `etcdctl defrag`.
 
   # What only this suite measures.
   - name: etcd-swift
@@ -202,7 +211,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the proxy {{ $labels.instance }} finds no member that takes calls"
-          action: Its log says why each member is left out. Do clients reach the members directly?
+          action: Its log gives the reason for each member. If the cluster is healthy, check the proxy's endpoints and certificates (docs/proxy.md).
 
       # Without any backup the age is infinite.
       - alert: etcdBackupTooOld
@@ -211,7 +220,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the newest verified backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
-          action: The log of etcd-backup says why there is no newer one, and what to do.
+          action: >-
+            `/health` and the log of `etcd-backup` give the cause, and it retries by itself. Meanwhile, run `etcdctl snapshot save`.
 
       # A service that has exited has no age. By job: a container that is replaced may have another address.
       - alert: etcdBackupServiceMissing
@@ -220,14 +230,16 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "nobody makes backups: the service etcd-backup of job {{ $labels.job }} has exited, or cannot be reached"
-          action: Start it again. Its last log lines say why it has exited.
+          action: Read its last log lines, and start it again.
 
       - alert: etcdBackupHistoryBroken
         expr: etcd_backup_history_break_timestamp_seconds > 0 and time() - etcd_backup_history_break_timestamp_seconds < 86400
         labels: {severity: critical}
         annotations:
           summary: "the cluster that {{ $labels.instance }} backs up has lost data or was restored"
-          action: If nobody has meant that, restore it. The log of etcd-backup gives the reason, and `etcd-backup fetch` names the last state before it.
+          action: >-
+            After a planned restore, nothing. Otherwise `etcd-backup fetch` names the last state before the loss: restore that. See
+            docs/backups.md#when-the-cluster-has-lost-data.
 
       - alert: etcdBackupChangesBehind
         expr: etcd_backup_changes_lag_seconds > 30
@@ -235,7 +247,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the changes that {{ $labels.instance }} has stored are {{ $value | humanizeDuration }} behind the cluster"
-          action: The /health of etcd-backup says whether the cluster or the storage fails. A compaction meanwhile causes a gap.
+          action: Its `/health` says whether the cluster or the storage fails. Repair that before the next compaction, which would cause a gap.
 
       # A service that has just started may find a gap before its first scrape.
       - alert: etcdBackupChangesGap
@@ -245,7 +257,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the changes that {{ $labels.instance }} records have a gap, whose revisions cannot be restored"
-          action: Its log gives the reason. `etcd-backup list --periods` shows what can be restored, and whether a new period has begun.
+          action: The log gives the reason. Check with `etcd-backup list --periods` that a new period has begun; see docs/continuous-backups.md#gaps.
 
       # A resource that fails is tried again within seconds, so its failures keep coming.
       - alert: etcdConfdResourceFailing
@@ -256,7 +268,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} can't bring {{ $labels.dest }} up to date"
-          action: The log of etcd-confd and its page /ready say why. The application goes on with the earlier file.
+          action: The log of `etcd-confd` and `/ready` name the step that fails, and `--show-command-output` shows why a command does.
 
       - alert: etcdMetadDataOld
         expr: etcd_metad_age_seconds > 60 or etcd_metad_loaded == 0
@@ -264,7 +276,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} serves old metadata, or has none yet"
-          action: It can't read the cluster. The log of etcd-metad says why. It catches up by itself.
+          action: Its log says why it cannot read the cluster. It catches up by itself; a restart would lose the data that it still serves.
 
       - alert: etcdDatabaseLost
         expr: etcd_swift_database_lost{job=~".*etcd.*"} == 1
@@ -272,7 +284,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has lost its database, and gets no copy from the leader"
-          action: Its log says what it waits for, and how to replace it by hand.
+          action: Check that the cluster has a leader, and the member free disk space. See docs/recovery.md#the-database-file-is-damaged.
 
       - alert: etcdDiskStalled
         expr: etcd_swift_disk_stalled{job=~".*etcd.*"} == 1
@@ -280,14 +292,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the disk of the write-ahead log of {{ $labels.instance }} does not answer"
-          action: The member recovers when the disk does. If the disk is broken, replace the member (docs/recovery.md).
+          action: Check the disk; a restart does not help. See docs/recovery.md#a-disk-stalls-or-is-slow.
 
       - alert: etcdDiskNearlyFull
         expr: etcd_swift_disk_nearly_full{job=~".*etcd.*"} == 1
         labels: {severity: critical}
         annotations:
           summary: "the disk of the write-ahead log of {{ $labels.instance }} is nearly full"
-          action: Free space on that disk. The member exits when it is full (docs/recovery.md).
+          action: Free space before the member exits, but delete no file of the write-ahead log. See docs/recovery.md#no-space.
 
       - alert: etcdMembersOfOtherOrigin
         expr: etcd_swift_members_of_other_origin{job=~".*etcd.*"} > 0
@@ -295,7 +307,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} rejects {{ $value }} member(s) that began with other data, or that call it removed or foreign"
-          action: Members were restored from different snapshots, or one is left from an earlier cluster. Keep all data directories, and see docs/recovery.md.
+          action: >-
+            Delete nothing. If the log has `this member began with`, see docs/recovery.md#members-were-restored-differently. Otherwise see
+            docs/recovery.md#a-process-is-left-from-an-earlier-cluster.
 
       # Only the leader has these series. Without its name, the alert outlasts an election.
       - alert: etcdStandbyBehind
@@ -310,7 +324,8 @@ groups:
             {{ if eq $value 0.0 }}does not follow the leader{{ else }}is {{ $value | humanizeDuration }}
             {{- range printf "max(etcd_swift_standby_lag_revisions{job=%q, To=%q})" $labels.job $labels.To | query }}
             and {{ .Value | printf "%.0f" }} revisions{{ end }} behind{{ end }}
-          action: A takeover may lose the writes that it lacks. etcdctl cluster status says whether it is down, slow or shut out.
+          action: >-
+            A forced failover may lose the writes that it lacks. `etcdctl cluster status` says whether it is down, slow or fenced. Check its link and its disk.
 
       - alert: etcdMemberFenced
         expr: etcd_swift_status{job=~".*etcd.*", status="fenced"} == 1
@@ -318,7 +333,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another history of its cluster goes on"
-          action: Keep its data, and decide which history is right (docs/recovery.md, "A member is fenced").
+          action: Keep its data, and see docs/recovery.md#a-member-is-fenced.
 
       - alert: etcdMemberShutOut
         expr: etcd_swift_shut_out{job=~".*etcd.*"} == 1
@@ -326,7 +341,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another site has taken over"
-          action: Start all members of its site, and run etcdctl site rejoin (docs/sites.md). Keep its data, which may have the last writes.
+          action: Keep its data, which may have the last writes. Start all members of its site, and let them rejoin (docs/sites.md#the-way-back).
 
       # The proxy and the other services count them too, whatever their job is called.
       - alert: etcdLogLinesDropped
@@ -334,7 +349,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} drops log lines"
-          action: Its log output is blocked or full. Check the log collector, or the disk of the log file.
+          action: Its log output is blocked, but it still serves. Check the log collector, or the disk of the log file.
 
       - alert: etcdCertificateExpires
         expr: etcd_swift_tls_certificate_expiry_seconds{job=~".*etcd.*"} < 14 * 86400
@@ -342,7 +357,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          action: Replace the files. The member reads them again by itself.
+          action: Replace the files; no restart is needed. See docs/security.md#renew-certificates.
 
       - alert: etcdCertificateFilesRejected
         expr: etcd_swift_tls_files_rejected{job=~".*etcd.*"} == 1
@@ -350,7 +365,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} can't use its changed {{ $labels.certificate }} certificate files and goes on with the earlier ones"
-          action: Its log says what is wrong with them.
+          action: The log says what is wrong. Correct the files before the next restart, which would fail.
 
       - alert: etcdClientWithManyWatches
         expr: etcd_swift_client_watches{job=~".*etcd.*"} > 50000
@@ -358,4 +373,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.client }} has {{ $value }} watches open on {{ $labels.instance }}"
-          action: It probably opens them and never cancels them. GET /debug/watches names its user.
+          action: It probably never cancels them. Restart that client; `/debug/watches` names its user.

@@ -1,17 +1,21 @@
-"""Writes docs/flags.md from the help of the built programs, and docs/metrics.md from what they show at /metrics while they run."""
+"""Writes docs/flags.md from the help of the built programs, docs/metrics.md from what they show at /metrics, and docs/alerts.md from the rules."""
 
 import pathlib
 import re
 import textwrap
 from collections.abc import Iterable
 
+import yaml
+
 from etcdtest import names, paths
 from etcdtest.metrics import exposed
+from etcdtest.prometheus import RULES
 
-FLAGS, METRICS = paths.ROOT / "docs/flags.md", paths.ROOT / "docs/metrics.md"
-NOTICE = "<!-- Written by Tests/Support/references.py. Change the texts in the programs, and run `make references`. -->"
+FLAGS, METRICS, ALERTS = paths.ROOT / "docs/flags.md", paths.ROOT / "docs/metrics.md", paths.ROOT / "docs/alerts.md"
+NOTICE = "<!-- Written by Tests/Support/references.py. Change the texts at their source, and run `make references`. -->"
 WIDTH = 160
-FLAG_COLUMNS = ("flag", "default", "meaning")
+# A shorter description is repeated, because that is easier to read than a reference to it.
+SHARED_WORDS_MIN = 10
 
 Row = tuple[str, ...]
 
@@ -39,22 +43,41 @@ def table(columns: Row, rows: Iterable[Row]) -> str:
     return "\n".join("| " + " | ".join(cell.replace("|", "\\|") for cell in line) + " |" for line in lines)
 
 
+def bullets(items: Iterable[str]) -> str:
+    return "\n".join(textwrap.fill(f"- {item}", WIDTH, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False) for item in items)
+
+
+def anchor(title: str) -> str:
+    return re.sub(r"[^a-z0-9_ -]", "", title.lower()).replace(" ", "-")
+
+
 def contents(titles: Iterable[str]) -> str:
-    return "\n".join(f"- [{title}](#{re.sub(r'[^a-z0-9_ -]', '', title.lower()).replace(' ', '-')})" for title in titles)
+    return bullets(f"[{title}](#{anchor(title)})" for title in titles)
 
 
 # Flags
+
+def flag_row(spellings: Iterable[str], default: str, meaning: str) -> Row:
+    return " or ".join(code(name) for name in spellings if name), "" if default in ("", "false", "0", "0s") else f" ({code(default)})", prose(meaning)
+
+
+def flag_list(rows: Iterable[Row]) -> str:
+    """Flags with the same description share one item."""
+    flags: dict[str, list[str]] = {}
+    for name, default, meaning in rows:
+        flags.setdefault(meaning, []).append(name + default)
+    return bullets(f"{', '.join(group)}: {meaning}" for meaning, group in flags.items())
+
 
 def member_flags(text: str) -> list[str]:
     """The help of `etcd` has groups of flags with their meaning on the next line, and lists of flags with a remark."""
     blocks = []
     for title, body in re.findall(r"^(\S.*):\n(  --.*\n(?:  .*\n)*)", text, re.M):
         described = re.findall(r"^  (--\S+) '(.*)'\n((?:    .*\n)+)", body, re.M)
-        if described:
-            rows = table(FLAG_COLUMNS, ((code(flag), code(default), prose(meaning)) for flag, default, meaning in described))
-        else:
-            rows = table(("flag", "remark"), ((code(flag), prose(remark)) for flag, remark in re.findall(r"^  (--\S+) +(.*)", body, re.M)))
-        blocks += [f"### {title}", rows]
+        remarks = [
+            (flag, "", "now without `experimental-`" if remark == f"now {flag.replace('experimental-', '')}" else remark)
+            for flag, remark in re.findall(r"^  (--\S+) +(.*)", body, re.M)]
+        blocks += [f"### {title}", flag_list(flag_row([flag], default, meaning) for flag, default, meaning in described or remarks)]
     return blocks
 
 
@@ -69,7 +92,7 @@ def tool_flags(text: str) -> list[Row]:
             assert spaced, f"the help of {flag} has an unknown form: {rest}"
             default, meaning = (spaced[2] or "").strip("[]"), spaced[1]
         if flag != "--help":
-            rows.append((", ".join(code(name) for name in (short, flag) if name), code(default.strip('"')), prose(meaning)))
+            rows.append(flag_row([short, flag], default.strip('"'), meaning))
     return rows
 
 
@@ -78,16 +101,48 @@ def summary(text: str) -> str:
     return prose(named[1] if named else text.splitlines()[0]).rstrip(".") + "."
 
 
-def command_blocks(words: tuple[str, ...], text: str) -> list[str]:
+def own_flags(words: tuple[str, ...], text: str) -> list[Row]:
     own = re.split(r"GLOBAL OPTIONS:|Global Flags:", text)[0]
     # The help of etcdctl leaves some of its global flags out.
-    rows = tool_flags(names.output("etcdctl", "options") if words == ("etcdctl",) else re.sub(r"(?ims)^examples:\n.*?\n\n", "", own))
-    flags = [table(FLAG_COLUMNS, rows)] if rows else []
-    if len(words) == 1:
-        return [paragraph(summary(text)), *flags]
-    usage = re.search(r"^usage:\n\s+(.*)", text, re.M | re.I)
+    return tool_flags(names.output("etcdctl", "options") if words == ("etcdctl",) else re.sub(r"(?ims)^examples:\n.*?\n\n", "", own))
+
+
+def arguments(words: tuple[str, ...], text: str) -> str:
+    usage = re.search(rf"^usage:\n\s+\S+ {' '.join(words[1:])}(.*)", text, re.M | re.I)
     assert usage, f"the help of {words} does not say how it is called"
-    return [f"### {' '.join(words)}", paragraph(f"{summary(text)} {code(usage[1].strip())}"), *flags]
+    return re.sub(r" \[(flags|options)\]", "", usage[1]).strip()
+
+
+def described_once(title: str, rows: list[Row], sections: dict[Row, str]) -> str:
+    """`sections` remembers where each flag was first described. Later commands refer to that place."""
+    own, shared = [], {}
+    for row in rows:
+        shared.setdefault(sections.setdefault(row, title), []).append(row)
+    references = []
+    for first, group in shared.items():
+        if first == title or sum(len(meaning.split()) for _, _, meaning in group) < SHARED_WORDS_MIN:
+            own += group
+        else:
+            references += [(name, "", f"see [{first}](#{anchor(first)})") for name, _, _ in group]
+    return flag_list([row for row in rows if row in own] + references)
+
+
+def tool_blocks(program: str, texts: dict[tuple[str, ...], str], sections: dict[Row, str]) -> list[str]:
+    """A command gets a section only if it has flags of its own. The others share one list."""
+    blocks = [paragraph(summary(texts[program,])), described_once(program, own_flags((program,), texts[program,]), sections)]
+    plain, detailed = [], []
+    for words, text in sorted(texts.items()):
+        if words[0] != program or len(words) == 1 or not text or "completion" in words:
+            continue
+        title, is_group = " ".join(words), any(other[:-1] == words for other in texts)
+        if rows := own_flags(words, text):
+            usage = "Its subcommands have these flags too." if is_group else code(arguments(words, text))
+            detailed += [f"### {title}", paragraph(f"{summary(text)} {usage}"), described_once(title, rows, sections)]
+        elif not is_group:
+            plain.append(f"{code(' '.join([*words[1:], arguments(words, text)]).strip())}: {summary(text)}")
+    if plain:
+        blocks += ["These commands have no flags of their own:", bullets(plain)]
+    return [block for block in blocks + detailed if block]
 
 
 def flags_page() -> str:
@@ -98,37 +153,73 @@ def flags_page() -> str:
             f"The commands and flags of every program. `PROGRAM help COMMAND` adds details and examples. {link('Configuration')} says how "
             "a member takes its flags from variables and files. `etcd grpc-proxy start` and `etcd gateway start` have the flags of `etcd-proxy grpc` "
             "and `etcd-proxy gateway`."),
+        "A default is in parentheses, unless it is empty, zero or false. A command's arguments follow its description.",
         contents(names.PROGRAMS),
     ]
+    sections: dict[Row, str] = {}
     for program in names.PROGRAMS:
-        blocks.append(f"## {program}")
-        if program == "etcd":
-            blocks += member_flags(texts[program,])
-            continue
-        for words in sorted(words for words in texts if words[0] == program):
-            is_group = len(words) > 1 and any(other[:-1] == words for other in texts)
-            if texts[words] and not is_group and "completion" not in words:
-                blocks += command_blocks(words, texts[words])
+        blocks += [f"## {program}", *(member_flags(texts[program,]) if program == "etcd" else tool_blocks(program, texts, sections))]
     return "\n\n".join(blocks) + "\n"
 
 
 # Metrics
 
+def metric_rows(text: str) -> list[Row]:
+    helps = dict(re.findall(r"^# HELP (\S+) (.*)$", text, re.M))
+    return [(code(name), kind, ", ".join(map(code, sorted(labels))), prose(helps[name])) for name, (kind, labels) in sorted(exposed(text).items())]
+
+
 def metrics_page() -> str:
     with names.Services() as services:
-        pages = names.metric_pages(services)
+        programs = {program: metric_rows(text) for program, text in names.metric_pages(services).items()}
+    shared = [row for row in programs["etcd"] if all(row in rows for rows in programs.values())]
+    sections = {"All programs": shared} | {program: [row for row in rows if row not in shared] for program, rows in programs.items()}
     blocks = [
         "# Metrics", NOTICE,
         paragraph(
-            f"What the programs export to Prometheus; {link('Monitoring')} says where. The official etcd has no metrics that begin with "
-            "`etcd_swift_`. A metric with labels may be absent until there is something to count."),
-        contents(pages),
+            f"What the programs export to Prometheus; {link('Monitoring')} says where. The type and the labels are in parentheses. Upstream etcd has "
+            "no metrics that begin with `etcd_swift_`. A metric with labels may be absent until there is something to count."),
+        contents(sections),
     ]
-    for program, text in pages.items():
-        helps = dict(re.findall(r"^# HELP (\S+) (.*)$", text, re.M))
-        rows = [
-            (code(name), kind, ", ".join(map(code, sorted(labels))), prose(helps[name])) for name, (kind, labels) in sorted(exposed(text).items())]
-        blocks += [f"## {program}", table(("metric", "type", "labels", "meaning"), rows)]
+    for title, rows in sections.items():
+        blocks += [f"## {title}", bullets(f"{name} ({kind}{labels and '; ' + labels}): {meaning}" for name, kind, labels, meaning in rows)]
+    return "\n\n".join(blocks) + "\n"
+
+
+# Alerts
+
+def with_placeholders(template: str) -> str:
+    text = re.sub(r"\{\{ \$labels\.(\w+) \}\}", lambda label: "ID" if label[1] == "To" else label[1].upper(), template)
+    text = text.replace("{{ $value | humanizeDuration }}", "TIME")
+    text = re.sub(r"\{\{ (\$value|\.Value).*?\}\}", "N", text).replace("{{ else }}", ", or ")
+    return prose(re.sub(r"\{\{.*?\}\}", "", text))
+
+
+def with_links(action: str) -> str:
+    """The path of a page, with or without an anchor, becomes a link that shows the heading."""
+    def titled(path: re.Match[str]) -> str:
+        titles = re.findall(r"^#+ (.*)", (ALERTS.parent / path[2]).read_text(), re.M)
+        found = [title for title in titles if path[3] in (None, anchor(title))]
+        assert found, f"there is no heading {path[0]}"
+        return f"[{found[0]}]({path[1]})"
+
+    return re.sub(r"docs/(([\w/-]+\.md)(?:#([\w-]+))?)", titled, prose(action))
+
+
+def alerts_page() -> str:
+    rules = [rule for group in yaml.safe_load(RULES.read_text())["groups"] for rule in group["rules"] if "alert" in rule]
+    # An alert with two severities has two rules with the same texts.
+    rows = {(code(rule["alert"]), with_placeholders(rule["annotations"]["summary"]), with_links(rule["annotations"]["action"])) for rule in rules}
+    blocks = [
+        "# Alerts", NOTICE,
+        paragraph(f"When an alert about members fires, run `etcdctl doctor` first: it often names the cause and the commands ({link('Doctor')})."),
+        paragraph(f"[{RULES.name}](../{RULES.relative_to(paths.ROOT)}) has the thresholds, and {link('Monitoring')} says how to load it."),
+        table(("alert", "summary", "what to do"), sorted(rows)),
+        paragraph(
+            "Learners do not count towards the quorum. The rules remember the role of a learner that is down, but take one that Prometheus has never "
+            "scraped for a voter, unless it is a standby. Upstream etcd 3.5 does not export its list of peers, so there the role is remembered for a "
+            "day, and `etcdNextFailureStopsWrites` never fires."),
+    ]
     return "\n\n".join(blocks) + "\n"
 
 
@@ -140,3 +231,4 @@ def write(path: pathlib.Path, text: str) -> None:
 if __name__ == "__main__":
     write(FLAGS, flags_page())
     write(METRICS, metrics_page())
+    write(ALERTS, alerts_page())

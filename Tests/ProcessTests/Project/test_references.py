@@ -8,8 +8,9 @@ import references
 from etcdtest import names
 
 
-@pytest.mark.parametrize("path, page", [(references.FLAGS, references.flags_page), (references.METRICS, references.metrics_page)],
-                         ids=["flags", "metrics"])
+@pytest.mark.parametrize("path, page", [
+    (references.FLAGS, references.flags_page), (references.METRICS, references.metrics_page), (references.ALERTS, references.alerts_page),
+], ids=["flags", "metrics", "alerts"])
 def test_a_reference_is_up_to_date(path, page):
     changes = "\n".join(difflib.unified_diff(path.read_text().splitlines(), page().splitlines(), "committed", "now", n=0, lineterm=""))
     if changes:

@@ -3,7 +3,7 @@ import EtcdBase
 import EtcdPlatform
 import Service
 
-/// A whole service, to begin a new one with (ARCHITECTURE §3). Its `main.swift` would call `Signals.block()`, and exit with `tool.run(arguments)`.
+/// A whole service, to begin a new one with (CONTRIBUTING §4). Its `main.swift` would call `Signals.block()`, and exit with `tool.run(arguments)`.
 enum ExampleService {
     static let tool = CommandTool(
         Command(

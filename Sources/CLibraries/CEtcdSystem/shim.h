@@ -142,6 +142,13 @@ static inline int csystem_write_range(int file, int64_t begin, int64_t end, int 
     return errno == ENOSYS || errno == EINVAL || errno == ESPIPE || errno == EOPNOTSUPP || errno == EPERM ? 0 : -1;
 }
 
+/// Whether nobody else has the file open: only then does the kernel grant a write lease. False also where there are no leases.
+static inline int csystem_is_sole_user(int file) {
+    // Whoever opens the file during the lease causes a signal. This one is ignored.
+    if (fcntl(file, 10 /* F_SETSIG */, SIGURG) != 0 || fcntl(file, 1024 /* F_SETLEASE */, F_WRLCK) != 0) return 0;
+    return fcntl(file, 1024 /* F_SETLEASE */, F_UNLCK) == 0;
+}
+
 /// Makes a hole of these bytes, where the file system can. What was not on the disk yet is never written.
 static inline void csystem_drop_range(int file, int64_t begin, int64_t end) {
     if (begin < end) syscall(SYS_fallocate, file, 3 /* FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE */, begin, end - begin);

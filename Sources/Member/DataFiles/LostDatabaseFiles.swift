@@ -1,4 +1,5 @@
 import EtcdPlatform
+import Storage
 
 /// The databases that a member has lost: damaged, or older than its log. They are kept beside their successor under names that end in `.damaged`.
 ///
@@ -12,6 +13,22 @@ package enum LostDatabaseFiles {
         try Files.rename(path, to: aside)
         try Files.syncDirectory(Files.directory(of: path))
         return aside
+    }
+
+    /// The databases in `directory` that may have intact rows, the best first: the present one, then those that were put aside, the newest first.
+    package static func candidates(in directory: String) -> [String] {
+        let aside: [String] = ((try? Files.list(directory)) ?? []).filter { $0.hasPrefix("lmdb.damaged") }.map { "\(directory)/\($0)" }
+        let all: [String] = [directory + "/lmdb"] + aside.sorted { Files.stamp($0)?.modified ?? 0 > Files.stamp($1)?.modified ?? 0 }
+        return all.filter { Files.stamp($0)?.bytes ?? 0 > 0 }
+    }
+
+    /// Writes the intact rows of the best candidate that has any as a bbolt file. Nil if there is none.
+    package static func salvage(in directory: String, to output: String) throws(BackendError) -> (source: String, report: SalvageReport)? {
+        for source in candidates(in: directory) {
+            let report: SalvageReport = try SalvageReport.salvage(source, to: output)
+            if report.changes > 0 || report.intactFrom != nil { return (source, report) }
+        }
+        return nil
     }
 
     /// Removes all of them in `directory` if fewer than `bytes` are free on its disk. Returns their names.

@@ -12,6 +12,8 @@ package struct SyncedEnd: Comparable, Sendable {
 
     package static func < (one: SyncedEnd, other: SyncedEnd) -> Bool { (one.sequence, one.offset) < (other.sequence, other.offset) }
 
+    package func isBeyond(_ log: RecoveredLog) -> Bool { SyncedEnd(sequence: log.tail.segment.sequence, offset: log.tail.offset) < self }
+
     /// The name sorts before those of the segments. So a copy that is made in that order, while the member runs, has a log that reaches this far.
     static func path(in directory: String) -> String { directory + "/0.synced" }
 

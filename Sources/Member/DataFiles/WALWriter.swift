@@ -109,6 +109,9 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     /// Starts to write the `SyncedEnd` to the disk, so that it also holds after a power loss.
     package func writeBackSyncedEnd() { syncedEnd?.writeBack() }
 
+    /// Of the segment that is being written.
+    package var sequence: UInt64 { end.sequence }
+
     private var end: SyncedEnd { SyncedEnd(sequence: segments[segments.count - 1].name.sequence, offset: offset) }
 
     /// Adds an entry to the next save.

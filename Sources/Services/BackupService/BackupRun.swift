@@ -24,7 +24,7 @@ struct BackupRun {
             do throws(BackupFailure) {
                 // The member itself comes last, because it agrees with its own damage.
                 let others = Array(members[(place + 1)...] + members[...place])
-                return try make(from: member, comparedWith: others, source, work, storage)
+                return try make(from: member, isLast: place == members.count - 1, comparedWith: others, source, work, storage)
             } catch {
                 guard members.count > 1, error.reason == .cluster || error.reason == .verification else { throw error }
                 logger.warn("a member gave no backup", ["endpoint": .string(member.text), "error": .string(error.description)])
@@ -37,12 +37,12 @@ struct BackupRun {
     }
 
     private func make(
-        from member: Endpoint, comparedWith others: [Endpoint], _ source: SnapshotSource, _ work: borrowing WorkDirectory,
+        from member: Endpoint, isLast: Bool, comparedWith others: [Endpoint], _ source: SnapshotSource, _ work: borrowing WorkDirectory,
         _ storage: any BackupStorage
     ) throws(BackupFailure) -> Backup {
         let began = Clock.now
         let seconds = Clock.wallNanoseconds / 1_000_000_000
-        let before = try source.download(from: member, to: work.snapshot)
+        let before = try source.download(from: member, to: work.snapshot, isLast: isLast)
         let cluster = ClusterID(before.clusterID)
         // Before the trial takes the room.
         comparison.readLast(of: cluster, scratch: settings.workDirectory)
@@ -54,7 +54,7 @@ struct BackupRun {
                 "the snapshot of \(member) ends at revision \(trial.revision), and the cluster was at \(before.revision) before: it is not kept. "
                     + "A member that lags behind has given it, perhaps through a proxy; name the members themselves with --endpoints")
         }
-        let witness = try compare(&trial, of: member, with: others, source, cluster)
+        let witness = try compare(&trial, of: member, with: others, source, cluster, bytes: size(work.snapshot))
         var backup = Backup(seconds: seconds, cluster: cluster, revision: trial.revision, bytes: 0)
         let outline: SnapshotOutline = try comparison.outline(of: backup, snapshot: work.snapshot)
         let file = try pack(in: work, label: outline.label)
@@ -96,9 +96,9 @@ struct BackupRun {
 
     /// Returns the member that has the same data. Nil if none can tell, because the cluster has compacted the revision meanwhile.
     private func compare(
-        _ trial: inout TrialRestore, of member: Endpoint, with others: [Endpoint], _ source: SnapshotSource, _ cluster: ClusterID
+        _ trial: inout TrialRestore, of member: Endpoint, with others: [Endpoint], _ source: SnapshotSource, _ cluster: ClusterID, bytes: Int
     ) throws(BackupFailure) -> Endpoint? {
-        guard let (witness, answer) = try source.hash(at: trial.revision, in: cluster, of: others) else { return nil }
+        guard let (witness, answer) = try source.hash(at: trial.revision, in: cluster, of: others, bytes: bytes) else { return nil }
         let computed: UInt32?
         do throws(ToolError) { computed = try trial.hash(compactedTo: answer.compactRevision) } catch {
             throw BackupFailure(.verification, "the restored snapshot of \(member) cannot be read, so it is not kept: \(error)")

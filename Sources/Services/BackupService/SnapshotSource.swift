@@ -9,8 +9,9 @@ struct SnapshotSource {
     let configuration: ClientConfiguration
     let logger: Logger
     private static let answerTime = 5.0
-    /// A member hashes about a gigabyte a second, and less if it has to read it from a slow disk.
-    private static let hashTime = 600.0
+
+    /// The seconds for which a member may be silent while it reads so many bytes, if need be from a slow disk. The last one that can be asked gets longer.
+    private static func patience(bytes: Int64, isLast: Bool) -> Double { max(15 + Double(bytes) / 50e6, isLast ? 600 : 0) }
 
     static let noEndpoint = BackupFailure(.cluster, "no endpoint is given; name the members with --endpoints")
 
@@ -65,15 +66,16 @@ struct SnapshotSource {
 
     /// Downloads a snapshot to a new file at `path`. Returns which cluster it is of, and a revision that the snapshot must have: that of a
     /// linearizable read before it. Behind a proxy, another member may give the snapshot, one that has not applied so much.
-    func download(from member: Endpoint, to path: String) throws(BackupFailure) -> ResponseHeader {
+    func download(from member: Endpoint, to path: String, isLast: Bool) throws(BackupFailure) -> ResponseHeader {
         var failure: FileError?
         var size = 0
         var steadySync: SteadySync?
         let copy = try BackupFailure.reporting { () throws(FileError) in try BackupCopy(path) }
         let before = try with(member) { client throws(ClientError) -> ResponseHeader in
             let before = try client.get(.key([0])).header
+            let stored: Int64 = isLast ? 0 : (try? client.status(of: member))?.message.dbSizeInUse ?? 0
             do throws(ClientError) {
-                try client.snapshot { bytes, remaining in
+                try client.snapshot(silenceMax: Self.patience(bytes: stored, isLast: isLast)) { bytes, remaining in
                     // A member on the same disk must not wait for a long download.
                     if size == 0, remaining > SteadySync.worthwhileBytes { steadySync = SteadySync() }
                     do throws(FileError) { try Self.write(bytes, to: copy.file, at: size, &steadySync) } catch { failure = error }
@@ -97,11 +99,12 @@ struct SnapshotSource {
 
     /// The hash of all data up to a revision, as the first of the `members` that answers has it. Nil if the cluster has compacted that revision.
     func hash(
-        at revision: Int64, in cluster: ClusterID, of members: [Endpoint]
+        at revision: Int64, in cluster: ClusterID, of members: [Endpoint], bytes: Int
     ) throws(BackupFailure) -> (member: Endpoint, answer: Etcdserverpb.HashKVResponse)? {
         var failure = Self.noEndpoint
         for member in members {
-            do throws(BackupFailure) { return try hash(at: revision, in: cluster, of: member).map { (member, $0) } } catch {
+            let seconds: Double = Self.patience(bytes: Int64(bytes), isLast: member == members.last)
+            do throws(BackupFailure) { return try hash(at: revision, in: cluster, of: member, seconds).map { (member, $0) } } catch {
                 failure = error
                 logger.warn("a member could not compare its data", ["endpoint": .string(member.text), "error": .string(error.description)])
             }
@@ -109,14 +112,16 @@ struct SnapshotSource {
         throw failure
     }
 
-    private func hash(at revision: Int64, in cluster: ClusterID, of member: Endpoint) throws(BackupFailure) -> Etcdserverpb.HashKVResponse? {
+    private func hash(at revision: Int64, in cluster: ClusterID, of member: Endpoint, _ seconds: Double) throws(BackupFailure) -> Etcdserverpb
+        .HashKVResponse?
+    {
         try with(member) { client throws(ClientError) -> Etcdserverpb.HashKVResponse? in
             // It answers this when it has applied all that the snapshot holds, compactions too.
             let present = try client.get(.key([0])).header
             guard present.clusterID == cluster.rawValue else {
                 throw ClientError(code: GRPCCode.failedPrecondition, message: "it belongs to another cluster, \(ClusterID(present.clusterID).hex)")
             }
-            client.timeout = Self.hashTime
+            client.timeout = seconds
             do throws(ClientError) {
                 // For the revision of a compaction, a member has the hash of what was there before it. With 0 it computes that of what is there now.
                 if present.revision == revision {

@@ -4,6 +4,7 @@ import DataFiles
 import EtcdBase
 import EtcdPlatform
 import Offline
+import Replica
 import Storage
 
 /// `etcdutl migrate`: makes a stopped member's data directory one of a Go etcd.

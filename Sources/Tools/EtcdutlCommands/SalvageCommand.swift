@@ -13,13 +13,17 @@ enum SalvageCommand {
             The database stays as it is. The file is a snapshot, which `etcdutl snapshot restore` takes. It lacks what is damaged, and the command
             says which changes those are, as far as that is known. A key whose last change is missing has an older value, or is there again after its
             deletion: compare the data before you rely on it.
+            It takes a database that the member has put aside if there is no better one, and applies all later writes in the member's log.
             An existing file is never replaced. A FIFO, a device and - for standard output are written to, from a copy in TMPDIR.
             """,
         examples: """
             etcdutl snapshot salvage salvaged.db --data-dir /var/lib/etcd
             etcdutl snapshot restore salvaged.db --data-dir /var/lib/etcd.new
             """,
-        flags: [CommandFlag("data-dir", nil, .string, "", "data directory of the stopped member; always needed", isRequired: true)]
+        flags: [
+            CommandFlag("data-dir", nil, .string, "", "data directory of the stopped member; always needed", isRequired: true),
+            CommandFlag("wal-dir", nil, .string, "", "log of the member, if it is not in its data directory"),
+        ]
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
             _ = try ReportFormat(input)
@@ -27,7 +31,11 @@ enum SalvageCommand {
             let name = input.arguments[0]
             let place: OutputPlace
             do throws(OutputFailure) { place = try OutputPlace(name) } catch { throw ToolError("\(error)") }
-            let member = try StoppedMember(input.flags.text("data-dir"), input.flags)
+            let (directory, log): (String, String) = (input.flags.text("data-dir"), input.flags.text("wal-dir"))
+            if LostDatabaseFiles.candidates(in: directory + "/member/snap").isEmpty { _ = try StoppedMember(directory, input.flags) }
+            let lock: FileDescriptor = try StoppedMember.keepStopped(directory, timeout: input.flags.duration("timeout"))
+            defer { _ = lock.path }
+            let member: StoredFiles = try StoredFiles(directory, log: log, takesUncommitted: true)
             let report: SalvageReport
             do {
                 switch place {
@@ -41,18 +49,18 @@ enum SalvageCommand {
         }
     }
 
-    private static func salvage(_ member: borrowing StoppedMember, to path: String) throws -> SalvageReport {
+    private static func salvage(_ member: StoredFiles, to path: String) throws -> SalvageReport {
         if try Files.kind(path) != nil { throw ToolError("\(path) exists; name another file") }
         let part = try PartFile(for: path)
-        let report = try SalvageReport.salvage(member.database, to: part.path)
-        guard report.changes > 0 else {
-            throw ToolError("nothing was saved: no change in \(member.database) has a checksum that fits; builds before the first release wrote none")
+        let snap: String = member.path + "/member/snap"
+        guard let (source, report) = try LostDatabaseFiles.salvage(in: snap, to: part.path) else {
+            throw ToolError("nothing was saved: no change in \(snap)/lmdb has a checksum that fits; builds before the first release wrote none")
         }
-        let directory: String = member.directory.path
-        if try StoredFiles(directory).logMayContinue(part.path) {
-            StandardStreams.errorLine(
-                "Warning: the member's log may have later writes, which are not saved; `etcdutl log \(directory)` lists them. If the database is "
-                    + "intact, `etcdutl snapshot restore \(directory)` applies them")
+        if source != snap + "/lmdb" { StandardStreams.errorLine("Note: the data is from \(source), which the member has put aside") }
+        let findings: LogFindings = try member.complete(part.path, report)
+        findings.tell()
+        if findings.applied > 0, report.intactFrom == nil {
+            StandardStreams.errorLine("Warning: a transaction in the log that depends on a lost change may have had another result than before")
         }
         try appendDigest(to: part.path)
         try part.publish()
@@ -60,7 +68,7 @@ enum SalvageCommand {
     }
 
     /// A database is not written in the order of its bytes, so that there is a file for a while.
-    private static func salvage(_ member: borrowing StoppedMember, into pipe: OutputPipe) throws -> SalvageReport {
+    private static func salvage(_ member: StoredFiles, into pipe: OutputPipe) throws -> SalvageReport {
         let directory = ProcessEnvironment.all.last { $0.name == "TMPDIR" && !$0.value.isEmpty }?.value ?? "/tmp"
         let path = "\(directory)/.etcdutl-salvage-\(Entropy.number())"
         let report = try salvage(member, to: path)
@@ -98,6 +106,7 @@ enum SalvageCommand {
             }
             let key = keyOfChange(row.valueStart).map { ", probably of key \(GoText.quote($0))" } ?? ""
             return "a change of revision \(revision) is damaged and left out\(key)"
+                + (row.replacedAt.map { "; revision \($0) has replaced it, so only history is lost" } ?? "")
         }
         lines += report.missing.map { range in
             range.count == 1

@@ -151,11 +151,28 @@ struct LogTail {
 }
 
 extension StoredFiles {
-    /// Whether the log may have requests that the database at `path` lacks.
-    package func logMayContinue(_ path: String) -> Bool {
-        guard let log, let position = try? StoredDatabase(path, timeout: .zero).position() else { return true }
-        let tail: LogTail = LogTail(of: self, in: log, after: position.index)
-        return tail.isNeeded || tail.findings.lack != nil
+    /// Applies the log to the salvaged bbolt file at `path`.
+    package func complete(_ path: String, _ report: SalvageReport) throws -> LogFindings {
+        guard let log else { return LogFindings(lack: missingLog) }
+        // With a wrong position, writes would be applied twice.
+        guard report.knowsFreePages, let index = try? StoredDatabase(path, timeout: .zero).position().index, index > .zero || report.changes == 0
+        else {
+            return LogFindings(
+                lack:
+                    "the database's position in the log is lost, so the member's log may have later writes, which are not saved; `etcdutl log \(log)` lists them"
+            )
+        }
+        var tail: LogTail = LogTail(of: self, in: log, after: index)
+        let folder: String = Files.directory(of: path)
+        guard tail.isNeeded, let replayed = try tail.apply(to: path, isLMDB: false, in: folder, workingIn: folder) else { return tail.findings }
+        let file: FileDescriptor = try FileDescriptor(path, [.write, .truncate])
+        var buffer: ByteBuffer = ByteBuffer(capacity: 1 << 20)
+        for offset in stride(from: 0, to: try replayed.file.size(), by: 1 << 20) {
+            buffer.removeAll()
+            try replayed.file.read(1 << 20, at: offset, into: &buffer)
+            try file.write(buffer.span, at: offset)
+        }
+        return tail.findings
     }
 }
 
@@ -170,18 +187,4 @@ private final class CopyOutput: BoltOutput {
     }
 
     func end() {}
-}
-
-extension RaftSnapshot {
-    /// What stands in for a `.snap` file at a database's position: its members, and its v2 store without the keys.
-    package init(at index: LogIndex, term: Term, describing backend: borrowing Backend) throws {
-        let membership = try Membership(clusterID: .zero, from: backend)
-        var v2 = try V2Store(from: backend)
-        if !v2.isStored { v2.describe(membership) }
-        var text = ByteBuffer()
-        v2.writeSnapshot(withKeys: false, into: &text)
-        let configuration = ConfigurationState(
-            voters: membership.sorted.filter { !$0.isLearner }.map(\.id.rawValue), learners: membership.sorted.filter(\.isLearner).map(\.id.rawValue))
-        self.init(index: index, term: term, configuration: configuration, data: Bytes(text.freeze()))
-    }
 }

@@ -25,6 +25,20 @@ package struct StoppedMember {
         do throws(FileError) { return try Files.kind(path) == .file } catch { throw ToolError("\(error)") }
     }
 
+    /// Only takes the lock, for a directory on which no member would start.
+    package static func keepStopped(_ path: String, timeout: Interval) throws(ToolError) -> FileDescriptor {
+        let limit: Instant = timeout > .zero ? Clock.now + timeout : .distantFuture
+        let layout: String = path + "/member/layout"
+        repeat {
+            do throws(FileError) {
+                let file: FileDescriptor = try FileDescriptor(layout, [.write, .create])
+                if try file.lockExclusively() { return file }
+            } catch { throw ToolError("\(error)") }
+            Waker().park(until: Clock.now + .milliseconds(100))
+        } while Clock.now < limit
+        throw ToolError("\(DataDirectoryError.locked(layout))")
+    }
+
     private static func lock(_ path: String, timeout: Interval) throws(ToolError) -> DataDirectory {
         let limit = timeout > .zero ? Clock.now + timeout : .distantFuture
         let waker = Waker()

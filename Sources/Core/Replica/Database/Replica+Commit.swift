@@ -76,7 +76,7 @@ extension Replica {
         // etcd's rule: strictly more than the count.
         guard state.applied > state.consistentIndex,
             state.applied.rawValue - snapshots.own.index.rawValue > configuration.snapshotCount
-                || raft.logBytes - snapshots.own.logBytes > configuration.logBytesMax,
+                || raft.logBytes - snapshots.own.logBytes > min(configuration.logBytesMax, configuration.snapshotBytes),
             snapshots.own.underWay == nil, !snapshots.receiving.hasArrived
         else { return }
         // The file shortens the log, from which v2 keys of a Go member's directory could be had until now.

@@ -46,6 +46,8 @@ package struct ReplicaConfiguration: Sendable {
     package var catchUpEntries: UInt64 = 5_000
     /// A snapshot is also made after so many bytes of entries, and no more of them are kept behind it.
     package var logBytesMax = Int.max
+    /// The same for the disk's sake: two segments, so that the five of `--max-wals` hold all that is needed.
+    package var snapshotBytes: Int = 128_000_000
     /// Entries that every member has leave memory before that, as far as so many bytes of the log remain.
     package var sharedLogBytes = 1 << 20
     /// While a follower gets the database, the log keeps the entries that it will need up to this size, or the database's if that is larger.

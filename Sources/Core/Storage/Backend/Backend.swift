@@ -190,9 +190,9 @@ package struct Backend: ~Copyable {
     /// The store's size on disk, including what is not committed yet.
     package var sizeBytes: Int64 { usage.size + Int64(sealedBytes + openByteCount) }
 
-    /// What data takes, beyond an empty store: LMDB needs several pages for each bucket. Free pages do not count, since writes of
+    /// What counts for the quota, so that data which fits it in etcd does so here. Free pages do not count, since writes of
     /// the same kind use them again: long rows and LMDB each have their own.
-    package var dataBytes: Int64 { max(0, sizeInUseBytes - usage.whenEmpty) }
+    package var dataBytes: Int64 { max(0, sizeInUseBytes - usage.overhead) }
 
     /// The part of `sizeBytes` that holds data.
     package var sizeInUseBytes: Int64 { usage.inUse + Int64(sealedBytes + openByteCount) }

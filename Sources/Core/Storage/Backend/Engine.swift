@@ -127,8 +127,8 @@ package final class LMDBStore: Sendable {
 struct EngineUsage: Sendable {
     /// Size on disk.
     var size: Int64
-    /// What a store without keys takes on disk, about.
-    var whenEmpty: Int64
+    /// The part of `inUse` that etcd would not need: about the pages of a store without keys, and what long rows take beyond their bytes.
+    var overhead: Int64
     /// The part of it that holds data.
     var inUse: Int64
 }

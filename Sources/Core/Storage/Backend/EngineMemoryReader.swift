@@ -12,7 +12,7 @@ struct MemoryReader {
 
     mutating func renew() { state = disk.snapshot() }
 
-    var usage: EngineUsage { EngineUsage(size: Int64(state.byteCount), whenEmpty: 0, inUse: Int64(state.byteCount)) }
+    var usage: EngineUsage { EngineUsage(size: Int64(state.byteCount), overhead: 0, inUse: Int64(state.byteCount)) }
 
     var rowCount: Int { state.tables.reduce(0) { $0 + $1.entries.count } }
 

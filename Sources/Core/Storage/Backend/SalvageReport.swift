@@ -7,6 +7,8 @@ package struct SalvageReport: Sendable {
         package var key: [UInt8]
         /// Its first bytes, as they are now.
         package var valueStart: [UInt8]
+        /// The revision of an intact change that has replaced it, if that is certain.
+        package var replacedAt: Int64?
 
         /// Nil: it is not of bucket `key`.
         package var revision: Int64? { RevisionKey.decode(key.rawSpan)?.revision.main }
@@ -28,6 +30,16 @@ package struct SalvageReport: Sendable {
     package var knowsFreePages: Bool
     /// From this byte on nothing could be read from the disk.
     package var unreadableFrom: Int?
+    /// `incomplete` has every bucket that lacks rows.
+    var knowsAllCounts: Bool = false
+
+    /// The revision from which on every read gives the right answer; 0 if nothing is lost. Nil: present data may be lost.
+    package var intactFrom: Int64? {
+        let successors: [Int64] = damaged.compactMap(\.replacedAt)
+        let lacking: Int = incomplete.reduce(0) { $0 &+ $1.expected &- $1.found }
+        guard knowsFreePages, knowsAllCounts, unreadableFrom == nil, successors.count == damaged.count, lacking == damaged.count else { return nil }
+        return successors.max() ?? 0
+    }
 
     /// Writes what is intact in the store at `path` into the file of a snapshot, without its digest. No process may have the store open.
     package static func salvage(_ path: String, to output: String) throws(BackendError) -> SalvageReport {

@@ -1,5 +1,6 @@
 import EtcdBase
 import Glibc
+import Synchronization
 
 /// Returns unused pages to the file system: copies the data in use to a new file, which then replaces the old one. Background thread.
 ///
@@ -74,10 +75,12 @@ package final class Defragmentation {
     }
 
     private func complete(_ copy: Copy, of old: LMDBEnvironment) throws(BackendError) -> LMDBEnvironment {
+        let overheadBytes: Int = copy.rows?.rowOverheadBytes ?? 0
         try copy.rows.take()?.finish()
         let code = copy.early.end()
         if code != 0 { throw .system(path: copy.path, operation: "syncing", reason: unsafe String(cString: strerror(code))) }
         let successor = try old.openSuccessor()
+        successor.rowOverheadBytes.store(overheadBytes, ordering: .relaxed)
         let (found, wanted) = (try successor.sizes(of: [.key]).count, try old.sizes(of: [.key]).count)
         guard found == wanted else { throw .corrupt(path: old.path, reason: "bucket key has \(wanted) keys, and \(found) of them can be found") }
         try old.copyValues(of: Bucket.allCases.filter { $0 != .key }, to: successor) { _ in }

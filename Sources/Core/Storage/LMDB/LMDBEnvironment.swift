@@ -39,6 +39,8 @@ final class LMDBEnvironment: Sendable {
     let descriptor: Int32
     let closer: FileCloser
     let rowPages: Mutex<RowPages>
+    /// The sum of `LongRow.overheadBytes`. It is not stored: the check at a start finds it.
+    let rowOverheadBytes: Atomic<Int>
     /// A power loss undoes no transaction up to this one.
     let durableTransaction = Atomic<UInt64>(0)
     /// Pages may have been written without a sync, and any number of them.
@@ -159,6 +161,7 @@ final class LMDBEnvironment: Sendable {
         _ closer: @escaping FileCloser, _ findings: LMDBFile.Findings = .init(), _ verifiedBytesMax: Int = .max
     ) {
         rowPages = Mutex(findings.rowPages)
+        rowOverheadBytes = Atomic(findings.rowOverheadBytes)
         hasUnverifiedRows = findings.hasUnverifiedRows
         self.verifiedBytesMax = verifiedBytesMax
         unsafe self.environment = environment

@@ -101,6 +101,7 @@ struct LMDBFile: ~Copyable {
     struct Findings {
         var rowPages = RowPages()
         var hasUnverifiedRows = false
+        var rowOverheadBytes: Int = 0
     }
 
     /// Checks all that LMDB relies on, so that it neither ends the process nor writes over pages that are in use. `meta`: a state that nothing
@@ -140,6 +141,7 @@ struct LMDBFile: ~Copyable {
             structure.longRowReading = !isLarge ? .inOrder : isMarked ? .oneByOne : .never
             let free = try structure.checkLeaves(pages: 1 << 10)
             findings = Findings(rowPages: RowPages(free, after: meta.transaction), hasUnverifiedRows: structure.longRowReading == .never)
+            findings.rowOverheadBytes = structure.rowOverheadBytes
             isIntact = structure.hasHandedOverAll && unreadable() == nil
         } catch { throw unreadable() ?? error }
         if let error = unreadable() { throw error }

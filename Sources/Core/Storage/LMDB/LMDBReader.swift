@@ -169,7 +169,8 @@ struct LMDBReader: ~Copyable {
             pageBytes = Int(statistics.ms_psize)
         }
         return unsafe EngineUsage(
-            size: Int64((info.me_last_pgno + 1) * pageBytes), whenEmpty: Int64(Self.pagesWhenEmpty * pageBytes), inUse: Int64(pages * pageBytes))
+            size: Int64((info.me_last_pgno + 1) * pageBytes),
+            overhead: Int64(Self.pagesWhenEmpty * pageBytes + environment.rowOverheadBytes.load(ordering: .relaxed)), inUse: Int64(pages * pageBytes))
     }
 
     func expectScan(_ isScan: Bool) { environment.expectScan(isScan) }

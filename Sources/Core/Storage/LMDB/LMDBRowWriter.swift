@@ -20,6 +20,7 @@ struct LMDBRowWriter: ~Copyable {
     private var heldLeaves = ByteBuffer()
     private var heldKeys: [RevisionKey] = []
     private var rowPageCount = 0
+    private(set) var rowOverheadBytes: Int = 0
     /// Their pages stay holes.
     var omitsLongRows = false
 
@@ -76,6 +77,7 @@ struct LMDBRowWriter: ~Copyable {
             pages.append(zeros: count * LMDBFormat.pageBytes - row.byteCount)
         }
         rowPageCount += count
+        rowOverheadBytes += LongRow.overheadBytes(ofRow: row.byteCount, value: value.count)
         try beginNode(key, .inNode, byteCount: head.count)
         leaf.bytes.append(head.span)
         leaf.end()

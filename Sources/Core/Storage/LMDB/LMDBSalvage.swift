@@ -25,8 +25,8 @@ struct LMDBSalvage: ~Escapable {
     private(set) var rows: [Row] = []
     /// What the other buckets hold, in the order of the keys.
     private(set) var settings: [Setting] = []
-    /// Places of values whose checksum is wrong, with their keys.
-    private(set) var damaged: [(key: [UInt8], value: LMDBStructure.KeyPlace)] = []
+    /// Places of values whose checksum is wrong, with their keys. Of a long row it is the place of its intact outline.
+    private(set) var damaged: [(key: [UInt8], value: LMDBStructure.KeyPlace, isOutline: Bool)] = []
     /// How many rows the buckets had, as far as that is known.
     private(set) var expectedRows: [Bucket: UInt64] = [:]
     let knowsFreePages: Bool
@@ -112,7 +112,8 @@ struct LMDBSalvage: ~Escapable {
         {
             rows.append(Row(revision: revision, isTombstone: isTombstone, value: .init(place: long.offset, count: long.byteCount), page: page))
         } else if damaged.count < Self.damagedMax {
-            damaged.append((key.array, .init(place: head.place + LongRow.fieldBytes, count: head.count - LongRow.fieldBytes - LMDBSum.byteCount)))
+            damaged.append(
+                (key.array, .init(place: head.place + LongRow.fieldBytes, count: head.count - LongRow.fieldBytes - LMDBSum.byteCount), true))
         }
         return true
     }
@@ -138,7 +139,7 @@ struct LMDBSalvage: ~Escapable {
         // What the main tree has beside the buckets has no checksum, and neither has the list of free pages.
         let isSetting = [LMDBEnvironment.formatKey, LMDBEnvironment.rowPagesKey].contains { key.array.elementsEqual($0.utf8) }
         let hasSum = !isSetting && (knowsFreePages || key.byteCount != 8)
-        if hasSum, damaged.count < Self.damagedMax { damaged.append((key.array, place)) }
+        if hasSum, damaged.count < Self.damagedMax { damaged.append((key.array, place, false)) }
         return false
     }
 }
@@ -163,6 +164,9 @@ extension LMDBSalvage {
                     last = key
                     try tree.add(key.rawSpan, file._extracting(unchecked: row.value.place, count: row.value.count), to: &output)
                 }
+                // The writes in the log must get the revisions that clients have seen. etcd's restore raises the revision by such a row too.
+                let next: [UInt8] = RevisionKey(Revision(main: (rows.last?.revision.main ?? 1) + 1, sub: 0)).array
+                if damaged.contains(where: { $0.key.starts(with: next) }) { try tree.add(next.rawSpan, RawSpan(), to: &output) }
             }
             for setting in settings where setting.bucket == bucket && setting.key != last {
                 last = setting.key
@@ -185,9 +189,10 @@ extension LMDBSalvage {
             guard let expected = expectedRows[bucket], case let found = found[bucket] ?? 0, found < expected else { continue }
             report.incomplete.append(SalvageReport.Incomplete(bucket: bucket.name, found: found, expected: Int(clamping: expected)))
         }
-        for row in damaged {
+        report.knowsAllCounts = expectedRows.count == Bucket.allCases.count && expectedRows.allSatisfy { found[$0] ?? 0 <= $1 }
+        for (row, successor) in zip(damaged, successors()) {
             let value = file._extracting(unchecked: row.value.place, count: min(row.value.count, 1 << 10))
-            report.damaged.append(SalvageReport.Damaged(key: row.key, valueStart: value.array))
+            report.damaged.append(SalvageReport.Damaged(key: row.key, valueStart: value.array, replacedAt: successor))
         }
         return report
     }

@@ -34,6 +34,7 @@ extension LMDBStructure {
             throw damage("its long rows have \(foundRowPages + second.foundRowPages) pages, and its record says \(statedRowPages)")
         }
         hasHandedOverAll = hasHandedOverAll && second.hasHandedOverAll
+        rowOverheadBytes += second.rowOverheadBytes
         return unused
     }
 
@@ -152,6 +153,7 @@ extension LMDBStructure {
     private mutating func claim(_ row: LongRow, by tree: Int) throws(BackendError) {
         for page in row.pages { try claim(inUse: UInt64(page), by: tree) }
         foundRowPages += row.pages.count
+        rowOverheadBytes += row.overheadBytes
     }
 
     /// Requires that its pages were claimed.

@@ -53,6 +53,7 @@ struct LMDBStructure: ~Escapable {
     /// Pages of long rows: what the main tree says, and what was found.
     private(set) var statedRowPages = 0
     var foundRowPages = 0
+    var rowOverheadBytes: Int = 0
 
     /// How long rows are verified before `receiver` gets their outlines.
     enum LongRowReading {

@@ -10,6 +10,7 @@ extension LMDBWriter {
     struct PageChanges {
         var taken: [Range<Int>] = []
         var freed: [Range<Int>] = []
+        var overheadBytes: Int = 0
 
         var isEmpty: Bool { taken.isEmpty && freed.isEmpty }
     }
@@ -26,6 +27,7 @@ extension LMDBWriter {
             pages.freed.append(first..<first + count)
             return false
         }
+        pages.overheadBytes += LongRow.overheadBytes(ofRow: row.byteCount, value: value.count)
         LongRow.makeHead(key, row, value: value, firstPage: first, in: &head)
         let (descriptor, offset) = (environment.descriptor, Int64(first * LMDBFormat.pageBytes))
         guard unsafe row.withUnsafeBytes({ unsafe csystem_write_pages(descriptor, $0.baseAddress, $0.count, offset) }) == 0 else {

@@ -48,6 +48,7 @@ struct LMDBWriter: ~Copyable {
         unsafe transaction = nil
         let code = unsafe mdb_txn_commit(ended)
         if code != 0 { throw environment.failure(code, "committing") }
+        environment.rowOverheadBytes.wrappingAdd(pages.overheadBytes, ordering: .relaxed)
         pages = PageChanges()
         environment.noteCommit(number)
         if !freed.isEmpty { environment.rowPages.withLock { $0.add(freed, freedBy: number) } }
@@ -88,7 +89,10 @@ struct LMDBWriter: ~Copyable {
             long = unsafe LongRow.head(key, stored: RawSpan(_unsafeStart: UnsafeRawPointer(start), byteCount: found.mv_size))
             return unsafe mdb_cursor_del(rows, 0)
         }
-        if code == 0, let long { pages.freed.append(long.pages) }
+        if code == 0, let long {
+            pages.freed.append(long.pages)
+            pages.overheadBytes -= long.overheadBytes
+        }
         if code != 0, code != MDB_NOTFOUND { throw environment.failure(code, "deleting row \(revision.main).\(revision.sub)") }
     }
 

@@ -24,6 +24,11 @@ package struct LongRow: Sendable {
 
     var pages: Range<Int> { firstPage..<firstPage + Self.pageCount(ofBytes: byteCount) }
 
+    /// What it takes beyond its own bytes: the rest of its last page, and about as much as its head.
+    var overheadBytes: Int { Self.overheadBytes(ofRow: byteCount, value: valueBytes) }
+
+    static func overheadBytes(ofRow count: Int, value: Int) -> Int { pageCount(ofBytes: count) * LMDBFormat.pageBytes - value + fieldBytes }
+
     /// In the file.
     var offset: Int { firstPage * LMDBFormat.pageBytes }
 

@@ -73,6 +73,12 @@ struct RowPages: Sendable {
         runs[min(run.count, Self.listCount - 1)].append(run)
     }
 
+    /// All pages that a row could get now.
+    mutating func freeRuns() -> [Range<Int>] {
+        findRuns()
+        return runs.flatMap(\.self)
+    }
+
     /// Neighbours that have become free one by one make one run.
     private mutating func findRuns() {
         for length in runs.indices { runs[length].removeAll(keepingCapacity: true) }

@@ -63,6 +63,7 @@ extension Bootstrap {
             return try resume(directory, walDirectory, now: now)
         }
         guard !flags.forceNewCluster, !isAlone else {
+            if try salvage(for: found, directory) { return try resume(directory, walDirectory, now: now) }
             throw StartError(adviceWithoutOthers(lost, found, directory, walDirectory))
         }
         logger.warn("the database is lost; this member starts without, and gets a copy from the cluster's leader", fields)
@@ -70,9 +71,47 @@ extension Bootstrap {
         let log = FoundLog(recovered).withoutDatabase()
         let wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
         try putAside(directory)
+        if !LostDatabaseFiles.candidates(in: directory.snap).isEmpty {
+            let advice: RecoveryAdvice = RecoveryAdvice(flags: flags)
+            logger.warn(
+                "if the other members are lost for good, stop this one, and restore a backup: \(advice.restore("BACKUP")). Without a backup, \(advice.salvage)"
+            )
+        }
         // The log refers to none that is left. The next one needs the room.
         _ = try directory.snapshots.removeReceived()
         return try assemble(directory, walDirectory, log, wal, .memory(MemoryDisk()), try storedOrigin(directory), now: now)
+    }
+
+    /// Makes a database of the intact rows if all present data is among them. The history before a lost row is compacted, so that no answer is wrong.
+    private func salvage(for found: FoundLog, _ directory: DataDirectory) throws -> Bool {
+        let (bolt, store): (String, String) = (directory.snap + "/tmp-salvaged", directory.snap + "/tmp-salvaged-store")
+        defer { try? directory.snapshots.removeLeftovers() }
+        do throws(BackendError) {
+            guard let (source, report) = try LostDatabaseFiles.salvage(in: directory.snap, to: bolt), let revision = report.intactFrom else {
+                return false
+            }
+            var work: BoltImport = try BoltImport(bolt, to: store, mapBytes: Self.mapBytes(flags))
+            while try work.step() == .more {}
+            var database: Backend = try Backend(Engine.open(imported: store, mapBytes: Self.mapBytes(flags)))
+            guard !found.awaitsInstallation(databaseAt: database.appliedIndex) else { return false }
+            let (key, value): ([UInt8], [UInt8]) = (MetaKey.scheduledCompactRevision.bytes, RevisionKey(Revision(main: revision, sub: 0)).array)
+            if revision > 0, (database.value(.meta, key: key) ?? []).lexicographicallyPrecedes(value) { database.put(.meta, key: key, value: value) }
+            if let batch = database.seal() { try database.makeWriter().commit(batch) }
+            try database.makeWriter().sync()
+            logger.warn(
+                "the database is damaged, and is made again from its intact rows; no present value is lost",
+                [
+                    "from": .string(source), "lost-revisions": .strings(report.damaged.compactMap { $0.revision?.description }),
+                    "compacted-to": .int(revision),
+                ])
+        } catch {
+            logger.warn("the intact rows of the database cannot be saved here", ["error": .error(error)])
+            return false
+        }
+        try putAside(directory)
+        try Files.rename(store, to: directory.database)
+        try Files.syncDirectory(directory.snap)
+        return true
     }
 
     private func bytes(in directory: String) throws(FileError) -> Int64 {
@@ -94,20 +133,15 @@ extension Bootstrap {
     }
 
     private func adviceWithoutOthers(_ lost: LostDatabase, _ found: FoundLog, _ directory: DataDirectory, _ walDirectory: String) -> String {
-        let urls = flags.advertisePeerURLs.map(\.text).joined(separator: ",")
-        let cluster = flags.advertisePeerURLs.map { "\(flags.name)=\($0.text)" }.joined(separator: ",")
-        // The log in the old directory does not continue a backup.
-        let log = flags.walDirectory.map { " --wal-dir \($0).new" } ?? ""
         let others =
             flags.forceNewCluster
             ? "--force-new-cluster makes a cluster of this member's own data. Name the data directory of another member, start this one without the "
                 + "flag while others run, or restore a backup"
             : "no other member has a copy. Restore a backup"
-        let isThere = (try? Files.kind(directory.database)) == .file
-        let salvage = isThere ? ". Without a backup, etcdutl snapshot salvage FILE --data-dir \(directory.path) saves what is intact" : ""
+        let advice: RecoveryAdvice = RecoveryAdvice(flags: flags)
+        let salvage: String = LostDatabaseFiles.candidates(in: directory.snap).isEmpty ? "" : ". Without a backup, \(advice.salvage)"
         return "the database \(directory.database) is lost: \(lost.reason). The log in \(walDirectory) has only the changes after entry "
-            + "\(found.base.index), and \(others): etcdutl snapshot restore BACKUP --data-dir \(directory.path).new\(log) --name \(flags.name) "
-            + "--initial-cluster \(cluster) --initial-advertise-peer-urls \(urls); then start with --data-dir \(directory.path).new\(log)\(salvage)"
+            + "\(found.base.index), and \(others): \(advice.restore("BACKUP"))\(salvage)"
     }
 }
 

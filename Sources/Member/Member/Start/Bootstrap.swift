@@ -33,6 +33,10 @@ struct Bootstrap<Peers: RemotePeers> {
     let logger: Logger
 
     func run(now: Instant) throws(StartError) -> Bootstrapped {
+        do throws(StartError) { return try open(now: now) } catch { throw RecoveryAdvice(flags: flags).completing(error) }
+    }
+
+    private func open(now: Instant) throws(StartError) -> Bootstrapped {
         let directory: DataDirectory
         let besides = flags.log.outputs + [flags.auditLog ?? ""]
         do throws(DataDirectoryError) { directory = try .open(flags.dataDirectory, log: flags.walDirectory, besides: besides) } catch {
@@ -201,6 +205,7 @@ struct Bootstrap<Peers: RemotePeers> {
         try refuseCopiedSnapshot(directory)
         do {
             guard directory.hasDatabase else { throw LostDatabase(reason: "there is none") }
+            if flags.forceNewCluster { try continueFromDatabase(directory, walDirectory) }
             return try resume(directory, walDirectory, now: now)
         } catch {
             guard let lost = LostDatabase(error) else { throw error }

@@ -58,6 +58,7 @@ struct BackgroundThread: ~Copyable {
     /// A map of this size could not be enlarged ahead of need.
     private var largestMapBytes = 0
     private var places: PlaceWatch
+    private var nextRelief: Instant = Instant(nanoseconds: 0)
     /// Begins after a compaction, and when a database was opened without reading all of it. It runs while no job is due.
     private var scrub: (rows: RowScrub, nextSlice: Instant)?
 
@@ -116,6 +117,7 @@ struct BackgroundThread: ~Copyable {
             work.removeAll(keepingCapacity: true)
             try runSlice()
             try continueScrub()
+            try relieveDisk()
             if writer.isMapShort, writer.mapBytes != largestMapBytes, !writer.hasOtherReaders, !enlargeMap() { largestMapBytes = writer.mapBytes }
             if hasJob == active.isEmpty {
                 hasJob.toggle()
@@ -172,6 +174,14 @@ struct BackgroundThread: ~Copyable {
     private var fullDiskHint: String {
         guard let free = try? Files.freeBytes(directory), free < 1 << 20 else { return "" }
         return ". No space left on device: free space on the file system of \(directory) and start the member again; nothing is lost"
+    }
+
+    /// A disk that is nearly full gets back what compactions have freed. That takes at most a tenth of this thread's time.
+    private mutating func relieveDisk() throws(BackendError) {
+        let start: Instant = Clock.now
+        guard nextRelief <= start else { return }
+        if let free = try? Files.freeBytes(directory), free < 4 * SpaceGuard.reserveBytes { try writer.punchFreePages(gainBytesMin: 2 << 20) }
+        nextRelief = start + max(SpaceGuard.interval, (Clock.now - start).scaled(by: 10))
     }
 
     // MARK: Scrubbing

@@ -62,6 +62,7 @@ struct LogDriver: ~Copyable {
     /// When the log's own thread looks next whether a write of another thread is held up.
     private var looksAt = Instant(nanoseconds: 0)
     private var hasEnded = false
+    private var purgedAtSegment: UInt64 = 0
     /// When the synced end of the log goes to the disk next; nil while no write has moved it.
     private var writesBackAt: Instant?
 
@@ -106,6 +107,7 @@ struct LogDriver: ~Copyable {
         if space.isLow { watchSpace([]) }
         if isShort, !wal.needsPreparation { swap(&receivers, &self.receivers) } else { wakeReceivers() }
         guard !hasEnded else { return nil }
+        if exchange(&purgedAtSegment, with: wal.sequence) != wal.sequence { purge() }
         if wal.needsPreparation, space.hasRoom(for: WALLimits().segmentBytes) { prepare() }
         let now = Clock.now
         if hasWritten { (looksAt, writesBackAt) = (now + lookInterval, writesBackAt ?? now + lookInterval) }
@@ -248,14 +250,17 @@ struct LogDriver: ~Copyable {
     private mutating func watchSpace(_ appended: [[Entry]]) {
         let bytes = appended.reduce(0) { sum, entries in entries.reduce(sum) { $0 + $1.data.count + 64 } }
         guard let needed = space.wrote(bytes, now: Clock.now) else { return }
-        // A lost database must not be what writes, or the log's next segment, have no room for.
-        try? LostDatabaseFiles.giveWay(to: needed + Int64(WALLimits().segmentBytes), in: snapshots.directory, for: "what is written", logger)
+        // A lost database must not be what writes, or the log's next segment, have no room for. Until it has a successor, it may be the last copy.
+        if Files.stamp(snapshots.directory + "/lmdb") != nil {
+            try? LostDatabaseFiles.giveWay(to: needed + Int64(WALLimits().segmentBytes), in: snapshots.directory, for: "what is written", logger)
+        }
         let change = space.look(for: needed)
         // Nor may it be a snapshot that a client reads slowly.
         if space.isDataLow { SnapshotTransfer.Content.giveUpSlowest() }
         guard let isLow = change else { return }
         hand(.input(.diskSpace(isLow: isLow)))
         if isLow {
+            purge()
             logger.warn(
                 "the disk is nearly full: writes are refused until there is space again, unless a quorum of other voters has room. Then this "
                     + "member ends when its disk is full",
@@ -300,10 +305,10 @@ struct LogDriver: ~Copyable {
         purge()
     }
 
-    /// What the snapshot has made superfluous goes. A file that cannot be removed is tried again at the next snapshot.
+    /// What the snapshot has made superfluous goes, and on a full disk all of it. A file that cannot be removed is tried again later.
     private func purge() {
         do throws(FileError) {
-            let gone = try wal.purge(kept: segmentsKept) + snapshots.purge(kept: snapshotsKept)
+            let gone = try wal.purge(kept: space.isLow ? min(1, segmentsKept) : segmentsKept) + snapshots.purge(kept: snapshotsKept)
             for name in gone { logger.info("purged file", ["path": .string(name)]) }
         } catch {
             logger.warn("failed to purge old files", ["error": .string("\(error)")])

@@ -33,7 +33,7 @@ package enum Files {
         var inode: UInt64
         package var bytes: Int64
         /// When contents and attributes changed, in nanoseconds since 1970.
-        var modified: Int64
+        package var modified: Int64
         var changed: Int64
     }
 

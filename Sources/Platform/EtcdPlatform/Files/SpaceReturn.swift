@@ -4,7 +4,8 @@ import Synchronization
 
 /// Closes large files that have no name any more, and returns their space to the file system a little at a time.
 ///
-/// A plain `close` returns it in one step, and every sync of the log waits for that: 100 to 200 ms for 150 MB on ext4.
+/// A plain `close` returns it in one step, and every sync of the log waits for that: 100 to 200 ms for 150 MB on ext4. A file that somebody else
+/// has open, such as a job that copies it, is only closed.
 package enum SpaceReturn {
     private struct State {
         var waiting: [Int32] = []
@@ -40,7 +41,7 @@ package enum SpaceReturn {
 
     private static func run(pause: UInt32 = pause) {
         while let descriptor = next() {
-            var bytes = removedBytes(descriptor)
+            var bytes = csystem_is_sole_user(descriptor) != 0 ? removedBytes(descriptor) : 0
             while bytes > stepBytes {
                 bytes -= stepBytes
                 guard ftruncate(descriptor, bytes) == 0 else { break }

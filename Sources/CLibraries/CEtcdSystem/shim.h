@@ -149,6 +149,13 @@ static inline int csystem_is_sole_user(int file) {
     return fcntl(file, 1024 /* F_SETLEASE */, F_UNLCK) == 0;
 }
 
+/// A number that a copy of the file does not have: from its inode and its time of birth, since inodes are used again. 0 if it is not known.
+static inline uint64_t csystem_file_identity(const char *path) {
+    uint64_t status[32] = {0}; // struct statx
+    if (syscall(SYS_statx, AT_FDCWD, path, 0, 0x900 /* STATX_INO | STATX_BTIME */, status) != 0) return 0;
+    return status[4] + status[10] * 1000000000 + (uint32_t)status[11];
+}
+
 /// Makes a hole of these bytes, where the file system can. What was not on the disk yet is never written.
 static inline void csystem_drop_range(int file, int64_t begin, int64_t end) {
     if (begin < end) syscall(SYS_fallocate, file, 3 /* FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE */, begin, end - begin);

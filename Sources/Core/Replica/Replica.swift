@@ -169,6 +169,8 @@ package struct Replica: ~Copyable {
         case passwordDone(UInt64, PasswordResult)
         /// The file system of the log and the database is nearly full, or has room again.
         case diskSpace(isLow: Bool)
+        /// The bbolt checkpoint is given up for this reason.
+        case checkpointEnded(String)
         /// Nothing but time has passed.
         case tick
 
@@ -180,7 +182,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): Self.weight(of: messages)
             case .tick: 0
             case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
-                .adopted, .met, .callAnswered, .passwordDone, .diskSpace:
+                .adopted, .met, .callAnswered, .passwordDone, .diskSpace, .checkpointEnded:
                 nil
             }
         }
@@ -203,7 +205,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero || Self.isSignOfLife($0) }
             case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin,
                 .snapshotSent,
-                .adopted, .met, .callAnswered, .passwordDone, .diskSpace, .tick:
+                .adopted, .met, .callAnswered, .passwordDone, .diskSpace, .checkpointEnded, .tick:
                 false
             }
         }
@@ -247,6 +249,7 @@ package struct Replica: ~Copyable {
         case .snapshotSent(let member, let succeeded): snapshotSent(to: member, succeeded: succeeded)
         case .callAnswered(let id, let answer): callAnswered(id, answer, into: &effects)
         case .passwordDone(let id, let result): passwordDone(id, result, into: &effects)
+        case .checkpointEnded(let reason): configuration.bbolt = .ended(reason: reason)
         case .diskSpace(let isLow):
             raft.reportDisk(isLow: isLow)
             space.watchDisks(raft, &state, now: self.now)

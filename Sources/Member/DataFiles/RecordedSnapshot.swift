@@ -6,7 +6,10 @@ import Storage
 enum RecordedSnapshot {
     /// The newest committed snapshot of the log, without a text of the v2 store. Nil if it has a file, or must have one.
     static func lackingFile(in snapshots: SnapFiles, segments: [String], limits: WALLimits) throws(FileError) -> RaftSnapshot? {
-        guard (try? holdsAllData(goDatabase: snapshots.directory + "/db")) == true else { return nil }
+        // Up to 3.5 the `.snap` file may be the only place with the keys of the v2 API. The row `storageVersion` is there from 3.6 on.
+        guard let bolt = try? BoltReader(snapshots.directory + "/db"), bolt.checkpointMark == nil, (try? bolt.value(.storageVersion)) != nil else {
+            return nil
+        }
         var records: [WALSnapshot] = []
         var commit = LogIndex.zero
         for path in segments {
@@ -19,17 +22,6 @@ enum RecordedSnapshot {
         guard let newest = committed.max(by: { $0.index < $1.index }), let configuration = newest.configuration else { return nil }
         let snapshot = RaftSnapshot(index: newest.index, term: newest.term, configuration: configuration, data: Bytes())
         return try snapshots.names().contains(snapshot.name) ? nil : snapshot
-    }
-
-    /// Up to 3.5 the `.snap` file may be the only place with the keys of the v2 API. The row `storageVersion` is there from 3.6 on.
-    private static func holdsAllData(goDatabase path: String) throws(BoltError) -> Bool {
-        let reader = try BoltReader(path)
-        guard let bucket = try reader.buckets().first(where: { $0.text == Bucket.meta.name }) else { return false }
-        var cursor = reader.cursor(over: bucket)
-        while try cursor.next() {
-            if cursor.key.array == MetaKey.storageVersion.bytes { return true }
-        }
-        return false
     }
 
     /// Stops at damage, and leaves it to `WALRecovery` to judge it.

@@ -58,6 +58,13 @@ package struct WALReader {
         return try reader.recover(snapshots)
     }
 
+    /// Where the log ends if it is read from this `.snap` file on, or for nil from its beginning. Nil if it cannot be.
+    package static func lastIndex(_ directory: String, after name: SnapName?) -> LogIndex? {
+        var reader: WALReader? = try? WALReader(directory, use: .inspection, limits: WALLimits()) { _ in }
+        guard let log = try? reader?.read(from: WALSnapshot(index: name?.index ?? .zero, term: name?.term ?? .zero)) else { return nil }
+        return name != nil || log.hasAllChanges ? log.lastIndex : nil
+    }
+
     /// Whether the log has every change of the data since the cluster began, so that a database can be made from the log alone.
     package static func holdsAllChanges(_ directory: String, limits: WALLimits = WALLimits()) throws(WALFileError) -> Bool {
         do throws(WALFileError) {

@@ -109,6 +109,8 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     /// Starts to write the `SyncedEnd` to the disk, so that it also holds after a power loss.
     package func writeBackSyncedEnd() { syncedEnd?.writeBack() }
 
+    package func closeSyncedEnd() { syncedEnd?.close() }
+
     /// Of the segment that is being written.
     package var sequence: UInt64 { end.sequence }
 

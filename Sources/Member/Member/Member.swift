@@ -258,6 +258,7 @@ package final class Member {
                         writer: parts.writer, mapBytes: Bootstrap<HTTPRemotePeers>.mapBytes(flags), directory: directory.snap,
                         inbox: backgroundInbox, replica: replicaInbox, logger: logger, metrics: metrics, pause: flags.compactionSleepInterval,
                         rowsPerSlice: flags.compactionBatchLimit, onLoss: { control.post(.lostFile($0)) })
+                    (thread.bbolt, thread.status) = (parts.bbolt, status)
                     thread.run()
                 })
             threads.append(

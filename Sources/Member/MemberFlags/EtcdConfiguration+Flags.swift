@@ -175,6 +175,7 @@ extension EtcdConfiguration {
         backendBatchLimit = count("backend-batch-limit", flags, zeroMeans: 10_000)
         compactionBatchLimit = count("compaction-batch-limit", flags, zeroMeans: 1000)
         disarmsSpaceAlarm = flags.bool("auto-disarm-nospace")
+        keepsBbolt = flags.isSet("keep-bbolt") ? flags.bool("keep-bbolt") : nil
         defragmentsByItself = flags.bool("auto-defrag")
         maxLearners = count("max-learners", flags, zeroMeans: 0)
         // A request with its overhead in the log must fit into 32-bit lengths too.

@@ -65,6 +65,8 @@ package struct EtcdConfiguration: Sendable {
     package var maxLearners = 1
     package var disarmsSpaceAlarm = true
     package var defragmentsByItself = true
+    /// Nil: the data directory decides.
+    package var keepsBbolt: Bool?
     /// Nil: learners are promoted only on request.
     package var learnerAutoPromotion: Interval?
     package var servesAsLearner = false

@@ -110,6 +110,10 @@ package enum EtcdFlags {
         .init(
             "auto-defrag", .bool, "true", "Database and history",
             "Shrink the database file when most of it is free, one member at a time; ours alone."),
+        .init(
+            "keep-bbolt", .bool, "false", "Database and history",
+            "Keep member/snap/db current, so that upstream etcd can start on this directory. On after an import from etcd, until set to false; ours alone."
+        ),
         .init("quota-backend-bytes", .int, "0", "Database and history", "Database size at which writes are refused (0: 2 GiB; negative: no limit)."),
         .init(
             "auto-compaction-mode", .string, "periodic", "Database and history",

@@ -10,12 +10,23 @@ package enum Failure {
         return answer(code, message, json.take())
     }
 
-    /// `{"error":…}`: the last line of a stream, or the only one.
+    /// For a call that has reached its service. Clients of 3.5 find the message in `error`.
+    static func answer(_ status: GRPCStatus) -> PlainAnswer {
+        var json: JSONWriter = JSONWriter()
+        write(status.code, status.message, &json) { $0.field("error", always: status.message) }
+        return answer(status.code, status.message, json.take())
+    }
+
+    /// `{"error":…}`: the last line of a stream, or the only one. It has the fields of 3.5 too.
     static func line(_ code: Int, _ message: String) -> Bytes {
         var json = JSONWriter()
         json.open()
         json.name("error")
-        write(code, message, &json)
+        write(code, message, &json) { json in
+            json.field("grpc_code", always: UInt32(truncatingIfNeeded: code))
+            json.field("http_code", always: UInt32(status(code)))
+            json.field("http_status", always: reasonPhrase(status(code)))
+        }
         json.close()
         json.endLine()
         return json.take()
@@ -27,10 +38,11 @@ package enum Failure {
         return PlainAnswer(status: status(code), headers: headers, body: body)
     }
 
-    private static func write(_ code: Int, _ message: String, _ json: inout JSONWriter) {
+    private static func write(_ code: Int, _ message: String, _ json: inout JSONWriter, more: (inout JSONWriter) -> Void = { _ in }) {
         json.open()
         json.field("code", always: UInt32(truncatingIfNeeded: code))
         json.field("message", always: message)
+        more(&json)
         json.close()
     }
 

@@ -95,7 +95,7 @@ final class JSONCall {
     }
 
     func failure(_ status: GRPCStatus) -> PlainAnswer {
-        guard !isUnary else { return Failure.answer(status.code, status.message) }
+        guard !isUnary else { return Failure.answer(status) }
         return Failure.answer(status.code, status.message, lastPart(status))
     }
 

@@ -93,6 +93,7 @@ package struct ClusterHealth {
         package var isCaughtUp: Bool?
         package var health = Health.unknown
         package var problems: [String] = []
+        package var rollback: String = ""
 
         package var votes: Bool { role != .learner }
         package var label: String { name.isEmpty ? GoText.hex(id) : name }
@@ -186,7 +187,7 @@ package struct ClusterHealth {
             member.problems = [hasStarted ? answers.failures[listed.id] ?? "no answer" : "was added and has not started"]
             return member
         }
-        member.problems = status.errors.map(problem)
+        (member.problems, member.rollback) = (status.errors.map(problem), status.rollback)
         if status.leader == 0, !member.problems.contains("no leader") { member.problems.append("no leader") }
         let lag = answers.committed.map { $0 - min($0, status.raftAppliedIndex) }
         if answers.confirmed.contains(listed.id) {

@@ -19,8 +19,11 @@ package struct DoctorReport {
         let lines = omissions.map { Self.wrapped("  ", "\($0.checks.map(\.rawValue).joined(separator: ", "))\(suffix($0.members)): \($0.reason)") }
         if !lines.isEmpty { blocks.append("Not checked:\n" + lines.joined()) }
         if case let sites = diagnosis.sites.lines, !sites.isEmpty { blocks.append("Sites:\n" + sites.map { Self.wrapped("  ", $0) }.joined()) }
+        if !rollback.isEmpty { blocks.append("Rollback:\n" + rollback.map { Self.wrapped("  ", $0) }.joined()) }
         return (blocks + [summary + "\n"]).joined(separator: "\n")
     }
+
+    private var rollback: [String] { rollbackLines(diagnosis.facts.members.map { ($0.label, $0.status?.rollback ?? "") }) }
 
     package var table: TextTable {
         let found = diagnosis.findings.map {
@@ -47,6 +50,7 @@ package struct DoctorReport {
             json.list("commands", texts: finding.commands)
         }
         diagnosis.sites.writeFields(&json)
+        if !rollback.isEmpty { json.list("rollback", texts: rollback) }
         json.list("not_checked", omissions) { omission, json in
             json.list("checks", texts: omission.checks.map(\.rawValue))
             write(omission.members, &json)

@@ -144,7 +144,9 @@ final class CommandContext {
     private func readEnvironment() throws(ExitError) {
         let shared = EtcdctlProgram.globalFlags.map(\.name) + inherited
         let known = Dictionary(shared.map { (CommandContext.variable($0), $0) }, uniquingKeysWith: { first, _ in first })
-        let ignored = Set(variables + [EtcdctlProgram.versionVariable, OutputVersion.variable])
+        let ignored = Set(
+            variables + [EtcdctlProgram.versionVariable, OutputVersion.variable]
+                + (inherited.contains("skip-unstarted") ? [] : ["ETCDCTL_SKIP_UNSTARTED"]))
         for (variable, value) in ProcessEnvironment.all where variable.hasPrefix("ETCDCTL_") && !ignored.contains(variable) {
             if let flag = known[variable], invocation.isGiven(flag) {
                 if value.isEmpty || invocation.agrees(flag, with: value) { continue }

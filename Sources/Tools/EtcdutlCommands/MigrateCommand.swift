@@ -23,13 +23,14 @@ enum MigrateCommand {
         flags: [
             CommandFlag("data-dir", nil, .string, "", "data directory of the member; always needed", isRequired: true),
             CommandFlag("target-version", nil, .string, "", "release that is to run there, such as 3.5; always needed", isRequired: true),
+            CommandFlag("wal-dir", nil, .string, "", "log of the member, if it is not in its data directory"),
             CommandFlag("force", nil, .bool, "false", "go on although members of that release may not start in this cluster"),
         ]
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
             _ = try ReportFormat(input)
             let target = try target(input.flags.text("target-version"))
-            let member = try StoppedMember(input.flags.text("data-dir"), input.flags)
+            let member = try StoppedMember(input.flags.text("data-dir"), log: input.flags.text("wal-dir"), timeout: input.flags.duration("timeout"))
             do { try migrate(member, to: target, isForced: input.flags.bool("force")) } catch let error as ToolError { throw error } catch {
                 throw ToolError("\(error)")
             }
@@ -75,7 +76,6 @@ enum MigrateCommand {
         var export = try BoltExport(to: building, hasV2Keys: false)
         while try export.step(writer) == .more {}
         try FileDescriptor(building, [.write]).sync()
-        // Until our database is gone, it is the one that counts.
         try Files.rename(building, to: "\(snap)/db")
         try Files.syncDirectory(snap)
         for name in try Files.list(snap) where name.hasPrefix("lmdb") { try Files.remove("\(snap)/\(name)") }

@@ -36,6 +36,9 @@ enum SalvageCommand {
             let lock: FileDescriptor = try StoppedMember.keepStopped(directory, timeout: input.flags.duration("timeout"))
             defer { _ = lock.path }
             let member: StoredFiles = try StoredFiles(directory, log: log, takesUncommitted: true)
+            if let bolt = member.database, bolt.hasSuffix("/db"), (try? BoltReader(bolt))?.checkpointMark == nil {
+                throw ToolError("upstream etcd has written the newest database, \(bolt). Use etcdutl snapshot restore \(directory)")
+            }
             let report: SalvageReport
             do {
                 switch place {

@@ -22,7 +22,7 @@ package struct GoStart {
 
     /// Changes nothing. Throws if no `.snap` file can help.
     package init(of release: Version, in directory: DataDirectory, _ backend: borrowing Backend) throws {
-        let recovered = try MemberFiles(directory.path, log: "").readLog()
+        let recovered = try MemberFiles(directory.path, log: directory.log).readLog()
         let entries: [WALEntry] = recovered.log.entries
         let base: WALSnapshot = recovered.log.snapshot
         let applied: LogIndex = backend.appliedIndex
@@ -37,7 +37,9 @@ package struct GoStart {
         let hasKeys: Bool = isStored ? stored.hasClientData : areKeysSaved || entries.contains { EntryContent($0) == .v2Keys }
         let hasV2: Bool = release < Version(3, 6)
         let takesKeys: Bool = hasV2 && isStored
-        let isNeeded: Bool = obstacle != nil || (hasV2 ? takesKeys && hasKeys && !areKeysSaved : areKeysSaved)
+        // Upstream etcd judges the changes of standbys and takeovers in another way, so it replays no change of members that the database has.
+        let changesMembers: Bool = entries.contains { $0.kind != .normal && $0.term > Term(1) && $0.index <= applied }
+        let isNeeded: Bool = obstacle != nil || changesMembers || (hasV2 ? takesKeys && hasKeys && !areKeysSaved : areKeysSaved)
         let term: Term? = base.index == applied ? base.term : entries.first { $0.index == applied }?.term
         if isNeeded, term == nil { throw ToolError("the log lacks entry \(applied), the last one in the database. \(retry)") }
         self.directory = directory

@@ -19,7 +19,7 @@ package struct MemberFiles {
     }
 
     /// Our database. A Go member has none.
-    package var database: String? { (try? Files.kind("\(snap)/lmdb")) == .file ? "\(snap)/lmdb" : nil }
+    package var database: String? { DatabaseChoice.current(in: snap, log: log) == "\(snap)/lmdb" ? "\(snap)/lmdb" : nil }
 
     /// Keeps a member from running as long as the result lives. Waits for one that is still stopping.
     func lock(timeout: Interval) throws(ToolError) -> FileDescriptor {

@@ -10,15 +10,17 @@ package struct StoppedMember {
     /// The file of the database.
     package let database: String
 
-    package init(_ path: String, timeout: Interval) throws(ToolError) {
+    /// `log`: empty for the place inside the data directory.
+    package init(_ path: String, log: String = "", timeout: Interval) throws(ToolError) {
         database = "\(path)/member/snap/lmdb"
-        guard try Self.isFile(database) else {
+        let current: String? = DatabaseChoice.current(in: path + "/member/snap", log: log.isEmpty ? path + "/member/wal" : log)
+        guard try Self.isFile(database), current ?? database == database else {
             if try Self.isFile("\(path)/member/snap/db") {
                 throw ToolError("\(path) is the data directory of a Go etcd; use the etcdutl that came with it")
             }
             throw ToolError("there is no database \(database): \(path) is not the data directory of a member")
         }
-        directory = try Self.lock(path, timeout: timeout)
+        directory = try Self.lock(path, log: log, timeout: timeout)
     }
 
     private static func isFile(_ path: String) throws(ToolError) -> Bool {
@@ -39,11 +41,11 @@ package struct StoppedMember {
         throw ToolError("\(DataDirectoryError.locked(layout))")
     }
 
-    private static func lock(_ path: String, timeout: Interval) throws(ToolError) -> DataDirectory {
+    private static func lock(_ path: String, log: String, timeout: Interval) throws(ToolError) -> DataDirectory {
         let limit = timeout > .zero ? Clock.now + timeout : .distantFuture
         let waker = Waker()
         while true {
-            do throws(DataDirectoryError) { return try DataDirectory.open(path) } catch {
+            do throws(DataDirectoryError) { return try DataDirectory.open(path, log: log) } catch {
                 guard case .locked = error, Clock.now < limit else { throw ToolError("\(error)") }
             }
             waker.park(until: Clock.now + .milliseconds(100))

@@ -215,6 +215,7 @@ extension Etcdserverpb {
         package var downgradeInfo: Etcdserverpb.DowngradeInfo?
         package var standbys: [Etcdserverpb.Standby] = []
         package var lineage: Etcdserverpb.Lineage?
+        package var rollback: String = ""
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -235,6 +236,7 @@ extension Etcdserverpb {
                 case 13: try cursor.message(span, tag, into: &self.downgradeInfo)
                 case 1001: try cursor.message(span, tag, appendingTo: &self.standbys)
                 case 1002: try cursor.message(span, tag, into: &self.lineage)
+                case 1003: self.rollback = try cursor.string(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -256,6 +258,7 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x6a, message: self.downgradeInfo)
             for value in self.standbys { size &+= FieldSize.of(0x1f4a, always: value) }
             size &+= FieldSize.of(0x1f52, message: self.lineage)
+            size &+= FieldSize.of(0x1f5a, string: self.rollback)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -274,8 +277,9 @@ extension Etcdserverpb {
             buffer.field(0x6a, message: self.downgradeInfo)
             for value in self.standbys { buffer.field(0x1f4a, always: value) }
             buffer.field(0x1f52, message: self.lineage)
+            buffer.field(0x1f5a, string: self.rollback)
         }
-        package static var jsonNames: StaticString { "header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo,standbys,lineage" }
+        package static var jsonNames: StaticString { "header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo,standbys,lineage,rollback" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("header", message: self.header)
@@ -293,6 +297,7 @@ extension Etcdserverpb {
             json.field("downgradeInfo", message: self.downgradeInfo)
             json.field("standbys", list: self.standbys)
             json.field("lineage", message: self.lineage)
+            json.field("rollback", string: self.rollback)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -315,6 +320,7 @@ extension Etcdserverpb {
                 case 12: if let value: Etcdserverpb.DowngradeInfo = try json.message() { self.downgradeInfo = value }
                 case 13: try json.read(list: &self.standbys)
                 case 14: if let value: Etcdserverpb.Lineage = try json.message() { self.lineage = value }
+                case 15: if let value = try json.string() { self.rollback = value }
                 default: break
                 }
             }

@@ -76,7 +76,9 @@ extension Replica {
         // etcd's rule: strictly more than the count.
         guard state.applied > state.consistentIndex,
             state.applied.rawValue - snapshots.own.index.rawValue > configuration.snapshotCount
-                || raft.logBytes - snapshots.own.logBytes > min(configuration.logBytesMax, configuration.snapshotBytes),
+                || raft.logBytes - snapshots.own.logBytes > min(configuration.logBytesMax, configuration.snapshotBytes)
+                // Upstream etcd replays these changes even if its database has them, and exits at some that are valid here.
+                || configuration.bbolt.isKept && snapshots.own.membershipVersion != state.membershipVersion && state.store.backend.openOperations > 0,
             snapshots.own.underWay == nil, !snapshots.receiving.hasArrived
         else { return }
         // The file shortens the log, from which v2 keys of a Go member's directory could be had until now.
@@ -86,7 +88,7 @@ extension Replica {
             data: state.v2Snapshot(bytesMax: configuration.ownV2SnapshotBytesMax).bytes)
         // Without an open batch, everything is in earlier ones, which may not be committed yet. The next entry is soon enough.
         guard let batch = sealOpenBatch(isFinal: true, into: &effects) else { return }
-        snapshots.own.underWay = (snapshot, batch)
+        (snapshots.own.underWay, snapshots.own.membershipVersion) = ((snapshot, batch), state.membershipVersion)
         #if PLANTED_BUGS
             if PlantedBug.isActive(.snapshotBeforeDatabase) { effects.log.append(.saveSnapshot(snapshot)) }
         #endif

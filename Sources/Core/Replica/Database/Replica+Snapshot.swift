@@ -23,6 +23,8 @@ struct OwnSnapshot {
     var index: LogIndex
     /// What the log kept in memory after it.
     var logBytes = 0
+    /// Of the state at the last one.
+    var membershipVersion: UInt64 = 0
     /// The snapshot that waits for batch `batch`, then for the log thread.
     var underWay: (snapshot: RaftSnapshot, batch: CommitBatch.ID?)?
 }

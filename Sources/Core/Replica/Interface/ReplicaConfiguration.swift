@@ -25,6 +25,7 @@ package struct ReplicaConfiguration: Sendable {
     package var origin: Origin?
     /// The database was a Go member's until this start.
     package var takesOverFromEtcd: Bool = false
+    package var bbolt: BboltState = .off
     /// The release whose behaviour and formats we implement.
     package var version = Version(3, 6, 0)
 

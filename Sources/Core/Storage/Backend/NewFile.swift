@@ -14,16 +14,17 @@ package enum WritingPace: Sendable {
 /// A new file in place of an older one with its name. Whoever writes it knows what goes where.
 struct NewFile: ~Copyable {
     let path: String
-    private let descriptor: Int32
+    let descriptor: Int32
     private let pace: WritingPace
     private var politeWriter = PoliteWriter()
     private var steadySync = SteadySync()
     /// Where the last two pieces begin that are on their way to the disk, and where they end.
     private var pieces = (0, 0, 0)
 
-    init(_ path: String, _ pace: WritingPace = .full) throws(BackendError) {
+    /// `keepsContent`: an older file is continued instead.
+    init(_ path: String, _ pace: WritingPace = .full, keepsContent: Bool = false) throws(BackendError) {
         let descriptor = unsafe csystem_open_or_create(path)
-        guard descriptor >= 0, ftruncate(descriptor, 0) == 0 else {
+        guard descriptor >= 0, keepsContent || ftruncate(descriptor, 0) == 0 else {
             let error = LMDBFile.failure(path, "creating")
             if descriptor >= 0 { close(descriptor) }
             throw error

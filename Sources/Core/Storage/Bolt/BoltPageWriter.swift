@@ -9,6 +9,22 @@ struct BoltLayout: Equatable {
     var rowPages: Range<UInt64> = 0..<0
 
     var byteCount: Int64 { Int64(pages) * Int64(BoltFormat.pageBytes) }
+
+    /// What follows the header of a meta page.
+    func meta(transaction: UInt64, freelist: UInt64) -> ByteBuffer {
+        var meta = ByteBuffer(capacity: BoltFormat.metaBytes)
+        meta.append(littleEndian: BoltFormat.magic)
+        meta.append(littleEndian: BoltFormat.version)
+        meta.append(littleEndian: UInt32(BoltFormat.pageBytes))
+        meta.append(littleEndian: UInt32(0))
+        meta.append(littleEndian: root)
+        meta.append(littleEndian: UInt64(0))
+        meta.append(littleEndian: freelist)
+        meta.append(littleEndian: pages)
+        meta.append(littleEndian: transaction)
+        meta.append(littleEndian: BoltFormat.checksum(meta.span))
+        return meta
+    }
 }
 
 /// Numbers the pages of a new bbolt file and writes them in order. The first three depend on all others, so that these are laid out once before.
@@ -29,6 +45,9 @@ struct BoltPageWriter: ~Copyable {
         self.output = output
         appendFirstPages(layout, origin, namesRowPages)
     }
+
+    /// For a file whose first pages somebody else writes.
+    init(_ output: any BoltOutput, from page: UInt64) { (self.output, nextPage) = (output, page) }
 
     /// Adds a page with all its overflow pages, padded with zeros. `appendBody` has to append `bodyBytes`. Returns the page's number.
     mutating func append(
@@ -56,17 +75,7 @@ struct BoltPageWriter: ~Copyable {
     private mutating func appendFirstPages(_ layout: BoltLayout, _ origin: UInt64?, _ namesRowPages: Bool) {
         for transaction in 0..<2 as Range<UInt64> {
             pending.appendBoltHeader(id: transaction, flags: BoltFormat.metaFlag, count: 0)
-            var meta = ByteBuffer(capacity: BoltFormat.metaBytes)
-            meta.append(littleEndian: BoltFormat.magic)
-            meta.append(littleEndian: BoltFormat.version)
-            meta.append(littleEndian: UInt32(BoltFormat.pageBytes))
-            meta.append(littleEndian: UInt32(0))
-            meta.append(littleEndian: layout.root)
-            meta.append(littleEndian: UInt64(0))
-            meta.append(littleEndian: UInt64(2))
-            meta.append(littleEndian: layout.pages)
-            meta.append(littleEndian: transaction)
-            meta.append(littleEndian: BoltFormat.checksum(meta.span))
+            var meta = layout.meta(transaction: transaction, freelist: 2)
             if transaction == 0, let origin { BoltOrigin.append(origin, to: &meta) }
             if transaction == 0, namesRowPages { BoltRowStream.note(layout.rowPages, in: &meta) }
             pending.append(meta.span)

@@ -158,6 +158,40 @@ package final class BoltReader {
         throw malformed(page.id, "the tree is deeper than \(Self.depthMax) pages")
     }
 
+    /// The children of the last branch page of each level, from the root down.
+    func lastBranches(of bucket: BoltBucket) throws(BoltError) -> [[(key: [UInt8], page: UInt64)]] {
+        guard case .page(let root) = bucket.contents else { return [] }
+        var branches: [[(key: [UInt8], page: UInt64)]] = []
+        while case let page = try self.page(branches.last?.last?.page ?? root), !page.isLeaf {
+            guard branches.count < Self.depthMax else { throw malformed(page.id, "the tree is deeper than \(Self.depthMax) pages") }
+            var children: [(key: [UInt8], page: UInt64)] = []
+            for index in 0..<page.count {
+                let element: BoltPage.BranchElement
+                do { element = try page.branchElement(index) } catch { throw malformed(page.id, error.reason) }
+                children.append((page.span(element.key).array, element.page))
+            }
+            branches.append(children)
+        }
+        return branches
+    }
+
+    package func value(_ key: MetaKey) throws(BoltError) -> [UInt8]? {
+        guard let bucket = try buckets().first(where: { $0.text == Bucket.meta.name }) else { return nil }
+        var cursor: BoltCursor = cursor(over: bucket)
+        while try cursor.next() {
+            if cursor.key.array == key.bytes { return cursor.value.array }
+        }
+        return nil
+    }
+
+    /// What `BoltCheckpoint` has left in the meta page in effect. Nil once bbolt has written the file.
+    package var checkpointMark: UInt64? {
+        guard let page = try? pages(transaction % 2, count: 1), page.span.loadLittleEndian64(at: BoltOrigin.offset) == BoltCheckpoint.magic else {
+            return nil
+        }
+        return page.span.loadLittleEndian64(at: BoltOrigin.offset + 8)
+    }
+
     /// A cursor before the bucket's first entry.
     package func cursor(over bucket: BoltBucket) -> BoltCursor {
         switch bucket.contents {

@@ -40,6 +40,15 @@ struct BoltTreeWriter: ~Copyable {
 
     init() {}
 
+    /// Goes on behind the last entry of a tree that is in the file already. Only its last branch page of each level is written again.
+    init(continuing branches: [[(key: [UInt8], page: UInt64)]]) {
+        levels = branches.reversed().enumerated().map { level, all in
+            let children: [(key: [UInt8], page: UInt64)] = level == 0 ? all : Array(all.dropLast())
+            let bytes: Int = children.reduce(BoltFormat.headerBytes) { $0 + BoltFormat.elementBytes + $1.key.count }
+            return Branch(children: children, bytes: bytes, hasWritten: level < branches.count - 1)
+        }
+    }
+
     /// Requires a key greater than the last one, and sizes below 2 GiB.
     mutating func add(
         _ key: RawSpan, _ value: RawSpan, isBucket: Bool = false, to file: inout BoltPageWriter
@@ -61,9 +70,11 @@ struct BoltTreeWriter: ~Copyable {
         entries += 1
     }
 
-    /// Writes the remaining pages and returns the number of the root's page.
+    /// Writes the remaining pages and returns the number of the root's page. More entries may follow, for a later root.
     mutating func finish(in file: inout BoltPageWriter) throws(BackendError) -> UInt64 {
-        if !leaf.elements.isEmpty || entries == 0 { try writeLeaf(to: &file) }
+        if !leaf.elements.isEmpty || !hasWrittenPages { try writeLeaf(to: &file) }
+        let open: [Branch] = levels
+        defer { levels = open }
         var number = 0
         while levels[number].hasWritten || levels[number].children.count > 1 {
             if !levels[number].children.isEmpty { try writeBranch(number, to: &file) }
@@ -114,7 +125,12 @@ struct BoltTreeWriter: ~Copyable {
     private mutating func addChild(_ key: [UInt8], _ page: UInt64, level: Int, to file: inout BoltPageWriter) throws(BackendError) {
         if level == levels.count { levels.append(Branch()) }
         let bytes = BoltFormat.elementBytes + key.count
-        if levels[level].children.count >= 2, levels[level].bytes + bytes > BoltFormat.pageBytes { try writeBranch(level, to: &file) }
+        if levels[level].children.count >= 3, levels[level].bytes + bytes > BoltFormat.pageBytes {
+            // bbolt panics when it rebalances an only child, so one stays for the next page.
+            let last: (key: [UInt8], page: UInt64) = levels[level].children.removeLast()
+            try writeBranch(level, to: &file)
+            try addChild(last.key, last.page, level: level, to: &file)
+        }
         levels[level].children.append((key, page))
         levels[level].bytes += bytes
     }

@@ -26,6 +26,7 @@ final class MemberMetrics: Sendable {
     let replica: ReplicaMetrics
     let v2: MetricsV2
     let timeline = Timeline()
+    let checkpointAge: Gauge
     /// `major.minor` of the cluster's version as last seen; its gauge is 1, those of former ones are 0.
     private let clusterVersion = Mutex<String?>(nil)
     private let ownID = Atomic<UInt64>(0)
@@ -40,6 +41,9 @@ final class MemberMetrics: Sendable {
             sent: registry.counter("etcd_network_client_grpc_sent_bytes_total", help: "Bytes sent to clients."))
         replica = ReplicaMetrics(registry)
         v2 = MetricsV2(registry)
+        checkpointAge = registry.gauge(
+            "etcd_swift_bbolt_checkpoint_age_seconds", help: "By how much member/snap/db trails the database; -1 if the member keeps no such file.")
+        checkpointAge.set(-1)
         ProcessMetrics.register(in: registry)
         registry.gauge(
             "etcd_server_version", help: "Always 1. The label names the etcd release whose behaviour this member has.",

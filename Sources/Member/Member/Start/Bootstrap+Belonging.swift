@@ -99,27 +99,4 @@ extension Bootstrap {
         if let fault = database.fault { throw fault }
         return origin
     }
-
-    // MARK: A file under the name of etcd's database
-
-    /// Whoever copies a snapshot there wants its data, and would get those of the member's own database.
-    func refuseCopiedSnapshot(_ directory: DataDirectory) throws(StartError) {
-        guard let bytes = Files.stamp(directory.goDatabase)?.bytes, bytes % 512 == SHA256.byteCount, Files.stamp(directory.database) != nil else {
-            return
-        }
-        throw StartError(
-            "\(directory.goDatabase) is a snapshot, and this member has a database of its own beside it. To go back to that snapshot, use etcdutl "
-                + "snapshot restore with a new --data-dir. To go on with the member's data, move the snapshot away; nothing was changed")
-    }
-
-    /// Once the member has started on its own database, the Go member's is outdated.
-    func putGoDatabaseAside(_ directory: DataDirectory) throws(FileError) {
-        guard try Files.kind(directory.goDatabase) == .file else { return }
-        let aside = try Files.unusedName(directory.formerGoDatabase)
-        try Files.rename(directory.goDatabase, to: aside)
-        try Files.syncDirectory(directory.snap)
-        logger.warn(
-            "member/snap/db is not used, and was renamed so that nobody takes it for the present data. Back up with etcdctl snapshot save; "
-                + "etcdutl migrate is the way back to a Go etcd", ["renamed-to": .string(aside), "database": .string(directory.database)])
-    }
 }

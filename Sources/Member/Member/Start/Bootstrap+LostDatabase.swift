@@ -45,6 +45,10 @@ extension Bootstrap {
                 _ = try directory.snapshots.removeReceived()
             }
         }
+        if directory.checkpointMark != nil, try LostDatabaseFiles.putAside(directory.database) != nil {
+            logger.warn("the database is lost, and is made again from the bbolt checkpoint and the log", fields)
+            do { return try resume(directory, walDirectory, now: now) } catch { guard LostDatabase(error) != nil else { throw error } }
+        }
         let isAlone = !found.members.contains { $0.id != found.memberID && !$0.isLearner }
         // All of the log is in memory while it is applied. From this size on, the leader's database is the cheaper way.
         let logBytes = try bytes(in: walDirectory)

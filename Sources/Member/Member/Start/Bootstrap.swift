@@ -203,9 +203,13 @@ struct Bootstrap<Peers: RemotePeers> {
             logger.info("the discovery token is ignored, since this member has data", ["wal-dir": .string(walDirectory)])
         }
         try refuseCopiedSnapshot(directory)
+        return try withCurrentDatabase(directory) { try $0.recover(directory, walDirectory, now: now) }
+    }
+
+    private func recover(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
         do {
             guard directory.hasDatabase else { throw LostDatabase(reason: "there is none") }
-            if flags.forceNewCluster { try continueFromDatabase(directory, walDirectory) }
+            try alignLog(directory, walDirectory)
             return try resume(directory, walDirectory, now: now)
         } catch {
             guard let lost = LostDatabase(error) else { throw error }
@@ -215,7 +219,8 @@ struct Bootstrap<Peers: RemotePeers> {
 
     func readLog(_ walDirectory: String, _ directory: DataDirectory, use: WALReader.Use = .append) throws(WALFileError) -> WALReader.Recovered {
         let logger = logger
-        return try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: use, acceptsLoss: flags.forceNewCluster) { notice in
+        let acceptsLoss: Bool = flags.forceNewCluster || SyncedEnd.isCopy(in: walDirectory)
+        return try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: use, acceptsLoss: acceptsLoss) { notice in
             logger.warn("write-ahead log", ["notice": .string(notice)])
         }
     }
@@ -331,18 +336,19 @@ struct Bootstrap<Peers: RemotePeers> {
         // A member that joins goes through the members of the past.
         if !found.remotes.isEmpty { configuration.statedMembership = nil }
         configuration.siteMemory = try siteMemory(directory)
-        configuration.takesOverFromEtcd = try Files.kind(directory.goDatabase) == .file
+        configuration.takesOverFromEtcd = try Files.kind(directory.goDatabase) == .file && directory.checkpointMark == nil
+        if flags.keepsBbolt == true { try prepareForRollback(&configuration, engine) }
         let recovered = try Replica.recover(
             configuration, from: found, engine: engine,
             places: .init(database: directory.snap, log: walDirectory), wallMilliseconds: Clock.wallNanoseconds / 1_000_000,
             random: RandomSource(seed: Entropy.number()), now: now)
-        try putGoDatabaseAside(directory)
+        let bbolt: KeptBbolt? = try keepOrDropBbolt(directory, recovered.writer)
         do throws(FileError) { try wal.keepSyncedEnd() } catch {
             logger.warn("the end of the log cannot be noted, so that a start may not notice if its last second is lost", ["error": .error(error)])
         }
         let writer = recovered.writer
-        return Bootstrapped(
-            directory: directory, memberID: found.memberID, clusterID: found.clusterID, origin: origin,
-            parts: ThreadParts(replica: recovered.takeReplica(), wal: wal, walDirectory: walDirectory, writer: writer))
+        let parts: ThreadParts = ThreadParts(replica: recovered.takeReplica(), wal: wal, walDirectory: walDirectory, writer: writer)
+        parts.bbolt = bbolt
+        return Bootstrapped(directory: directory, memberID: found.memberID, clusterID: found.clusterID, origin: origin, parts: parts)
     }
 }

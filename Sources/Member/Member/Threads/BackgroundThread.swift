@@ -58,6 +58,9 @@ struct BackgroundThread: ~Copyable {
     /// A map of this size could not be enlarged ahead of need.
     private var largestMapBytes = 0
     private var places: PlaceWatch
+    /// Nil without `--keep-bbolt`, and once the replica knows that it is given up.
+    var bbolt: KeptBbolt?
+    var status: SharedStatus = SharedStatus()
     private var nextRelief: Instant = Instant(nanoseconds: 0)
     /// Begins after a compaction, and when a database was opened without reading all of it. It runs while no job is due.
     private var scrub: (rows: RowScrub, nextSlice: Instant)?
@@ -93,7 +96,7 @@ struct BackgroundThread: ~Copyable {
         while true {
             // An installation gives the name to the new file within the slice after which the writer is that one's.
             places.lookIfDue(now: Clock.now) { [writer] in writer.file.map { [$0] } ?? [] }
-            inbox.wait(until: min(nextSlice, places.nextLook, scrub?.nextSlice ?? .distantFuture))
+            inbox.wait(until: bbolt?.isRewriting == true ? Clock.now : min(nextSlice, places.nextLook, scrub?.nextSlice ?? .distantFuture))
             inbox.drain(into: &work)
             for item in work {
                 switch item {
@@ -103,6 +106,7 @@ struct BackgroundThread: ~Copyable {
                     try commit(batch)
                     metrics.disk.commit.observe((Clock.now - start).seconds)
                     if isFinal { try writer.sync() }
+                    try bbolt?.committed(writer, renews: isFinal)
                     replica.post(.input(.committed(batch.id)))
                 case .work(.start(let id, .exportForPeer(let index, let hasV2Keys))): try beginExport(id, index, hasV2Keys)
                 case .work(.start(let id, let job)):
@@ -111,12 +115,15 @@ struct BackgroundThread: ~Copyable {
                     } else {
                         queue.append((id, .job(job)))
                     }
-                case .stop: return
+                case .stop:
+                    bbolt?.dropSuccessor()
+                    return try bbolt?.committed(writer, renews: true) ?? ()
                 }
             }
             work.removeAll(keepingCapacity: true)
             try runSlice()
             try continueScrub()
+            try tendCheckpoint()
             try relieveDisk()
             if writer.isMapShort, writer.mapBytes != largestMapBytes, !writer.hasOtherReaders, !enlargeMap() { largestMapBytes = writer.mapBytes }
             if hasJob == active.isEmpty {
@@ -130,6 +137,7 @@ struct BackgroundThread: ~Copyable {
         while true {
             do throws(BackendError) { return try writer.commit(batch) } catch {
                 guard case .full = error else { throw error }
+                bbolt?.dropSuccessor()
                 // A job that has a view of the database has to end first.
                 while writer.hasOtherReaders, !active.isEmpty || !queue.isEmpty { try runSlice(atOnce: true) }
                 presentSnapshot = nil
@@ -161,7 +169,7 @@ struct BackgroundThread: ~Copyable {
         do throws(BackendError) {
             var running = try RunningJob(
                 .exportForPeer(index: index, hasV2Keys: hasV2Keys), directory: directory, version: version, mapBytes: mapBytes, logger: logger)
-            if case .last(let result?) = try running.step(writer, rows: rowsPerSlice) { return finish(id, result) }
+            if case .last(let result?) = try running.step(writer, rows: rowsPerSlice) { return try finish(id, result) }
             queue.append((id, .begun(running)))
         } catch {
             try fail(id, error)
@@ -174,6 +182,15 @@ struct BackgroundThread: ~Copyable {
     private var fullDiskHint: String {
         guard let free = try? Files.freeBytes(directory), free < 1 << 20 else { return "" }
         return ". No space left on device: free space on the file system of \(directory) and start the member again; nothing is lost"
+    }
+
+    private mutating func tendCheckpoint() throws(BackendError) {
+        guard let kept = bbolt else { return }
+        try kept.tend(writer, hasLeader: status.hasLeader, isIdle: queue.isEmpty && active.count == snapshots.count)
+        metrics.checkpointAge.set(kept.endedBecause != nil ? -1 : kept.behindSince.map { (Clock.now - $0).seconds } ?? 0)
+        guard let reason = kept.endedBecause else { return }
+        bbolt = nil
+        replica.post(.input(.checkpointEnded(reason)))
     }
 
     /// A disk that is nearly full gets back what compactions have freed. That takes at most a tenth of this thread's time.
@@ -214,6 +231,7 @@ struct BackgroundThread: ~Copyable {
         guard !queue.isEmpty, active.allSatisfy({ $0.running.snapshot != nil }) else { return nil }
         for (place, entry) in queue.enumerated() {
             if case .job(.install) = entry.waiting, !active.isEmpty { return nil }
+            if case .job(.compact) = entry.waiting, bbolt?.isRewriting == true { return nil }
             if case .job(.snapshot) = entry.waiting, !mayBeginForClients { continue }
             return place
         }
@@ -245,6 +263,7 @@ struct BackgroundThread: ~Copyable {
         switch waiting {
         case .job(let job):
             if case .snapshot = job { presentSnapshot = id }
+            if case .defragment = job { try bbolt?.giveWay(to: writer.bytesInUse()) }
             running = try RunningJob(job, directory: directory, version: version, mapBytes: mapBytes, logger: logger)
         case .begun(let begun): running = begun
         }
@@ -269,9 +288,9 @@ struct BackgroundThread: ~Copyable {
             if case .last(let result) = step {
                 job.running.noteEnd(after: end - job.begunAt, in: metrics.disk, metrics.timeline)
                 if case .defragment = job.running { defragmentation.take()?.finished(metrics) }
-                return finish(job.id, result)
+                return try finish(job.id, result)
             }
-            if case .early(let result) = step { finish(job.id, result) }
+            if case .early(let result) = step { try finish(job.id, result) }
             job.nextSlice = start + job.running.pause(compactionPause: pause)
             active.append(job)
         } catch {
@@ -285,15 +304,16 @@ struct BackgroundThread: ~Copyable {
 
     /// A damaged database ends the member, whoever finds the damage.
     private mutating func fail(_ id: UInt64, _ error: BackendError) throws(BackendError) {
-        guard case .corrupt = error else { return finish(id, .failed("\(error)")) }
+        guard case .corrupt = error else { return try finish(id, .failed("\(error)")) }
         throw error
     }
 
     /// `result`: nil if there was one before.
-    private mutating func finish(_ id: UInt64, _ result: JobResult?) {
+    private mutating func finish(_ id: UInt64, _ result: JobResult?) throws(BackendError) {
         guard let result else { return }
         if case .installed(let database) = result {
             writer = BackendWriter(database.engine)
+            try bbolt?.follow(writer)
             scrub = nil
             if writer.hasUnverifiedRows { beginScrub() }
             logger.info("installed the leader's database", ["directory": .string(directory)])

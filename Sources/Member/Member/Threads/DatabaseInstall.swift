@@ -13,8 +13,9 @@ import Synchronization
 /// A crash on the way leaves the old store under its name and the received file: the next start installs it
 /// (`ReceivedDatabase`). Background thread, or whoever starts the member.
 struct DatabaseInstall: ~Copyable {
-    /// Only for a bbolt file, which a Go member or an earlier release has left. Ours are imported before they get their name.
+    /// Only for a bbolt file, which is kept for upstream etcd, or which that has left. Others are imported before they get their name.
     private var work: BoltImport?
+    private let received: String
     private let temporary: String
     private let path: String
     private let mapBytes: Int
@@ -22,6 +23,7 @@ struct DatabaseInstall: ~Copyable {
 
     /// `received`: the database that came with `snapshot`.
     init(_ received: String, of snapshot: WALSnapshot, directory: String, mapBytes: Int) throws(BackendError) {
+        self.received = received
         self.mapBytes = mapBytes
         self.snapshot = snapshot
         path = directory + "/lmdb"
@@ -44,8 +46,16 @@ struct DatabaseInstall: ~Copyable {
                 return nil
             }
         }
-        return try Engine.open(
+        let engine: Engine = try Engine.open(
             temporary, inPlaceOf: path, reflecting: snapshot, mapBytes: mapBytes, closingBy: SpaceReturn.close, receiver: IndexLoader.seeded)
+        // As etcd does.
+        let bolt: String = Files.directory(of: path) + "/db"
+        guard received != temporary, Files.stamp(bolt) != nil else { return engine }
+        do throws(FileError) {
+            try Files.rename(received, to: bolt)
+            try Files.syncDirectory(Files.directory(of: path))
+        } catch { throw .system(path: bolt, operation: "replacing", reason: error.reason) }
+        return engine
     }
 }
 
@@ -84,7 +94,10 @@ enum ReceivedDatabase {
     }
 
     static func keep(_ file: SnapshotFile, index: LogIndex, in directory: String) throws(FileError) {
-        try Files.rename(transfer(of: file).store, to: path(in: directory, index: index))
+        let transfer: DatabaseTransfer = transfer(of: file)
+        try Files.rename(transfer.keepsBbolt ? transfer.path : transfer.store, to: path(in: directory, index: index))
+        // The installation imports it again, and needs the room.
+        if transfer.keepsBbolt { try? Files.remove(transfer.store) }
     }
 
     static func remove(_ path: String, _ logger: Logger) {

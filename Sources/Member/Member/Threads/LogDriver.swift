@@ -169,6 +169,7 @@ struct LogDriver: ~Copyable {
             case .stop:
                 try finish(&group)
                 snapshotWriter?.join()
+                wal.closeSyncedEnd()
                 return false
             }
         }

@@ -6,6 +6,7 @@ import Storage
 final class ThreadParts: @unchecked Sendable {
     let walDirectory: String
     let writer: BackendWriter
+    var bbolt: KeptBbolt?
     private var replica: Replica?
     private var wal: WALWriter?
 

@@ -11,6 +11,8 @@ package final class DatabaseTransfer: Sendable {
     package let path: String
     /// Where the check of the database leaves what it has imported. That gets another name once Raft has accepted the snapshot.
     package let store: String
+    /// The member keeps a bbolt checkpoint, so that file stays whole: upstream etcd would look for it after a crash.
+    package let keepsBbolt: Bool
     let file: FileDescriptor
     private let reserveBytes: Int
     private let isAbandoned = Atomic(false)
@@ -22,6 +24,7 @@ package final class DatabaseTransfer: Sendable {
         self.path = path
         self.reserveBytes = reserveBytes
         store = path + "-store"
+        keepsBbolt = Files.stamp(Files.directory(of: path) + "/db") != nil
         var file = try FileDescriptor(path, [.write, .create, .truncate])
         file.returnsSpaceSlowly = true
         self.file = file

@@ -96,7 +96,7 @@ final class SnapshotReceiver {
     private func beginFollowing(_ database: DatabaseTransfer) throws(Refusal) {
         var rows = database.rows.withLock { $0 }
         do throws(BackendError) {
-            if rows == nil { rows = try BoltRowStream.open(database.path, to: database.store, closingBy: SpaceReturn.close) }
+            if rows == nil, !database.keepsBbolt { rows = try BoltRowStream.open(database.path, to: database.store, closingBy: SpaceReturn.close) }
         } catch { throw SnapshotReceiver.saveFailed("\(error)") }
         database.rows.withLock { [rows] in $0 = rows }
         follower = FileFollower(database.path, rows: rows) { [stream, news] in news.post(.written(stream)) }

@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdPlatform
 
-func reasonPhrase(_ status: Int) -> String {
+package func reasonPhrase(_ status: Int) -> String {
     switch status {
     case 100: "Continue"
     case 101: "Switching Protocols"

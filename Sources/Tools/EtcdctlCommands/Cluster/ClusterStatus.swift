@@ -19,7 +19,8 @@ enum ClusterStatus {
             let context = CommandContext(invocation)
             let health = try ClusterSurvey.health(context)
             if context.output.format == .simple || context.output.format == .table {
-                Terminal.print(table(health).text + ([summary(health)] + health.sites().lines).joined(separator: "\n") + "\n")
+                let lines: [String] = [summary(health)] + health.sites().lines + rollbackLines(health.members.map { ($0.label, $0.rollback) })
+                Terminal.print(table(health).text + lines.joined(separator: "\n") + "\n")
             } else {
                 try context.output.print(simple: { "" }, fields: { fields(health) }, table: { table(health) }, json: { json(health) })
             }
@@ -97,6 +98,7 @@ enum ClusterStatus {
         json.field("id", always: member.id)
         json.field("name", always: member.name)
         json.field("site", string: member.site)
+        json.field("rollback", string: member.rollback)
         json.field("role", always: member.role.rawValue)
         json.field("health", always: member.health.rawValue)
         json.field("reachable", always: member.isReachable)

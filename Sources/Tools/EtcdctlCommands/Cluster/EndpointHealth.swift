@@ -13,14 +13,19 @@ enum EndpointHealth {
                 Each has to answer a read that needs a quorum, and must know of no alarm. With --cluster every member must have started.
                 Otherwise the exit status is 1.
                 """,
-            examples: "etcdctl endpoint health --cluster"
+            examples: "etcdctl endpoint health --cluster",
+            flags: [
+                .bool("skip-unstarted", "a member that was added and has not started is no failure, as in upstream etcd; also ETCDCTL_SKIP_UNSTARTED")
+            ]
         ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation, inherited: ["cluster"])
+            let context = CommandContext(invocation, inherited: ["cluster", "skip-unstarted"])
             let client = try context.client(logName: "client")
             let (endpoints, unstarted) = try context.endpointsAndUnstarted()
             let rows = check(endpoints, client)
             try print(rows, context.output)
-            if unstarted > 0 || rows.contains(where: { !$0.isHealthy }) { throw ExitError(ExitError.Status.error, "unhealthy cluster") }
+            if unstarted > 0 && !context.bool("skip-unstarted") || rows.contains(where: { !$0.isHealthy }) {
+                throw ExitError(ExitError.Status.error, "unhealthy cluster")
+            }
         }
     }
 

@@ -31,10 +31,8 @@ package struct StoredFiles {
                 let names = try Files.list(path)
                 let isInside = names.contains { ["db", "lmdb"].contains($0) || $0.hasSuffix(".wal") }
                 let folder = names.contains("member") ? path + "/member" : isInside ? path + "/.." : path
-                // After a takeover the database of the Go member is outdated.
-                database = try ["\(path)/lmdb", "\(path)/db", "\(folder)/snap/lmdb", "\(folder)/snap/db"].first { name in
-                    try Files.kind(name) == .file && Files.stamp(name)?.bytes != 0
-                }
+                database =
+                    [path, folder + "/snap"].lazy.compactMap { DatabaseChoice.current(in: $0, log: log.isEmpty ? folder + "/wal" : log) }.first
                 member = folder
             case .other, nil: (database, member) = (nil, nil)
             }

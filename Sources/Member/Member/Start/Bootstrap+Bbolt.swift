@@ -1,0 +1,97 @@
+import Cluster
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
+import Replica
+import Service
+import Storage
+
+/// What a start does with `member/snap/db`. That file is also the memory of `--keep-bbolt`: the setting is on as long as it is there and current.
+extension Bootstrap {
+    /// Names this directory. The lowest bit says that `--max-cluster-version` is set.
+    private func checkpointMark(of directory: DataDirectory) -> UInt64 { directory.incarnation << 1 | (flags.maxClusterVersion == nil ? 0 : 1) }
+
+    /// Runs `start` with `--keep-bbolt` decided, and without our database if the bbolt file has the data. After a refusal that database is back.
+    func withCurrentDatabase(_ directory: DataDirectory, _ start: (Bootstrap) throws -> Bootstrapped) throws -> Bootstrapped {
+        let imports: Bool = DatabaseChoice.current(in: directory.snap, log: directory.log) == directory.goDatabase
+        let (stored, outdated): (UInt64?, String) = (directory.checkpointMark, directory.database + ".outdated")
+        // Whoever has held the version for a migration finishes that by removing the setting.
+        let isFinished: Bool = flags.maxClusterVersion == nil && stored == checkpointMark(of: directory) | 1
+        var decided: Bootstrap = self
+        decided.flags.keepsBbolt = flags.keepsBbolt ?? ((imports || stored != nil) && !isFinished)
+        if imports, Files.stamp(directory.database) != nil {
+            // Upstream etcd does not keep it, and its files may have been put back over ours.
+            if stored == nil { try SyncedEnd.remove(in: directory.log) }
+            try Files.rename(directory.database, to: outdated)
+        } else if !imports, stored.map({ $0 | 1 }) != checkpointMark(of: directory) | 1, decided.flags.keepsBbolt == true {
+            try putGoDatabaseAside(directory)
+        }
+        do {
+            let started: Bootstrapped = try start(decided)
+            try? Files.removeLarge(outdated)
+            return started
+        } catch {
+            if imports { try? Files.rename(outdated, to: directory.database) }
+            throw error
+        }
+    }
+
+    /// Keeps the log and the `.snap` files usable for the release that the cluster is at.
+    func prepareForRollback(_ configuration: inout ReplicaConfiguration, _ engine: Engine) throws {
+        (configuration.bbolt, configuration.ownV2SnapshotBytesMax) = (.kept, .max)
+        if !configuration.site.isEmpty { logger.warn("with --site, a rollback to upstream etcd is possible only after the standbys are removed") }
+        let database: Backend = try Backend(engine)
+        let stored: Version = max((try? Membership(clusterID: .zero, from: database))?.version?.minorRelease ?? Version(3, 5), Version(3, 5))
+        guard configuration.maxClusterVersion == nil else { return }
+        guard flags.maxLearners <= 1 || stored > Version(3, 5) else {
+            return logger.warn("--max-learners needs cluster version 3.6, so the cluster may rise to it. Upstream etcd 3.5 cannot come back then")
+        }
+        configuration.maxClusterVersion = min(stored, ClusterVersions.newestJoined(by: configuration.version))
+    }
+
+    /// Once the member has recovered.
+    func keepOrDropBbolt(_ directory: DataDirectory, _ store: BackendWriter) throws -> KeptBbolt? {
+        guard flags.keepsBbolt == true else {
+            if directory.checkpointMark != nil {
+                try Files.removeLarge(directory.goDatabase)
+                try Files.syncDirectory(directory.snap)
+                logger.warn("--keep-bbolt is off now, so member/snap/db was removed. A rollback to upstream etcd needs etcdutl migrate")
+            }
+            try putGoDatabaseAside(directory)
+            return nil
+        }
+        logger.info("keeping member/snap/db and the cluster's version, so that upstream etcd can start here; --keep-bbolt=false ends that")
+        let kept: KeptBbolt = KeptBbolt(
+            in: directory.snap, mark: checkpointMark(of: directory), quotaBytes: flags.backendQuota ?? .max, logger: logger)
+        try kept.follow(store)
+        return kept
+    }
+
+    // MARK: A file under the name of etcd's database
+
+    /// Whoever copies a snapshot there wants its data, and would get those of the member's own database.
+    func refuseCopiedSnapshot(_ directory: DataDirectory) throws(StartError) {
+        guard let bytes = Files.stamp(directory.goDatabase)?.bytes, bytes % 512 == SHA256.byteCount, Files.stamp(directory.database) != nil else {
+            return
+        }
+        throw StartError(
+            "\(directory.goDatabase) is a snapshot, and this member has a database of its own beside it. To go back to that snapshot, use etcdutl "
+                + "snapshot restore with a new --data-dir. To go on with the member's data, move the snapshot away; nothing was changed")
+    }
+
+    /// Once the member has started on its own database, the Go member's is outdated.
+    func putGoDatabaseAside(_ directory: DataDirectory) throws(FileError) {
+        guard try Files.kind(directory.goDatabase) == .file else { return }
+        let aside = try Files.unusedName(directory.formerGoDatabase)
+        try Files.rename(directory.goDatabase, to: aside)
+        try Files.syncDirectory(directory.snap)
+        logger.warn(
+            "member/snap/db is not used, and was renamed so that nobody takes it for the present data. Back up with etcdctl snapshot save; "
+                + "etcdutl migrate is the way back to a Go etcd", ["renamed-to": .string(aside), "database": .string(directory.database)])
+    }
+}
+
+extension DataDirectory {
+    var checkpointMark: UInt64? { (try? BoltReader(goDatabase))?.checkpointMark }
+}

@@ -1,0 +1,8 @@
+/// What members say about a rollback to upstream etcd, by their labels. No lines if none has `--keep-bbolt`.
+package func rollbackLines(_ members: [(label: String, rollback: String)]) -> [String] {
+    guard members.contains(where: { !$0.rollback.isEmpty }) else { return [] }
+    return Dictionary(grouping: members, by: \.rollback).sorted { $0.key > $1.key }.map { text, group in
+        let labels: String = group.map(\.label).sorted().joined(separator: ", ")
+        return text.isEmpty ? "No bbolt checkpoint is reported by \(labels); upstream members need none." : "A rollback of \(labels) is \(text)."
+    }
+}

@@ -156,3 +156,33 @@ def test_the_term_does_not_fall_with_a_restore(clusters, tmp_path):
         member.kill()
         restore(member, snapshot, *flags)
         assert restart() >= least
+
+
+def test_a_forced_member_yields_to_a_majority_of_official_members(clusters):
+    cluster = clusters("ours", "3.5.16", "3.5.16")
+    first, *others = cluster.members
+    first.put(b"k", b"v")
+    first.kill()
+    first.flags.append(FORCE)
+    first.spawn()
+    wait_fenced(first)
+    cluster.wait_health(others)
+
+
+def test_a_member_that_was_removed_before_the_forced_start_makes_no_majority(three):
+    first, second, removed = three.members
+    first.put(b"k", b"v")
+    three.same_hash()
+    assert removed.id
+    removed.kill()
+    three.leader()
+    three.remove(removed)
+    three.wait_health()
+    three.stop()
+    three.members.append(removed)
+    first.flags.append(FORCE)
+    first.start()
+    for member in (removed, second):
+        member.spawn()
+    until(lambda: all(not member.running() or "the cluster has no leader" in member.log() for member in (removed, second)), three.tails)
+    assert until(lambda: first.get(b"k"), first.log) == b"v"

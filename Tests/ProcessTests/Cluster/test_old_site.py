@@ -97,3 +97,16 @@ def test_a_standby_without_room_passes_writes_on_and_is_no_target_of_a_move(clus
         standby.put(b"k", bytes(100_000))
     standby.call("HashKV")
     assert "has no room" in sites.ctl(sites.east, "site", "move", "west", code=1).stderr
+
+
+def test_a_site_that_is_forced_after_its_takeover_still_prevails(pair):
+    sites, old, new = pair
+    old.kill()
+    sites.take_over([new], "west")
+    new.put(b"k", b"west")
+    new.kill()
+    new.flags.append("--force-new-cluster")
+    new.start()
+    old.spawn()
+    until(lambda: "serves nothing" in old.log(), old.log)
+    assert until(lambda: new.get(b"k"), new.log) == b"west"

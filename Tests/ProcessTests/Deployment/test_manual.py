@@ -72,7 +72,7 @@ SCENARIOS = {
         *CLUSTER, "security.md#make-certificates", "security.md#tls-for-clients", "security.md#tls-between-members",
         "ops$ etcdctl member list | grep -c 'https://.*:2380, https://'\n3", "security.md#renew-certificates", "security.md#users-and-roles",
         "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#rights-below-root",
-        "security.md#audit-log",
+        "security.md#audit-log", "recovery.md#the-root-password-is-lost", "ops$ ETCDCTL_USER=root:NEW-PASSWORD etcdctl user list\nalice\nroot",
     ],
     "usage": [*CLUSTER, "usage.md#which-prefix-takes-the-space", "usage.md#find-a-text", "usage.md#who-is-busiest", "usage.md#the-calls"],
     "discovery": [SETTINGS, "discovery.md#with-a-token", voters(3)],
@@ -84,7 +84,7 @@ SCENARIOS = {
     "quotas": [*CLUSTER, "quotas.md#set-a-quota"],
     "from etcd and back": [
         "m1,m2,m3$ ln -sf /srv/go/etcd /usr/local/bin/etcd", *CLUSTER, "upgrades.md#from-etcd", ALL_HAVE_THE_KEY,
-        "m1$ ls /var/lib/etcd/m1/member/snap\nbbolt.before-takeover\nlmdb…", "upgrades.md#finish-the-move", "upgrades.md#to-a-newer-release",
+        "upgrades.md#roll-back-a-trial", ALL_HAVE_THE_KEY, "upgrades.md#from-etcd", "upgrades.md#finish-the-move", "upgrades.md#to-a-newer-release",
         "upgrades.md#scripts-that-read-etcdctls-output",
         "ops$ etcdctl put since takeover", "upgrades.md#back-to-etcd", "m1,m2,m3$ etcd --version | grep '^Go Version'", ALL_HAVE_THE_KEY,
         "ops$ etcdctl get since\nsince\ntakeover",

@@ -88,6 +88,7 @@ def test_a_directory_of_the_official_etcd_is_taken_over(stopped):
         reference.stop()
     database = stopped.data / "member/snap/db"
     digest_before = hashlib.sha256(database.read_bytes()).hexdigest()
+    stopped.flags = ["--keep-bbolt=false"]
     for _ in range(2):
         stopped.start()
         client = Client(stopped.address)

@@ -88,9 +88,10 @@ def test_a_restore_has_all_that_the_member_acknowledged(killed):
 
 
 @pytest.mark.parametrize("killed", ["ours"], indirect=True)
-def test_salvage_says_that_the_log_has_more(killed, tmp_path):
+def test_a_salvage_has_all_that_the_member_acknowledged(killed, tmp_path):
     data = copy(killed.data, tmp_path / "data")
-    assert "log may have later writes" in warnings(utl("snapshot", "salvage", tmp_path / "saved.db", "--data-dir", data))[0]
+    assert not warnings(utl("snapshot", "salvage", tmp_path / "saved.db", "--data-dir", data))
+    assert restored_state(tmp_path / "saved.db") == killed.state
 
 
 def test_inspect_diff_status_and_hashkv_show_all_that_the_member_acknowledged(killed, tmp_path):

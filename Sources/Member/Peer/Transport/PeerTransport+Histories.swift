@@ -27,7 +27,7 @@ extension PeerTransport {
         }
         guard isOlder || relation == .supersedes else { return }
         let urls: [TransportURL] = PeerHeaders.urls(request.header("x-peerurls") ?? "")
-        askState(of: id, at: urls, number: number, theirs, isOlder ? Encounter.Finding.older : Encounter.Finding.successor)
+        askState(of: id, at: urls, number: number, theirs) { [isOlder] in isOlder ? .older($0) : .successor($0) }
     }
 
     /// For an answer from the address of that member, whoever has given it. Returns whether a younger history is there.

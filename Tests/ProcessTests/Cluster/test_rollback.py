@@ -1,0 +1,185 @@
+"""`--keep-bbolt`: only the program of a member changes, in both directions and at any moment."""
+
+import json
+import os
+import random
+import shutil
+
+import pytest
+
+from etcdtest import paths, utl
+from etcdtest.cluster import PROGRAMS, SHORT_LOG, Writer
+from etcdtest.pair import SEED, http
+from etcdtest.waiting import until
+from test_full_disk import small_disk
+
+OFFICIAL = "3.5.16"
+SWAPS = int(os.environ.get("SWAPS", "6"))
+AGE = "etcd_swift_bbolt_checkpoint_age_seconds"
+
+
+def become(member, kind: str, kills=True) -> None:
+    member.kill() if kills else member.stop()
+    member.binary, member.kind = PROGRAMS[kind], kind
+    member.start()
+    member.cluster.wait_health([member])
+
+
+def etcdctl(member, *words, code=0, **variables) -> str:
+    return utl.run(paths.ETCDCTL, "--endpoints", member.address, *words, code=code, env=variables).stdout
+
+
+def everything(member) -> list:
+    return list(member.call("Range", key=b"\0", range_end=b"\0").kvs)
+
+
+def version(member) -> str:
+    return json.loads(http(member.endpoint + "/version")[2])["etcdcluster"]
+
+
+@pytest.fixture
+def imported(clusters):
+    [member] = clusters(OFFICIAL, flags=[*SHORT_LOG, "--enable-v2", "--bcrypt-cost=4"]).members
+    utl.fill(member)
+    become(member, "ours", kills=False)
+    return member
+
+
+@pytest.mark.parametrize("kills", [True, False])
+def test_the_official_etcd_comes_back_with_keys_leases_users_and_v2_keys(imported, kills):
+    etcdctl(imported, "user", "add", "alice:secret")
+    etcdctl(imported, "set", "/colour", "red", ETCDCTL_API="2")
+    imported.call("DeleteRange", key=b"late", range_end=b"latf")
+    imported.call("Compact", revision=imported.put(b"k1").header.revision, physical=True)
+    imported.call("Defragment")
+    for number in range(120):
+        imported.put(b"ours%d" % number, b"x" * 50 * number, lease=7)
+    assert "A rollback of m1 is possible, to etcd 3.5." in etcdctl(imported, "cluster", "status")
+    before = everything(imported), utl.hash_of(imported)
+    for kind in (OFFICIAL, "ours", OFFICIAL):
+        become(imported, kind, kills)
+        assert (everything(imported), utl.hash_of(imported)) == before
+        assert b"ours5" in imported.call("LeaseTimeToLive", ID=7, keys=True).keys and imported.call("UserList").users == ["alice"]
+        assert etcdctl(imported, "get", "/colour", ETCDCTL_API="2") == "red\n"
+    assert not list(imported.data.glob("member/snap/*damaged*"))
+
+
+def test_the_checkpoint_alone_is_a_backup_and_does_not_outgrow_the_data(imported, tmp_path):
+    checkpoint = imported.data / "member/snap/db"
+    for _ in range(4):
+        for _ in range(12):
+            revision = imported.put(b"large", b"x" * 1_000_000).header.revision
+        imported.call("Compact", revision=revision, physical=True)
+    until(lambda: checkpoint.stat().st_size < 24_000_000, imported.log)
+    revision = imported.put(b"last").header.revision
+
+    def saved() -> int:
+        copy = shutil.copy(checkpoint, tmp_path / "copy")
+        return json.loads(utl.run(paths.REFERENCE.with_name("etcdutl"), "snapshot", "status", copy, "-w", "json").stdout)["revision"]
+
+    until(lambda: saved() == revision and imported.metric(AGE) == 0, imported.log, pause=0.5)
+
+
+@pytest.mark.parametrize(("during", "after"), [([], ["--keep-bbolt=false"]), (["--max-cluster-version=3.5"], [])])
+def test_the_version_is_held_until_the_operator_finishes_the_move(imported, during, after):
+    imported.flags = during
+    become(imported, "ours")
+    etcdctl(imported, "downgrade", "enable", "3.5")
+    assert version(imported) == "3.5.0"
+    imported.flags = after
+    become(imported, "ours")
+    until(lambda: version(imported) == "3.6.0", imported.log)
+    assert not (imported.data / "member/snap/db").exists() and imported.metric(AGE) == -1
+
+
+def test_the_checkpoint_gives_way_before_the_disk_is_full(clusters):
+    cluster = clusters("ours", start=False, flags=["--keep-bbolt"])
+    [member] = cluster.members
+    with small_disk(member.data, 150):
+        cluster.start()
+        assert (member.data / "member/snap/db").exists()
+        for number in range(100):
+            member.put(b"%d" % number, b"x" * 300_000)
+        until(lambda: "not possible, because the disk has no room" in etcdctl(member, "cluster", "status"), member.log)
+        assert not (member.data / "member/snap/db").exists() and not member.call("Alarm").alarms
+
+
+def test_no_tool_takes_our_database_after_the_official_etcd_has_gone_on(imported):
+    become(imported, OFFICIAL)
+    for number in range(120):
+        imported.put(b"later", b"%d" % number)
+    imported.stop()
+    assert "data directory of a Go etcd" in utl.utl("migrate", "--data-dir", imported.data, "--target-version=3.5", code=1).stderr
+    assert "later" in utl.utl("inspect", "keys", imported.data).stdout
+    become(imported, "ours")
+    assert imported.get(b"later") == b"119"
+
+
+@pytest.mark.parametrize("flags", [[], ["--keep-bbolt"]])
+@pytest.mark.parametrize("first", ["member/wal/*.wal", "member/snap/*db"])
+def test_a_copy_of_a_running_member_starts_whichever_files_are_the_oldest(clusters, tmp_path, flags, first):
+    [member] = clusters("ours", flags=[*SHORT_LOG, *flags]).members
+    utl.fill(member)
+    member.put(b"early", b"1")
+    member.freeze()
+    early = shutil.copytree(member.data, tmp_path / "early")
+    member.resume()
+    for number in range(120):
+        member.put(b"meanwhile%d" % number)
+    member.call("HashKV")
+    member.kill()
+    copy = shutil.copytree(member.data, tmp_path / "copy")
+    for file in early.glob(first):
+        shutil.copy(file, copy / file.relative_to(early))
+    member.forget()
+    shutil.move(copy, member.data)
+    become(member, "ours")
+    assert "may lack writes" in member.log() and member.get(b"early") == b"1"
+    member.put(b"after", b"1")
+    become(member, "ours")
+    assert "may lack writes" not in member.log() and member.get(b"after") == b"1"
+
+
+def test_the_health_of_unstarted_members_and_learners_can_be_that_of_etcd(clusters):
+    cluster = clusters("ours", flags=["--keep-bbolt"])
+    learner = cluster.announce("ours", learner=True)
+    etcdctl(cluster.any(), "endpoint", "--cluster", "health", code=1)
+    etcdctl(cluster.any(), "endpoint", "--cluster", "health", ETCDCTL_SKIP_UNSTARTED="true")
+    learner.start()
+    assert "not supported for learner" in learner.answer("Range", key=b"health").details
+
+
+def test_an_import_keeps_the_voters_that_etcd_has_promoted(clusters):
+    cluster = clusters(OFFICIAL)
+    first, second = cluster.any(), cluster.join(OFFICIAL, learner=True)
+    until(lambda: first.call("MemberPromote", ID=second.id), cluster.tails)
+    for kind in (OFFICIAL, "ours"):
+        become(first, kind, kills=False)
+    assert {(one.name, one.isLearner) for one in first.call("MemberList").members} == {("m1", False), ("m2", False)}
+
+
+@pytest.mark.bounded(300 + 20 * SWAPS)
+def test_random_members_change_their_program_under_load(clusters):
+    dice = random.Random(SEED)
+    cluster = clusters(OFFICIAL, OFFICIAL, OFFICIAL, flags=SHORT_LOG)
+    until(lambda: all(version(member) == "3.5.0" for member in cluster.members), cluster.tails)
+    writer = Writer(cluster, pause=0.01)
+    try:
+        for number in range(SWAPS):
+            member = dice.choice(cluster.members)
+            member.kill() if dice.random() < 0.7 else member.stop()
+            leader = cluster.leader()
+            # With many writes it needs the leader's database.
+            for _ in range(dice.choice([1, 90])):
+                key, size = b"k%d" % dice.randrange(30), dice.choice([10, 3000, 30_000])
+                until(lambda key=key, size=size, leader=leader: leader.put(key, b"x" * size), cluster.tails)
+            leader.answer("DeleteRange", key=b"k%d" % dice.randrange(30))
+            if number % 3 == 2:
+                leader.answer("Compact", revision=until(lambda leader=leader: leader.put(b"mark"), cluster.tails).header.revision)
+            become(member, "ours" if member.kind == OFFICIAL else OFFICIAL)
+            writer.wait_for(3)
+            cluster.same_hash()
+    finally:
+        writer.stop()
+    for member in cluster.members:
+        writer.check(member)

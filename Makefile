@@ -130,6 +130,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	@Sources/Scripts/setup.sh tests
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/Cluster/test_mixed_cluster.py Tests/ProcessTests/Member/test_crash.py
 	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/Member/test_crash.py
+	SWEEP=all $(PYTEST) -n 3 --dist load Tests/ProcessTests/Disk
 	.ci/earlier.sh
 	KILLS=$${KILLS:-500} $(PYTEST) Tests/ProcessTests/Cluster/test_failover*.py
 	KILLS=$${KILLS:-200} $(PYTEST) Tests/ProcessTests/Services/test_confd_faults.py Tests/ProcessTests/Services/test_metad_cluster.py

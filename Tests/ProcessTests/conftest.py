@@ -1,5 +1,7 @@
 """Our member alone, as a real process with its own directory, and a time limit for every test of this folder."""
 
+import collections
+import os
 import pathlib
 import signal
 import sys
@@ -27,6 +29,16 @@ def pytest_configure(config):
 def pytest_collection_modifyitems(items):
     """Files run side by side, in this order. The longest begin first, so that none of them is left over at the end."""
     items.sort(key=lambda item: item.path.name not in LONGEST)
+
+
+def pytest_terminal_summary(terminalreporter):
+    """Prints how many calls the tests in Disk have failed."""
+    counts = collections.defaultdict(collections.Counter)
+    for report in terminalreporter.getreports("passed") + terminalreporter.getreports("failed"):
+        if failed := dict(getattr(report, "user_properties", ())).get("failed calls"):
+            counts[failed[0]].update(failed[1])
+    for scenario, faults in sorted(counts.items()) if os.environ.get("SWEEP") else ():
+        terminalreporter.write_line(f"calls made to fail in {scenario}: {faults.total()} {dict(sorted(faults.items()))}")
 
 
 class TookTooLong(BaseException):

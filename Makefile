@@ -132,6 +132,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/Member/test_crash.py
 	SWAPS=$${SWAPS:-200} $(PYTEST) Tests/ProcessTests/Cluster/test_rollback.py
 	ALL_ADVICE=1 $(PYTEST) Tests/ProcessTests/Advice
+	SWEEP=all $(PYTEST) -n 3 --dist load Tests/ProcessTests/Disk
 	.ci/earlier.sh
 	KILLS=$${KILLS:-500} $(PYTEST) Tests/ProcessTests/Cluster/test_failover*.py
 	KILLS=$${KILLS:-200} $(PYTEST) Tests/ProcessTests/Services/test_confd_faults.py Tests/ProcessTests/Services/test_metad_cluster.py

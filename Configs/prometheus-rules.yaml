@@ -164,7 +164,8 @@ groups:
       - alert: etcdDatabaseQuotaLowSpace
         expr: |
           100 * (
-            last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[5m])
+            last_over_time(etcd_swift_backend_quota_used_bytes{job=~".*etcd.*"}[5m])
+            or last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[5m])
             and last_over_time(etcd_swift_disk_stalled{job=~".*etcd.*"}[5m])
             or last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[5m])
           )
@@ -180,7 +181,8 @@ groups:
       - alert: etcdExcessiveDatabaseGrowth
         expr: |
           (
-            predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
+            predict_linear(etcd_swift_backend_quota_used_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
+            or predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
             and etcd_swift_disk_stalled{job=~".*etcd.*"}
             or predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
           )

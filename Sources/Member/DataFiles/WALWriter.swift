@@ -183,7 +183,11 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     private mutating func write(sync: Bool) throws(FileError) {
         let segment = segments[segments.count - 1]
         let start = Clock.now
-        try segment.file.write(pending.span, at: offset)
+        do throws(FileError) { try segment.file.write(pending.span, at: offset) } catch {
+            // A start would take a record that stops inside a sector for damage.
+            try? segment.file.truncate(to: offset)
+            throw error
+        }
         if sync, isSyncing { writeZerosAhead() }
         let written = Clock.now
         times = WALSaveTimes(bytes: pending.count, write: written - start)

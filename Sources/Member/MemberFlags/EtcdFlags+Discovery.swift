@@ -6,12 +6,12 @@ extension EtcdFlags {
         .init(
             "join", .strings, "", section,
             "Peer URLs of a running cluster's members. A member without data adds itself there as a learner, in place of an earlier member that "
-                + "had its address; ours alone."),
+                + "had its address; not in etcd."),
         .init("join-user", .string, "", section, "Name:password of a user who may change the members, if the cluster has users."),
         .init(
             "join-founding-file", .string, "", section,
             "File for the word new. If there is no cluster to join, write it there while the members wait: the one with the first address of join "
-                + "then founds a cluster."),
+                + "then bootstraps a cluster."),
         .init(
             "discovery-srv", .string, "", section,
             "Domain whose DNS records list the members: _etcd-server-ssl._tcp for those with TLS, _etcd-server._tcp for others."),

@@ -12,7 +12,7 @@ extension EtcdFlags {
         .init(
             "client-cert-auth", .bool, "false", "TLS for clients",
             "Every client needs a certificate, and its common name is the user of the client's gRPC calls."),
-        .init("client-cert-allowed-cn", .strings, "", "TLS for clients", "Clients' certificates must have one of these common names; ours alone."),
+        .init("client-cert-allowed-cn", .strings, "", "TLS for clients", "Clients' certificates must have one of these common names; not in etcd."),
         .init("client-cert-allowed-hostname", .strings, "", "TLS for clients", "Clients' certificates must be valid for one of these hosts."),
         .init("client-crl-file", .string, "", "TLS for clients", "Revocation list: clients with such a certificate are refused (PEM or DER)."),
         .init(
@@ -41,7 +41,7 @@ extension EtcdFlags {
         .init("self-signed-cert-validity", .uint, "1", "TLS, both", "Years for which a certificate of auto-tls and peer-auto-tls is valid."),
         .init(
             "key-passphrase-file", .string, "", "TLS, both",
-            "File with the passphrases of encrypted private keys, one on each line, also for auth-token; ours alone."),
+            "File with the passphrases of encrypted private keys, one on each line, also for auth-token; not in etcd."),
         .init("cipher-suites", .strings, "", "TLS, both", "Cipher suites for TLS 1.2 by their names in the RFCs; empty: the secure ones."),
         .init("tls-min-version", .string, "TLS1.2", "TLS, both", "Lowest version to speak: TLS1.2 or TLS1.3."),
         .init("tls-max-version", .string, "", "TLS, both", "Highest version to speak; empty means the highest there is."),

@@ -52,32 +52,33 @@ package enum EtcdFlags {
 
     private static let cluster: [FlagDefinition] = [
         .init("initial-cluster", .string, "default=http://localhost:2380", "Cluster", "All members of a new cluster: name=URL,..."),
-        .init("initial-cluster-state", .oneOf(["new", "existing"]), "new", "Cluster", "Whether to found a cluster or to join one."),
+        .init("initial-cluster-state", .oneOf(["new", "existing"]), "new", "Cluster", "Whether to bootstrap a cluster or to join one."),
         .init("initial-cluster-token", .string, "etcd-cluster", "Cluster", "Name of a new cluster, to keep clusters apart."),
         .init("strict-reconfig-check", .bool, "true", "Cluster", "Refuse membership changes that would lose the quorum."),
         .init("max-learners", .int, "1", "Cluster", "Learners that the cluster may have; the same on all members."),
         .init(
             "learner-auto-promote", .bool, "false", "Cluster",
-            "The leader promotes a learner that has kept up for learner-auto-promote-after; ours alone."),
+            "The leader promotes a learner that has kept up for learner-auto-promote-after; not in etcd."),
         .init("learner-auto-promote-after", .duration, "30s", "Cluster", "How long a learner must have kept up to be promoted by itself."),
         .init(
             "learner-serves-clients", .bool, "false", "Cluster",
-            "As a learner, serve all calls: watches, linearizable reads, and writes, which go on to the leader. On by default with --site; ours alone."
+            "As a learner, serve all calls: watches, linearizable reads, and writes, which go on to the leader. On by default with --site; not in etcd."
         ),
         .init(
             "site", .string, "", "Cluster",
-            "Name of the data centre of this member. Learners at another site than the leader's are a standby; ours alone."),
-        .init("never-lead", .bool, "false", "Cluster", "Hand the leadership over at once, as a small machine in a third place should; ours alone."),
+            "Name of the data centre of this member. Learners at another site than the leader's are a standby; not in etcd."),
+        .init("never-lead", .bool, "false", "Cluster", "Hand the leadership over at once, as a small machine in a third place should; not in etcd."),
         .init(
             "spare-after", .duration, "0s", "Cluster",
-            "As a learner, take the place of a voter that has been silent for this long; 0: never. At least two election timeouts; ours alone."),
-        .init("leader-priority", .uint, "0", "Cluster", "A leader hands over to a healthy voter with a higher priority, from 0 to 1000; ours alone."),
+            "As a learner, take the place of a voter that has been silent for this long; 0: never. At least two election timeouts; not in etcd."),
+        .init(
+            "leader-priority", .uint, "0", "Cluster", "A leader hands over to a healthy voter with a higher priority, from 0 to 1000; not in etcd."),
         .init(
             "slow-leader-handover", .bool, "false", "Cluster",
-            "As the leader, hand over when the log's disk is much slower than those of the other voters for some seconds; ours alone."),
+            "As the leader, hand over when the log's disk is much slower than those of the other voters for some seconds; not in etcd."),
         .init(
             "max-cluster-version", .string, "", "Cluster",
-            "Version up to which the cluster rises: 3.5, 3.6 (as without it) or 3.7. Older Go members cannot join then; ours alone. Give it to all members."
+            "Version up to which the cluster rises: 3.5, 3.6 (as without it) or 3.7. Older upstream members cannot join then; not in etcd. Give it to all members."
         ),
         .init("downgrade-check-time", .duration, "5s", "Cluster", "How often the leader looks whether a downgrade is complete."),
         .init(
@@ -106,13 +107,13 @@ package enum EtcdFlags {
     private static let database: [FlagDefinition] = [
         .init(
             "auto-disarm-nospace", .bool, "true", "Database and history",
-            "End the alarm NOSPACE when there is room again; ours alone."),
+            "Clear the alarm NOSPACE when there is room again; not in etcd."),
         .init(
             "auto-defrag", .bool, "true", "Database and history",
-            "Shrink the database file when most of it is free, one member at a time; ours alone."),
+            "Shrink the database file when most of it is free, one member at a time; not in etcd."),
         .init(
             "keep-bbolt", .bool, "false", "Database and history",
-            "Keep member/snap/db current, so that upstream etcd can start on this directory. On after an import from etcd, until set to false; ours alone."
+            "Keep member/snap/db current, so that upstream etcd can start on this directory. On after an import from etcd, until set to false; not in etcd."
         ),
         .init("quota-backend-bytes", .int, "0", "Database and history", "Database size at which writes are refused (0: 2 GiB; negative: no limit)."),
         .init(

@@ -36,8 +36,7 @@ final class BackupFolder: BackupStorage {
         let file = "\(path)/\(backup.name)"
         try BackupFailure.reporting { () throws(FileError) in
             do throws(FileError) { try Files.removeLarge(file) } catch {
-                // The folder's owner may remove what only another user may open.
-                guard error.code == EACCES else { throw error }
+                // The folder's owner may remove what only another user may open. After any other error this is a second attempt.
                 try Files.remove(file)
             }
         }

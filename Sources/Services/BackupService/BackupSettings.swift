@@ -28,7 +28,7 @@ struct BackupSettings: Sendable {
             CommandFlag("password-file", nil, .string, "", "file that holds the password of --user"),
             CommandFlag("interval", nil, .duration, "1h", "time from one backup to the next"),
             CommandFlag("keep-hourly", nil, .uint, "24", "keep the newest backup of each of the last so many hours that have one"),
-            CommandFlag("keep-daily", nil, .uint, "7", "the same for days"),
+            CommandFlag("keep-daily", nil, .uint, "7", "keep the newest backup of each of the last so many days that have one"),
             CommandFlag("keep-weekly", nil, .uint, "4", "the same for weeks; if all three are 0, everything is kept"),
             CommandFlag(
                 "keep-ended-days", nil, .uint, "90",

@@ -87,7 +87,7 @@ extension Diagnosis {
             size = status.dbSize
             inUse = status.dbSizeInUse > 0 ? status.dbSizeInUse : size
             quota = metrics[.quota].map { Int64($0) } ?? (status.dbSizeQuota == 0 ? nil : status.dbSizeQuota)
-            counted = metrics.isOurs ? inUse : size
+            counted = metrics[.quotaUsed].map { Int64($0) } ?? (metrics.isOurs ? inUse : size)
             revision = max(0, status.header?.revision ?? 0)
             compactRevision = (metrics[.compactRevision].map { Int64($0) } ?? member.hash?.compactRevision).map { max(0, $0) }
             keys = metrics[.keys].map { Int64(max(0, $0)) }

@@ -16,6 +16,7 @@ package struct ScrapedMetrics {
         case quota = "etcd_server_quota_backend_bytes"
         case alarms = "etcd_debugging_server_alarms"
         case size = "etcd_mvcc_db_total_size_in_bytes"
+        case quotaUsed = "etcd_swift_backend_quota_used_bytes"
         case sizeInUse = "etcd_mvcc_db_total_size_in_use_in_bytes"
         case revision = "etcd_debugging_mvcc_current_revision"
         case compactRevision = "etcd_debugging_mvcc_compact_revision"

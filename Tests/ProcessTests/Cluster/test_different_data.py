@@ -247,7 +247,7 @@ def test_after_a_takeover_no_file_under_a_name_of_etcd_is_outdated_and_the_way_b
     stopped.binary, stopped.flags = paths.REFERENCE, []
     put(stopped.start(), b"before")
     stopped.stop()
-    stopped.binary, stopped.flags = paths.OURS, ["--max-cluster-version", "3.5"]
+    stopped.binary, stopped.flags = paths.OURS, ["--max-cluster-version", "3.5", "--keep-bbolt=false"]
     put(stopped.start(), b"after")
     stopped.stop()
     assert [path.name for path in stopped.data.glob("member/snap/*db")] == ["lmdb"]

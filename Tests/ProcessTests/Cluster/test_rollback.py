@@ -141,12 +141,13 @@ def test_a_copy_of_a_running_member_starts_whichever_files_are_the_oldest(cluste
 
 
 def test_the_health_of_unstarted_members_and_learners_can_be_that_of_etcd(clusters):
-    cluster = clusters("ours", flags=["--keep-bbolt"])
+    cluster = clusters("ours")
     learner = cluster.announce("ours", learner=True)
     etcdctl(cluster.any(), "endpoint", "--cluster", "health", code=1)
     etcdctl(cluster.any(), "endpoint", "--cluster", "health", ETCDCTL_SKIP_UNSTARTED="true")
     learner.start()
-    assert "not supported for learner" in learner.answer("Range", key=b"health").details
+    until(lambda: learner.call("Range", key=b"health"), learner.log)
+    assert "not supported for learner" in utl.run(paths.ETCDCTLS[OFFICIAL], "--endpoints", learner.address, "get", "health", code=1).stderr
 
 
 def test_an_import_keeps_the_voters_that_etcd_has_promoted(clusters):

@@ -72,13 +72,18 @@ extension Replica {
         }
     }
 
+    /// Upstream etcd replays changes of members and versions even if its database has them, and exits at some that are valid here. A `.snap` file of the
+    /// first term would be taken for that of a restore.
+    private var hasNewMembers: Bool {
+        snapshots.own.membershipVersion != state.membershipVersion && state.store.backend.openOperations > 0 && state.appliedTerm > Term(1)
+    }
+
     private mutating func startSnapshotIfDue(into effects: inout Effects) {
         // etcd's rule: strictly more than the count.
         guard state.applied > state.consistentIndex,
             state.applied.rawValue - snapshots.own.index.rawValue > configuration.snapshotCount
                 || raft.logBytes - snapshots.own.logBytes > min(configuration.logBytesMax, configuration.snapshotBytes)
-                // Upstream etcd replays these changes even if its database has them, and exits at some that are valid here.
-                || configuration.bbolt.isKept && snapshots.own.membershipVersion != state.membershipVersion && state.store.backend.openOperations > 0,
+                || configuration.bbolt.isKept && hasNewMembers,
             snapshots.own.underWay == nil, !snapshots.receiving.hasArrived
         else { return }
         // The file shortens the log, from which v2 keys of a Go member's directory could be had until now.

@@ -52,6 +52,7 @@ package struct ReplicaCounters: Sendable {
     package var keys = 0
     package var databaseBytes: Int64 = 0
     package var databaseBytesInUse: Int64 = 0
+    package var quotaUsedBytes: Int64 = 0
     package var openReaders = 0
     package var watchers = 0
     package var watchStreams = 0
@@ -92,6 +93,7 @@ extension Replica {
         counters.keys = state.store.keyCount
         counters.databaseBytes = state.store.backend.sizeBytes
         counters.databaseBytesInUse = state.store.backend.sizeInUseBytes
+        counters.quotaUsedBytes = state.store.backend.dataBytes
         counters.watchers = watches.hub.watcherCount
         counters.watchStreams = watches.hub.streamCount
         counters.slowWatchers = watches.hub.slowWatcherCount

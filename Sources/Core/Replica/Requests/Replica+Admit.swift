@@ -109,8 +109,8 @@ extension Replica {
             let range: Etcdserverpb.RangeRequest.View
             do throws(WireError) { range = try .init(decoding: message) } catch { throw .malformed(error) }
             if range.serializable { return }
-            // `etcdctl endpoint health` reads this key. So do the programs that manage etcd, and they count on a learner's refusal.
-            if configuration.bbolt == .off, range.rangeEnd.isEmpty, message.subscripted(range.key).array.elementsEqual("health".utf8) { return }
+            // `etcdctl endpoint health` reads this key.
+            if range.rangeEnd.isEmpty, message.subscripted(range.key).array.elementsEqual("health".utf8) { return }
         case .children, .search, .top: if try UsageTracking.isSerializable(request, batch) { return }
         case .rangeStream, .put, .deleteRange, .txn, .compact, .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseLeases, .leaseKeepAlive, .watch,
             .moveLeader, .memberAdd, .memberRemove, .memberUpdate, .memberPromote,

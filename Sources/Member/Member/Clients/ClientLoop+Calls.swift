@@ -18,8 +18,15 @@ extension ClientLoop: GRPCService {
             if method.isTrackable { replicaMetrics.countRefusedWrite() }
             return refuse(stream, shared.service == .fenced ? Etcdserverpb.StatusResponse.fenced : Self.noLeader)
         }
+        // The programs that manage etcd take a member for usable if it answers any such read, also that of the key `health`.
+        if method == .range, shared.isMereLearner, isGoClient(stream), (try? Etcdserverpb.RangeRequest.View(decoding: message))?.serializable == false
+        {
+            return server.fail(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text)
+        }
         link.add(stream, method, message, token: metadata.tokenBytes)
     }
+
+    private func isGoClient(_ stream: StreamHandle) -> Bool { server.field("user-agent", of: stream)?.contains("grpc-go/") == true }
 
     /// Calls that do not go to the replica as they are.
     private func serve(_ stream: StreamHandle, _ handler: MethodHandler, _ message: RawSpan, _ metadata: borrowing CallMetadata) {
@@ -39,8 +46,7 @@ extension ClientLoop: GRPCService {
     /// call had no effect. A voter that starts or lacks a leader keeps etcd's words: the client then waits and repeats its reads.
     func refuse(_ stream: StreamHandle, _ text: String) {
         let hadNoEffect: Bool = text == Self.noLeader || Etcdserverpb.StatusResponse.refusals.contains(text)
-        guard hadNoEffect, server.field("user-agent", of: stream)?.contains("grpc-go/") == true,
-            shared.service.refusal != nil || shared.value.isLearner
+        guard hadNoEffect, isGoClient(stream), shared.service.refusal != nil || shared.value.isLearner
         else { return calls.finish(stream, code: GRPCCode.unavailable, text) }
         calls.finish(stream, code: LearnerRefusal.code(for: stream, of: server), LearnerRefusal.text)
     }

@@ -194,6 +194,7 @@ final class ReplicaMetrics: Sendable {
         Row(name: "etcd_mvcc_db_total_size_in_use_in_bytes", help: "Part of the database that holds data; a defragmentation frees the rest.") {
             Double($0.databaseBytesInUse)
         },
+        Row(name: "etcd_swift_backend_quota_used_bytes", help: "What counts against --quota-backend-bytes.") { Double($0.quotaUsedBytes) },
         Row(name: "etcd_swift_database_lost", help: "1 while this member waits for a copy of the database, because its own is lost; otherwise 0.") {
             $0.isWithoutDatabase ? 1 : 0
         },

@@ -29,7 +29,7 @@ extension Bootstrap {
                     + "member once without it, and then with it")
         } else {
             // On a full disk the next start tries again.
-            try? directory.write(memory)
+            do throws(FileError) { try directory.write(memory) } catch { guard error.isDiskFull else { throw error } }
         }
         return start
     }

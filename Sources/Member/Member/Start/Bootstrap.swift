@@ -6,6 +6,7 @@ import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import Glibc
 import MVCC
 import MemberFlags
 import Raft
@@ -344,6 +345,8 @@ struct Bootstrap<Peers: RemotePeers> {
             random: RandomSource(seed: Entropy.number()), now: now)
         let bbolt: KeptBbolt? = try keepOrDropBbolt(directory, recovered.writer)
         do throws(FileError) { try wal.keepSyncedEnd() } catch {
+            // A member must start on a full disk, and on a file system that cannot map files.
+            guard error.code != EIO else { throw error }
             logger.warn("the end of the log cannot be noted, so that a start may not notice if its last second is lost", ["error": .error(error)])
         }
         let writer = recovered.writer

@@ -6,13 +6,13 @@ import EtcdPlatform
 /// (`Incarnations`). Owned by the peer thread.
 final class KnownDirectories {
     private let path: String
-    private let logger: Logger
     private var numbers: Incarnations
+    let files: RetriedFiles
 
     /// `directory`: `member` in the data directory.
     init(_ directory: String, logger: Logger) {
         path = directory + "/incarnations"
-        self.logger = logger
+        files = RetriedFiles(logger: logger)
         numbers = Self.load(path, logger)
     }
 
@@ -47,10 +47,5 @@ final class KnownDirectories {
         save()
     }
 
-    /// A full disk is no reason to refuse a member.
-    private func save() {
-        do throws(FileError) { try Files.replace(path, with: Bytes(numbers.text)) } catch {
-            logger.warn("the numbers of the other members' data directories cannot be saved", ["error": .error(error)])
-        }
-    }
+    private func save() { files.replace(path, with: numbers.text) }
 }

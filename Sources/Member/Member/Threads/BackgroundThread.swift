@@ -298,6 +298,8 @@ struct BackgroundThread: ~Copyable {
             if case .defragment = job.running { defragmentation.take()?.failed(error) }
             // The index has forgotten these rows. If they stayed, a later compaction would delete their tombstones and revive their keys.
             if case .compaction = job.running { throw error }
+            // The database may have the reader table of another file now.
+            if case .system(_, "replacing", _) = error { throw error }
             try fail(job.id, error)
         }
     }

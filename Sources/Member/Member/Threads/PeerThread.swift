@@ -98,6 +98,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
             // Writing the file keeps this thread busy. Requests at other members on the same machine should not wait for it.
             Thread.setComputesLong(isReceivingDatabase)
         }
+        directories.files.retry(now: now)
         work.drain(into: &drainedWork)
         for item in drainedWork {
             switch item {
@@ -154,10 +155,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         transport.adopt(origin)
         replica.post(.input(.adopted(origin)))
         keeper.giveUp()
-        // The next start adopts it again.
-        do throws(FileError) { try directory.write(origin: origin.text) } catch {
-            logger.warn("the origin of the cluster's data cannot be saved", ["error": .error(error)])
-        }
+        directories.files.replace(directory.originFile, with: origin.text + "\n")
     }
 
     var isLeader: Bool { shared.isLeader }

@@ -50,6 +50,7 @@ jobs:
       - name: Push the images
         env:
           IMAGE: ${{ vars.IMAGE }}
+          MANAGED_REPOSITORY: ${{ vars.MANAGED_REPOSITORY || vars.IMAGE }}
           REGISTRY_USER: ${{ vars.REGISTRY_USER || github.actor }}
           REGISTRY_TOKEN: ${{ secrets.REGISTRY_TOKEN || github.token }}
         run: |
@@ -64,6 +65,9 @@ jobs:
               docker push "$IMAGE:$tag-$arch"
             done
             docker buildx imagetools create --tag "$IMAGE:$tag" "$IMAGE:$tag-amd64" "$IMAGE:$tag-arm64"
+          done
+          for tag in $(docker image ls --format '{{.Tag}}' etcd-swift/etcd); do
+            docker buildx imagetools create --tag "$MANAGED_REPOSITORY/etcd:$tag" "$IMAGE:$version-compat"
           done
       - name: Publish the files
         env:

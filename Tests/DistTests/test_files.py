@@ -72,6 +72,15 @@ def test_the_loaded_images_are_those_that_docker_builds(release, engine):
     assert "OpenSSL" in engine.docker("exec", "compat", "sh", "-c", "cat /usr/share/doc/etcd-swift/THIRD-PARTY-NOTICES")
 
 
+def test_the_compat_image_has_the_tags_that_the_manual_gives_to_managers(release):
+    (archive,) = release.glob("etcd-swift-*-image-compat-*.tar.gz")
+    version = re.match("etcd-swift-(.*)-image", archive.name)[1]
+    with tarfile.open(archive) as tar:
+        (image,) = json.load(tar.extractfile("manifest.json"))
+    tags = re.findall(r"`(v\S+)\.VERSION`", (paths.ROOT / "docs/managers.md").read_text())
+    assert image["RepoTags"] == ["etcd-swift:compat", f"etcd-swift:{version}-compat", *(f"etcd-swift/etcd:{tag}.{version}" for tag in tags)]
+
+
 def test_each_linked_library_has_a_version_and_a_notice(release):
     _, *libraries = json.loads((release / "sbom.spdx.json").read_text())["packages"]
     notices = (release / "THIRD-PARTY-NOTICES").read_text()

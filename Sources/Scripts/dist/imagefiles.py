@@ -13,13 +13,16 @@ import tarball
 from checkout import NAME, ROOT, Release, output
 
 NANOSECONDS = 10**9
+# kubeadm fixes the last part of the name, reads the tag as etcd's version, and skips one below the running one. kubespray needs the "v".
+MANAGED_NAMES = [f"{NAME}/etcd:v{series}.99-swift" for series in ("3.5", "3.6", "3.7")]
 
 
 def build(release: Release, legal: pathlib.Path, work: pathlib.Path, target: pathlib.Path) -> None:
     """`legal` is the folder with the notices and the SPDX list."""
+    managed = [f"{name}.{release.version}" for name in MANAGED_NAMES]
     kinds = [
-        ("image", "tree.sh", "Dockerfile.local", ["latest", release.version]),
-        ("image-compat", "compat.sh", "Dockerfile.compat.local", ["compat", f"{release.version}-compat"]),
+        ("image", "tree.sh", "Dockerfile.local", [f"{NAME}:latest", f"{NAME}:{release.version}"]),
+        ("image-compat", "compat.sh", "Dockerfile.compat.local", [f"{NAME}:compat", f"{NAME}:{release.version}-compat", *managed]),
     ]
     for kind, script, dockerfile, tags in kinds:
         tree, saved = work / kind, work / f"{kind}-saved"
@@ -41,7 +44,7 @@ def _save(release: Release, layer: bytes, settings: dict[str, Any], tags: list[s
         "rootfs": {"type": "layers", "diff_ids": [f"sha256:{layer_digest}"]}, "history": [{"created": created, "created_by": "make dist"}],
     }).encode()
     config_name, layer_name = f"{hashlib.sha256(config).hexdigest()}.json", f"{layer_digest}/layer.tar"
-    manifest = [{"Config": config_name, "RepoTags": [f"{NAME}:{tag}" for tag in tags], "Layers": [layer_name]}]
+    manifest = [{"Config": config_name, "RepoTags": tags, "Layers": [layer_name]}]
     prefix.write(folder / config_name, config)
     prefix.write(folder / layer_name, layer)
     prefix.write(folder / "manifest.json", json.dumps(manifest))

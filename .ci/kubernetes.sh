@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs the API server of Kubernetes and kubectl in .build/kubernetes/bin, for Tests/KubernetesTests. Debian has no package of the server, so they
-# come from conda-forge.
+# Installs the API server of Kubernetes, kubeadm and kubectl in .build/kubernetes/bin, for Tests/KubernetesTests. Debian has no package of the server,
+# so they come from conda-forge. kubeadm comes with the server.
 set -eu
 prefix=$(cd "$(dirname "$0")/.." && pwd)/.build/kubernetes
 version=1.34.3

@@ -1,6 +1,6 @@
 """Measures what clusters cost at ordinary rates, on slow disks and over long links, and prints one table with the goals.
 
-    run.py [--quick] [--only TEXT] [--rounds N] [--seconds S] [--scale X] [--threads] [--without zookeeper|floor]… [PROGRAM…]
+    run.py [--quick] [--only TEXT] [--rounds N] [--seconds S] [--scale X] [--threads] [--keep-bbolt] [--without zookeeper|floor]… [PROGRAM…]
 
 Programs take turns, and only one runs at a time. Without PROGRAM they are ours and the official etcd. The first is held against the goals,
 and the last stands for etcd in them. The table goes to standard output and .build/bench/ordinary.md, all figures to .build/bench/ordinary.json.
@@ -19,6 +19,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Support"))
 
 import generator  # noqa: E402
 import grpc  # noqa: E402
+import kept_bbolt  # noqa: E402
 import report  # noqa: E402
 import scenarios  # noqa: E402
 import slow_member  # noqa: E402
@@ -115,9 +116,10 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--seed", type=positive(int), default=1, help="of the arrivals, which are the same for every program and round (1)")
     parser.add_argument("--threads", action="store_true", help="also show CPU, context switches and system calls by thread, and peer traffic")
     parser.add_argument("--without", action="append", default=[], choices=["zookeeper", "floor"], help="leave this column out")
+    parser.add_argument("--keep-bbolt", action="store_true", help=f"{kept_bbolt.HELP}, with --seconds {kept_bbolt.SECONDS}")
     given = parser.parse_args()
     given.rounds = given.rounds or (1 if given.quick else 3)
-    given.seconds = given.seconds or (1 if given.quick else 2)
+    given.seconds = given.seconds or (1 if given.quick else kept_bbolt.SECONDS if given.keep_bbolt else 2)
     given.scale = given.scale or (0.1 if given.quick else 1)
     for program in given.programs or (paths.OURS, paths.REFERENCE):
         if not program.is_file():
@@ -128,12 +130,17 @@ def arguments() -> argparse.Namespace:
 def main() -> int:
     given, began = arguments(), time.monotonic()
     rows = [row for row in scenarios.rows(given.scale) if given.only in row.title]
+    if given.keep_bbolt:
+        rows = [row._replace(rule=f"{factor} × without", goal=lambda known, factor=factor: factor * known.etcd)
+                for row in rows if (factor := kept_bbolt.factor_max(row.figure))]
     if not rows:
         print(f"bench: no row of the second table has {given.only!r} in its title", file=sys.stderr)
         return NO_ROW
     builds = {str(program): program.absolute() for program in given.programs} or {"ours": paths.OURS, "etcd": paths.REFERENCE}
     programs = {label: System("etcd", program) for label, program in builds.items()}
     programs |= {label: System(label.lower()) for label in report.OTHERS if label.lower() not in given.without}
+    if given.keep_bbolt:
+        programs = kept_bbolt.programs((given.programs or [paths.OURS])[0])
     results, probes = measure(programs, {row.load for row in rows}, given)
 
     by_load = {load.name: probes.get(scenario.setting, []) for scenario in scenarios.scenarios(given.scale) for load in scenario.loads}

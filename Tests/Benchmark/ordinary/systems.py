@@ -38,6 +38,7 @@ class System:
     # As the load generator names it.
     protocol: str
     program: pathlib.Path | None = None
+    flags: tuple[str, ...] = ()
 
 
 @dataclasses.dataclass
@@ -85,16 +86,16 @@ def start(system: System, setting: Setting) -> Iterator[Running]:
     with contextlib.ExitStack() as stack:
         site = Site(setting, stack)
         if system.protocol == "etcd":
-            yield start_etcd(site, system.program)
+            yield start_etcd(site, system)
         elif system.protocol == "floor":
             yield start_floor(site, has_thread=bool(setting.sync_ms or setting.round_trip_ms))
         else:
             yield start_zookeeper(site)
 
 
-def start_etcd(site: Site, program: pathlib.Path) -> Running:
-    cluster.PROGRAMS["measured"] = program
-    running = site.stack.enter_context(cluster.Cluster(["measured"] * MEMBERS, secure=lambda name: site.security))
+def start_etcd(site: Site, system: System) -> Running:
+    cluster.PROGRAMS["measured"] = system.program
+    running = site.stack.enter_context(cluster.Cluster(["measured"] * MEMBERS, flags=system.flags, secure=lambda name: site.security))
     for number, member in enumerate(running.members):
         member.prefix = site.prefix
         member.client_port, member.peer_port, member.peer_listen_port = site.client_ports[number], site.link_ports[number], site.peer_ports[number]

@@ -175,3 +175,4 @@ class Churn:
                 "file / in use": self.peaks["file"] / self.peaks["in use"], "memory_mib": self.peaks["memory"]})
         grown = {name: value - before[name] for name, value in kernel.counters(pids, members.folder).items()}
         members.record(self.written_per_byte(grown, members.written_bytes - written), "whole ")
+        members.record({"whole cpu_us": grown["cpu_s"] * 1e6 * self.bytes_per_pod / (members.written_bytes - written)})

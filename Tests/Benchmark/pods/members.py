@@ -40,7 +40,7 @@ class Members:
         if self.is_floor:
             self.floor = self._start_floor(site)
         else:
-            self._start_etcd()
+            self._start_etcd(system.flags)
         say(f"  process IDs, the leader's first: {' '.join(map(str, self.running().pids))}")
 
     @property
@@ -55,13 +55,13 @@ class Members:
         process = self.stack.enter_context(tools.ready([tools.program("floor"), 0, site.folder / "log", "inline", site.client_ports[0], 0, 0]))
         return Running("floor", [process.pid], site.client_ports[:1], [], [])
 
-    def _start_etcd(self) -> None:
+    def _start_etcd(self, flags: tuple[str, ...]) -> None:
         # The last is for a new member. They are made first, because a cgroup can be removed only after its processes.
         limit = int(self.given.memory_gigabytes * 1e9)
         self.prefixes = [self.stack.enter_context(kernel.memory_limit(limit)) if limit else [] for _ in range(self.count + 1)]
         cluster.PROGRAMS["measured"] = self.program
         quota = int((4 * self.given.gigabytes + 8) * 1e9)
-        self.cluster = cluster.Cluster(["measured"] * self.count, flags=[f"--quota-backend-bytes={quota}", *self.given.flag])
+        self.cluster = cluster.Cluster(["measured"] * self.count, flags=[f"--quota-backend-bytes={quota}", *flags, *self.given.flag])
         self.stack.callback(self._close)
         for member, prefix in zip(self.cluster.members, self.prefixes, strict=False):
             member.prefix = prefix

@@ -5,6 +5,7 @@ import dataclasses
 import math
 from collections.abc import Callable
 
+import kept_bbolt
 import recovery
 import report
 import sizes
@@ -58,6 +59,7 @@ def pod_rows(part: str, compactions: int) -> list[Row]:
         lines += [(f"in the end, {title}", f"last {figure}", "≤ 1.25 × the first", times(1.25, f"first {figure}")) for title, figure in (
             ("CPU for a pod, µs", "cpu_us"), ("p99 before a compaction, ms", "p99_ms"), ("p99 from its start, ms", "compaction p99_ms"))]
     lines += [
+        ("CPU for a pod with the ageing, µs", "whole cpu_us"),
         ("bytes written for each byte with the ageing, by the device", "whole device_write_bytes", "≤ 2.5", fixed(2.5)),
         ("bytes written for each byte with the ageing, by the process", "whole process_write_bytes"),
         ("peak of data, GB", "peak GB"), ("file ÷ peak of data", "file / data", "≤ 1.3", fixed(1.3)),
@@ -109,7 +111,11 @@ def node_rows(scale: float) -> list[Row]:
 
 def rows(given: argparse.Namespace) -> list[Row]:
     filled = [row for part in ("1 member", "3 members") for row in (*pod_rows(part, given.compactions), *recovery_rows(part))]
-    return filled + size_rows() + node_rows(given.node_scale)
+    found = filled + size_rows() + node_rows(given.node_scale)
+    if not given.keep_bbolt:
+        return found
+    return [dataclasses.replace(row, rule=f"≤ {factor} × without", bound=lambda own, without, floor, factor=factor: factor * without)
+            for row in found if (factor := kept_bbolt.factor_max(row.figure))]
 
 
 def table(shown: list[Row], results: report.Results) -> list[str]:

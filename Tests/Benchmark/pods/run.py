@@ -1,6 +1,6 @@
 """Measures members that hold real pods, and prints the third table with its goals, one part at a time.
 
-    run.py [--gigabytes S] [--only TEXT]… [--skip TEXT]… [--members 1|3] [--rounds N] [--without ours|etcd|floor]… [PROGRAM…]
+    run.py [--gigabytes S] [--only TEXT]… [--skip TEXT]… [--members 1|3] [--rounds N] [--keep-bbolt] [--without ours|etcd|floor]… [PROGRAM…]
 
 The titles of the rows begin with "pods", "recovery", "sizes" or "100,000 nodes". Programs take turns, and only one runs at a time. Without
 PROGRAM they are ours and the official etcd. The first is held against the goals, and the last stands for etcd in them. Data goes to TMPDIR.
@@ -22,6 +22,7 @@ sys.path[1:1] = [str(pathlib.Path(__file__).resolve().parents[2] / folder) for f
 
 import churn  # noqa: E402
 import grpc  # noqa: E402
+import kept_bbolt  # noqa: E402
 import kernel  # noqa: E402
 import nodes  # noqa: E402
 import recovery  # noqa: E402
@@ -141,7 +142,10 @@ def arguments() -> argparse.Namespace:
     add("--seed", type=positive(int), default=1, help="of arrivals and keys, which are the same for every program and round (1)")
     add("--flag", action="append", default=[], help="a further flag for every member, as in --flag=--snapshot-count=1000")
     add("--keep", action="store_true", help="keep the members' data directories and logs")
+    add("--keep-bbolt", action="store_true", help=f"{kept_bbolt.HELP}, with --seconds {kept_bbolt.SECONDS}")
     given = parser.parse_args()
+    if given.keep_bbolt and not given.quick:
+        given.seconds = given.seconds or kept_bbolt.SECONDS
     for name, values in DEFAULTS.items():
         setattr(given, name, getattr(given, name) or values[given.quick])
     usual = {label: program for label, program in (("ours", paths.OURS), ("etcd", paths.REFERENCE)) if label not in given.without}
@@ -166,6 +170,8 @@ def main() -> int:
         return NO_ROW
     programs = {label: System("etcd", program) for label, program in given.builds.items()}
     programs |= {} if "floor" in given.without else {"floor": System("floor")}
+    if given.keep_bbolt:
+        programs = kept_bbolt.programs((given.programs or [paths.OURS])[0])
     texts, everything = [heading(given)], {label: {} for label in programs}
     print(texts[0], flush=True)
     tools.OUTPUT.mkdir(parents=True, exist_ok=True)

@@ -22,7 +22,7 @@ class AddLeftover(Operation):
     """The fourth member of an earlier cluster with the same flags still runs, and is added to this one as a learner."""
 
     def prepare(self) -> None:
-        world, stray = self.world, self.world.fourth
+        world, stray = self.world, self.world.joiner
         if stray.is_stray:
             return
         world.found(self.dice)
@@ -39,7 +39,7 @@ class AddLeftover(Operation):
 
     def begin(self) -> None:
         # This command can see the stray's data, and may refuse. The call below cannot.
-        self.world.admin("add-learner", self.world.fourth.name)
+        self.world.admin("add-learner", self.world.joiner.name)
         self.add()
 
     def end(self) -> None:
@@ -48,7 +48,7 @@ class AddLeftover(Operation):
             time.sleep(EFFECT_SECONDS)
 
     def add(self) -> bool:
-        world, stray = self.world, self.world.fourth
+        world, stray = self.world, self.world.joiner
         serving.check_exits(world)
         if is_due := stray not in world.look() and stray.is_stray and world.healthy_voters == world.voters:
             world.insist("MemberAdd", peerURLs=[stray.peer_url], isLearner=True, done="already exists")
@@ -60,7 +60,7 @@ class AddLeftover(Operation):
 class PromoteTwice(Operation):
     def begin(self) -> None:
         for verb in ("promote", "add-learner", "promote"):
-            self.world.admin(verb, self.world.fourth.name)
+            self.world.admin(verb, self.world.joiner.name)
 
 
 class ReplaceOutOfOrder(Operation):
@@ -157,12 +157,12 @@ class Restore(Operation):
                 time.sleep(0.1)
 
     def adopt(self, was_running: list[Machine]) -> None:
-        """The founders are the voters again. The fourth is their learner if it ran, and else has no data."""
+        """The founders are the voters again. The joiner is their learner if it ran, and else has no data."""
         world = self.world
         world.restores += 1
         for machine in world.machines:
             machine.is_stray = False
-            machine.is_spoiled = machine is world.fourth and machine not in was_running
+            machine.is_spoiled = machine is world.joiner and machine not in was_running
 
     @staticmethod
     def kept(machine: Machine) -> set:
@@ -263,7 +263,7 @@ class SpareStepsIn(Operation):
         self.machine.afflict(self, Trouble.DOWN)
         self.kill_at_work(self.machine)
         self.note(f"{self.machine} is down; {leader} led")
-        if not (world.has_majority and spare.is_healthy and spare in world.listed and len(world.voters) == 3):
+        if not (world.has_majority and spare.is_healthy and spare in world.listed and len(world.voters) == world.shape.voters):
             return
         time.sleep(SPARE_AFTER_SECONDS)
         if not world.verdict.eventually(Rule.SERVING, "the spare steps in", lambda _: self.waits(spare)):
@@ -272,7 +272,7 @@ class SpareStepsIn(Operation):
         if world.verdict.eventually(Rule.HONEST, "a replaced member ends", lambda _: self.machine.is_healthy and self.machine.log_tail(2)):
             serving.check_exits(world)
             # The cluster takes no member while a voter is missing, and none joins from behind a firewall.
-            if len(world.healthy_voters) == 3 and not self.machine.troubles:
+            if len(world.healthy_voters) == world.shape.voters and not self.machine.troubles:
                 self.copies.forget_disk(self.machine.disk)
                 world.join(self.machine)
 
@@ -292,7 +292,7 @@ class JoinWithWrongCertificate(Operation):
     def begin(self) -> None:
         world = self.world
         world.look()
-        machine = world.spare if not world.spare.is_official else world.fourth
+        machine = world.spare if not world.spare.is_official else world.joiner
         if machine in world.voters:
             return self.note("there is no spare")
         other = Authority(world.directory, f"other-{self.dice.randrange(1 << 30)}")

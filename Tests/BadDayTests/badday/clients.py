@@ -183,7 +183,7 @@ class Clients:
         for client in self.all:
             client.start()
         self.world.verdict.eventually(Rule.SERVING, "clients are served before anything goes wrong", lambda _: ", ".join(
-            f"{type(one).__name__} at {one.server.label}" for one in self.all if not one.answers and one.server is not self.world.fourth))
+            f"{type(one).__name__} at {one.server.label}" for one in self.all if not one.answers and one.server is not self.world.joiner))
 
     def stop(self) -> None:
         self.ending.set()

@@ -41,7 +41,7 @@ class Day:
         if world.shape.logins:
             world.enable_logins()
         world.start_services()
-        for machine in world.machines[3:]:
+        for machine in world.machines[world.shape.voters:]:
             if not machine.is_stray:
                 world.join(machine)
                 machine.wait_ready()

@@ -92,7 +92,7 @@ class MistypeMember(Operation):
         # With a voter missing, the addition would be refused or cost the quorum.
         if world.healthy_voters != world.voters or len(world.voters) < 3:
             return
-        url = f"{self.world.fourth.peer_scheme}://{self.world.fourth.host}:2830"
+        url = f"{self.world.joiner.peer_scheme}://{self.world.joiner.host}:2830"
         world.insist("MemberAdd", peerURLs=[url], done="already exist")
         recovering.check(world, "the mistyped addition")
         for member in world.insist("MemberList", linearizable=True).members:
@@ -106,7 +106,7 @@ class MaintainCluster(Operation):
     def begin(self) -> None:
         world = self.world
         world.look()
-        is_whole = all(one.is_healthy and not one.is_official for one in world.listed) and len(world.listed) == 4
+        is_whole = all(one.is_healthy and not one.is_official for one in world.listed) and len(world.listed) == len(world.machines)
         for words in (("defrag", "--cluster"), ("endpoint", "health", "--cluster"), ("endpoint", "status", "--cluster"), ("defrag", "12345")):
             if not is_whole:
                 world.command(*words)

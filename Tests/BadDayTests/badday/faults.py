@@ -54,7 +54,8 @@ class Kill(Operation):
 class KillMajority(Kill):
     def victims(self) -> list[Machine]:
         survivor = self.victim(ours=True)
-        return [machine for machine in self.world.voters if machine is not survivor]
+        # Two of five are left, which were a majority before the cluster grew.
+        return [machine for machine in self.world.voters if machine is not survivor][-3:]
 
 
 class KillAll(Kill):

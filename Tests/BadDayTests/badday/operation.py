@@ -50,7 +50,7 @@ class Operation:
         if role == "standby":
             chosen = world.at(world.sites()[1])[place % 3]
         elif role == "spare" or (loses_data and len(world.voters) < 3):
-            chosen = world.spare if not world.spare.is_official else world.fourth
+            chosen = world.spare if not world.spare.is_official else world.joiner
         else:
             chosen = leader if (role == "leader" and leader in voters) or not followers else followers[place % len(followers)]
         self.note(f"the victim is {chosen}, drawn as {role}; {leader} leads")

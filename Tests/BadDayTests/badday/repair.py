@@ -40,7 +40,7 @@ def make_whole(world: World, copies: Copies) -> bool:
 
 def _fill_vacancy(world: World) -> None:
     learners = [machine for machine in world.look() if machine not in world.voters]
-    if learners and len(world.voters) < 3:
+    if learners and len(world.voters) < world.shape.voters:
         world.promote(learners[0])
 
 

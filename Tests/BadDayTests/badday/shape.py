@@ -20,16 +20,23 @@ class Shape:
     pre_vote: bool
     # As under kubeadm, the flags of the first voter name only itself, and the others join.
     grown: bool = False
+    # Two more voters join, which the flags of the first three do not name.
+    five: bool = False
     small_quota: bool = False
     # A standby of three at a second site, in place of the spare.
     sites: bool = False
 
     @classmethod
     def draw(cls, dice: random.Random, needs: dict[str, bool]) -> "Shape":
+        # A new field comes last, so that each seed keeps its other fields.
         chances = {
             "tls": 0.75, "logins": 0.75, "signed_tokens": 0.5, "official": 0.25, "official_leads": 0.5, "eager_spare": 0.2,
-            "spare_serves": 0.3, "pre_vote": 0.85, "grown": 0.3}
+            "spare_serves": 0.3, "pre_vote": 0.85, "grown": 0.3, "five": 0.2}
         return cls(**{name: dice.random() < chance for name, chance in chances.items()} | needs)
+
+    @property
+    def voters(self) -> int:
+        return 5 if self.five else 3
 
     def __str__(self) -> str:
         implied = {"signed_tokens": self.logins, "official_leads": self.official}

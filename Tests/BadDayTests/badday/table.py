@@ -26,7 +26,7 @@ ONE_SITE: dict[str, tuple[type[Operation], dict[str, bool]]] = {
     "lose-two-leaders": (faults.LoseTwoLeaders, {"official": False}),
     "lose-official-leader": (faults.LoseTwoLeaders, {"official": True}),
     "fill-disk": (faults.FillDisk, {"official": False}),
-    "add-leftover": (actions.AddLeftover, {"grown": False}),
+    "add-leftover": (actions.AddLeftover, {"grown": False, "five": False}),
     "promote-twice": (actions.PromoteTwice, {}),
     "replace-out-of-order": (actions.ReplaceOutOfOrder, {}),
     "start-twice": (actions.StartTwice, {}),
@@ -53,7 +53,7 @@ TWO_SITES: dict[str, type[Operation]] = {
     "rejoin-interrupted": sites.RejoinInterrupted,
     "rejoin-at-both": sites.RejoinAtBoth,
 }
-TABLE = ONE_SITE | {name: (kind, {"sites": True, "official": False, "eager_spare": False}) for name, kind in TWO_SITES.items()}
+TABLE = ONE_SITE | {name: (kind, {"sites": True, "official": False, "eager_spare": False, "five": False}) for name, kind in TWO_SITES.items()}
 # Each hits one member, so that either site keeps a majority.
 FAULTS_AT_SITES = ["kill", "restart-alone", "freeze", "firewall", "close-peer-port", "close-way-to-peers", "close-client-port"]
 # The seeds from this one on have two sites.

@@ -1,4 +1,4 @@
-"""Everything that runs during a day: three voters, a spare or a standby of three, a proxy in each mode, and continuous backups."""
+"""Everything that runs during a day: three or five voters, a spare or a standby of three, a proxy in each mode, and continuous backups."""
 
 import contextlib
 import dataclasses
@@ -51,11 +51,12 @@ class World:
         self.record = Record()
         # The latest one of the user root, and whether one is needed yet.
         self.token, self.has_logins = "", False
-        self.network = Network(6 if shape.sites else 4)
+        self.network = Network(6 if shape.sites else shape.voters + 1)
         self.machines = [self._machine(number) for number in range(len(self.network.addresses))]
         # The operation that has lost a site. A day has at most one.
         self.takeover: Any = None
-        self.founders, self.fourth = self.machines[:3], self.machines[3]
+        # Those that vote when the day begins, and the first learner.
+        self.founders, self.joiner = self.machines[:shape.voters], self.machines[shape.voters]
         self.network.inhabit(self.machines)
         self.client_security: Security | None = None
         if shape.tls:
@@ -104,7 +105,7 @@ class World:
     # Starting
 
     def found(self, dice: random.Random) -> None:
-        first = self.founders[:1] if self.shape.grown else self.founders
+        first = self.founders[:1 if self.shape.grown else 3]
         for machine in dice.sample(first, len(first)):
             machine.initial_cluster = initial_cluster((one.name, one.peer_url) for one in first)
             machine.boot()
@@ -218,8 +219,8 @@ class World:
 
     @property
     def spare(self) -> Machine:
-        """The machine that has no vote, or else the fourth."""
-        return next((machine for machine in self.machines if machine not in self.voters), self.fourth)
+        """The machine that has no vote, or else the joiner."""
+        return next((machine for machine in self.machines if machine not in self.voters), self.joiner)
 
     @property
     def serving(self) -> list[Machine]:
@@ -277,7 +278,7 @@ class World:
         return self.run(*self.etcdctl_line(at, *words, timeout=timeout, program=program))
 
     def etcdctl_line(self, at: list, *words: object, timeout: float, program: pathlib.Path = paths.ETCDCTL) -> list:
-        endpoints = ",".join(f"{self.fourth.scheme}://{server.address}" for server in at)
+        endpoints = ",".join(f"{self.joiner.scheme}://{server.address}" for server in at)
         limits = [f"--command-timeout={timeout:.1f}s", f"--dial-timeout={timeout:.1f}s"]
         return [program, f"--endpoints={endpoints}", *self.tls_flags, *["--user=root:root"] * self.has_logins, *limits, *words]
 
@@ -289,6 +290,6 @@ class World:
         return outcome
 
     def admin(self, *words: object) -> Outcome:
-        founders, joiners = (initial_cluster((one.name, one.peer_url) for one in some) for some in (self.founders, [self.fourth]))
+        founders, joiners = (initial_cluster((one.name, one.peer_url) for one in some) for some in (self.founders, [self.joiner]))
         places = [f"--founders={founders}", f"--joiners={joiners}", "--data-dirs=members", "--no-wal-dir", "--wait=8s"]
         return self.command(*words, *places, program=ADMIN)

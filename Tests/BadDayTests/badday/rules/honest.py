@@ -140,7 +140,7 @@ def _cluster_status(world: World, timeout: float) -> tuple[set[str], str]:
 
 
 def _console(world: World, timeout: float) -> tuple[set[str], str]:
-    with world.session(next((one for one in _asked(world) if not one.is_official), world.fourth)) as session:
+    with world.session(next((one for one in _asked(world) if not one.is_official), world.joiner)) as session:
         try:
             return _healthy_in(session.json("/ui/api/cluster", timeout + 3, headers={"X-Etcd-Console": "1"}))
         except Failed as error:

@@ -1,5 +1,6 @@
 """Our member alone, as a real process with its own directory, and a time limit for every test of this folder."""
 
+import os
 import pathlib
 import signal
 import sys
@@ -22,11 +23,15 @@ LONGEST = {"test_docker.py", "test_docker_stories.py", "test_docker_compat.py", 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", f"bounded(seconds): the test fails after so many seconds instead of {BOUND_SECONDS}")
+    config.addinivalue_line("markers", "all_advice: a slower test of advice, which is selected only with ALL_ADVICE=1")
 
 
-def pytest_collection_modifyitems(items):
+def pytest_collection_modifyitems(config, items):
     """Files run side by side, in this order. The longest begin first, so that none of them is left over at the end."""
     items.sort(key=lambda item: item.path.name not in LONGEST)
+    if os.environ.get("ALL_ADVICE") != "1":
+        config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("all_advice")])
+        items[:] = [item for item in items if not item.get_closest_marker("all_advice")]
 
 
 class TookTooLong(BaseException):

@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 
+import following
 from etcdtest import chains, paths
 from etcdtest.certificates import Authority, Identity, Security
 from etcdtest.cluster import PROGRAMS, Writer
@@ -14,6 +15,7 @@ from etcdtest.proxy import Proxy
 from etcdtest.relay import Links, Relay
 from etcdtest.rpc import watch
 from etcdtest.server import free_port
+from etcdtest.sites import Sites, wait_shut_out
 from etcdtest.waiting import PATIENCE, until
 from syncs import delayed_syncs
 from test_changed_values import change
@@ -54,13 +56,19 @@ def finds(at, expected: dict[str, str], *flags, seconds=0.5, unchecked=None) -> 
 
     report = until(fits, lambda: f"{expected}: {runs[-1]}")
     assert not wrong and runs[-1].returncode == (1 if expected else 0) and SECRET.decode() not in runs[-1].stdout, runs[-1]
-    assert all(one["cure"] and re.search(r"\d|alarm", one["evidence"]) for one in report["findings"]), report
+    assert all(one["cure"] and re.search(r"\d|alarm|has taken over", one["evidence"]) for one in report["findings"]), report
     return report | {"findings": {one["name"]: one for one in report["findings"]}}
 
 
-def cure(at, finding: dict) -> None:
-    for command in finding["commands"]:
-        until(lambda command=command: etcdctl(at, *command.split()[1:]).returncode == 0, command)
+def cure(at, finding: dict, typed: str = "") -> str:
+    """Runs its commands as they are printed, and returns their output."""
+    assert finding["commands"], finding
+    return "".join(following.run(command, *at, typed=typed) for command in finding["commands"])
+
+
+def serves(member) -> None:
+    assert until(lambda: member.get(b"key"), member.log_tail).startswith(SECRET)
+    following.write(member, {b"afterwards": b"1"})
 
 
 # Health
@@ -123,12 +131,46 @@ def test_members_that_are_lost_one_after_the_other(clusters, kind):
     cluster.remove(learner)
     learner.close()
 
+    following.write(m1, {b"key": SECRET})
+    cluster.announce(kind, learner=True)
+    cure([m1], finds([m1], {"member-down": ""})["findings"]["member-down"])
+    assert len(m1.call("MemberList").members) == 3
+
     m3.freeze()
     found = finds([m3, m1], {"no-tolerance": "m3"})["findings"]["no-tolerance"]
     assert found["severity"] == "critical" and "2 of 3 voters" in found["evidence"]
 
     m2.kill()
-    assert "connection refused" in finds([m1], {"no-quorum": "m2 m3"})["findings"]["no-quorum"]["evidence"]
+    found = finds([m1], {"no-quorum": "m2 m3"})["findings"]["no-quorum"]
+    assert "connection refused" in found["evidence"]
+
+    # The commands before the last one are for a process manager, which these members do not have.
+    m3.resume()
+    m2.start()
+    serves(m2)
+    until(lambda: "m2" in following.run(found["commands"][-1], m1), found["commands"][-1])
+
+
+@pytest.mark.parametrize("adviser", ["doctor", pytest.param("member", marks=pytest.mark.all_advice)])
+def test_a_member_that_is_shut_out_rejoins_by_the_printed_command(clusters, adviser):
+    sites = Sites(clusters("ours", start=False, **QUICK), standbys=1).start()
+    old, new = sites.cluster.members
+    old.put(b"key", SECRET)
+    sites.settle()
+    new.kill()
+    old.put(b"lost", b"1")
+    old.kill()
+    new.spawn()
+    until(lambda: new.call("Status"), new.log_tail)
+    sites.take_over([new], "west")
+    old.spawn()
+    wait_shut_out(old)
+    if adviser == "doctor":
+        cure([new], finds([new], {"shut-out": "m1"})["findings"]["shut-out"])
+    else:
+        following.run(following.part(following.said(old, "is shut out and serves nothing"), r"Run (etcdctl .*?), which"), new)
+    serves(old)
+    assert any(new.directory.glob("*.json"))
 
 
 def test_a_forced_cluster_of_one_is_not_called_healthy(clusters):
@@ -197,6 +239,7 @@ def test_a_slow_disk_and_a_slow_link_in_an_idle_cluster_are_found_while_they_las
             found = finds([m2], {"slow-disk": "m1"}, seconds=1)["findings"]["slow-disk"]
         moved = subprocess.run(found["commands"][0], shell=True, env={"PATH": str(paths.ETCDCTL.parent)}, capture_output=True, text=True)
         assert moved.returncode == 0, moved
+        cluster.leader(other_than=m1)
 
         cluster.move_leader(m1)
         links.before[m3].delay = 0.15
@@ -216,10 +259,19 @@ def test_history_fills_the_quota_and_the_commands_cure_it(clusters, kind):
         """A hash makes the member commit, so that its status has the size."""
         until(lambda: only.put(b"key", SECRET * 3000) and only.call("Hash") and only.call("Status").dbSizeInUse > size, "a larger database", pause=0)
 
+    def check_cure(finding: dict) -> None:
+        cure([only], finding)
+        serves(only)
+        only.call("Hash")
+        finds([only], {})
+
     fill(2_500_000)
-    assert "never compacted" in finds([only], {"no-compaction": ""})["findings"]["no-compaction"]["evidence"]
+    found = finds([only], {"no-compaction": ""})["findings"]["no-compaction"]
+    assert "never compacted" in found["evidence"]
+    check_cure(found)
     fill(6_500_000)
-    finds([only], {"low-space": "m1"})
+    check_cure(finds([only], {"low-space": "m1"})["findings"]["low-space"])
+    fill(6_500_000)
     until(lambda: only.answer("Put", key=b"key", value=SECRET * 2000) and only.call("Alarm").alarms, "the alarm", pause=0)
     found = finds([only], {"no-space": "m1"}, seconds=15)["findings"]["no-space"]
     assert "Old revisions" in found["cure"] and "delete" not in found["cure"]
@@ -229,10 +281,34 @@ def test_history_fills_the_quota_and_the_commands_cure_it(clusters, kind):
     finds([only], {})
 
 
+def test_present_keys_fill_the_quota_and_the_printed_command_names_them(clusters):
+    only = clusters("ours", flags=["--quota-backend-bytes=8000000"], **following.ALONE).any()
+    only.put(b"key", SECRET)
+    until(lambda: only.answer("Put", key=b"ballast/%d" % only.revision, value=SECRET * 6000) and only.call("Alarm").alarms, "the alarm", pause=0)
+    found = finds([only], {"no-space": "m1"}, seconds=15)["findings"]["no-space"]
+    assert "ballast/" in following.run(following.part(found["cure"], "`(.*?)`"), only)
+    only.call("DeleteRange", key=b"ballast/", range_end=b"ballast0")
+    cure([only], finds([only], {"no-space": "m1"}, seconds=15)["findings"]["no-space"])
+    serves(only)
+
+
+@pytest.mark.all_advice
+@both_kinds
+def test_a_file_that_is_mostly_free_shrinks_by_the_printed_command(clusters, kind):
+    only = clusters(kind).any()
+    for _ in range(120):
+        only.put(b"key", SECRET * 32_000)
+    only.call("Compact", revision=only.revision, physical=True)
+    until(lambda: only.put(b"later") and only.call("Hash") and only.call("Status").dbSizeInUse < 10 << 20, "free pages")
+    cure([only], finds([only], {"fragmented": "m1"}, seconds=15)["findings"]["fragmented"])
+    serves(only)
+    finds([only], {})
+
+
 @both_kinds
 def test_a_member_with_a_changed_value_is_named(clusters, kind):
     """Our database would notice the change by its checksums, so it is made in the official one, which our member then takes over."""
-    cluster = clusters("3.5.16", "3.5.16", "3.5.16", **QUICK | {"flags": ["--snapshot-count=5"]})
+    cluster = clusters("3.5.16", "3.5.16", "3.5.16", **QUICK | {"flags": ["--snapshot-count=5", following.LENIENT]})
     m1, m2, _ = cluster.members
     m1.put(b"key", SECRET)
     # Our member also compares the database with the log since the last snapshot.
@@ -246,16 +322,29 @@ def test_a_member_with_a_changed_value_is_named(clusters, kind):
         member.binary = PROGRAMS[kind]
         member.spawn()
     cluster.wait_health()
-    assert "Replace that member" in finds([m1], {"hashes-differ": "m2"}, seconds=5)["findings"]["hashes-differ"]["cure"]
+    found = finds([m1], {"hashes-differ": "m2"}, seconds=5)["findings"]["hashes-differ"]
+    assert "Replace that member" in found["cure"]
+    cluster.move_leader(m1)
+    cluster.remove(m2)
+    m2.close()
+    cluster.wait_health()
+    successor = cluster.join(kind)
+    cure([m1], found)
+    serves(successor)
+    cluster.same_hash()
 
 
 def test_mixed_versions_and_an_alarm_without_a_difference(clusters):
     cluster = clusters("ours", "3.5.16", "3.5.16", **QUICK)
     m1, m2, _ = cluster.members
     m1.put(b"key", SECRET)
-    assert "3.5.16 on m2, m3" in finds([m2], {"mixed-versions": "m1"}, seconds=5, unchecked=set())["findings"]["mixed-versions"]["evidence"]
+    found = finds([m2], {"mixed-versions": "m1"}, seconds=5, unchecked=set())["findings"]["mixed-versions"]
+    assert "3.5.16 on m2, m3" in found["evidence"]
+    question = following.part(found["cure"], "`(.*?)`") + " m2"
+    until(lambda: following.run(question, m2), question)
     m1.call("Alarm", action="ACTIVATE", memberID=m2.id, alarm="CORRUPT")
-    finds([m1], {"corrupt-alarm": ""}, "--ignore=slow-disk,mixed-versions")
+    assert "CORRUPT" in cure([m1], finds([m1], {"corrupt-alarm": ""}, "--ignore=slow-disk,mixed-versions")["findings"]["corrupt-alarm"])
+    serves(m2)
 
 
 @both_kinds
@@ -265,7 +354,10 @@ def test_watchers_that_are_never_cancelled(clusters, kind):
     stream = only.client.stream_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest, watch.WatchResponse)(iter([request] * 300))
     assert all(next(stream).created for _ in range(300))
     finds([only], {})
-    assert "300 watchers" in finds([only], {"leaking-watchers": "m1"}, "--max-watchers=300")["findings"]["leaking-watchers"]["evidence"]
+    found = finds([only], {"leaking-watchers": "m1"}, "--max-watchers=300")["findings"]["leaking-watchers"]
+    assert "300 watchers" in found["evidence"]
+    if kind == "ours":
+        assert re.search(r"\b300\b", cure([only], found))
     stream.cancel()
 
 
@@ -335,9 +427,11 @@ def test_a_cluster_is_open_if_other_machines_reach_it_without_credentials(cluste
     only = cluster.members[0]
     only.flags += ["--listen-client-urls", f"http://0.0.0.0:{only.client_port}", "--listen-peer-urls", f"http://0.0.0.0:{only.peer_port}"]
     cluster.start()
-    assert only.endpoint in finds([only], {"open-cluster": ""}, seconds=15)["findings"]["open-cluster"]["evidence"]
-    for words in ("user add root:secret", "user grant-role root root", "auth enable"):
-        until(lambda words=words: etcdctl([only], *words.split(), "--command-timeout=60s").returncode == 0, words)
+    only.put(b"key", SECRET)
+    found = finds([only], {"open-cluster": ""}, seconds=15)["findings"]["open-cluster"]
+    assert only.endpoint in found["evidence"]
+    cure([only], found, typed="secret\nsecret\n")
+    assert SECRET.decode() in following.run("etcdctl get key --user=root:secret", only)
     finds([only], {"open-peer-port": ""}, "--user=root:secret", seconds=5, unchecked=set())
 
 
@@ -370,6 +464,8 @@ def test_formats_and_bad_input(clusters):
     assert re.match(r"CRITICAL no-space\n  evidence: the alarm.*\n +etcdctl alarm disarm\n\n1 finding; ", printed(code=1), re.S)
     assert "| critical |" in printed("-w", "table", code=1)
     assert json.loads(printed("-w", "json", "--hex", code=1))["members"] == [{"id": f"{only.id:x}", "name": "m1"}]
+    cure([only], json.loads(printed("-w", "json", code=1))["findings"][0])
+    only.put(b"key", SECRET)
     assert "not supported" in printed("-w", "protobuf", code=4)
     assert "the names are no-quorum" in printed("--ignore=nothing", code=128)
     for wrong in ("--observe=0s", "--max-watchers=0", "--slow-link=-1s", "--certificate-days=-3", "extra"):

@@ -1,0 +1,204 @@
+"""A member that its cluster does not take serves the data by the advice that it prints."""
+
+import pytest
+
+import following as do
+from etcdtest.cluster import Member
+from etcdtest.server import free_port
+from etcdtest.waiting import until
+from following import DATA, part
+
+slow = pytest.mark.all_advice
+FORCE = "--force-new-cluster"
+
+
+@pytest.fixture
+def first(clusters) -> Member:
+    """A single member, with the timeouts for a cluster that will grow."""
+    return do.filled(clusters, heartbeat=100, election=1000, flags=[do.LENIENT]).any()
+
+
+def newcomer(first: Member, state: str = "existing") -> Member:
+    """Its flags name both, but nobody has added it."""
+    member = Member(first.cluster, "ours", f"new{len(first.cluster.members)}")
+    member.initial_cluster, member.state = f"{first.name}={first.peer_url},{member.name}={member.peer_url}", state
+    first.cluster.members.append(member)
+    return member
+
+
+def joining(member: Member, through: Member) -> Member:
+    member.founding_flags = lambda: [f"--join={through.peer_url}", "--learner-serves-clients"]
+    return member
+
+
+# Founders
+
+
+@pytest.mark.parametrize("is_removed", [False, pytest.param(True, marks=slow)], ids=["listed", "removed"])
+def test_a_founder_without_its_data_comes_back_as_a_new_member(clusters, is_removed):
+    cluster = do.filled(clusters, 3)
+    victim, *others = cluster.members
+    former = victim.id
+    do.empty(victim)
+    if is_removed:
+        do.run(f"etcdctl member remove {former:x}", *others)
+        cluster.wait_health()
+    do.replace_as_printed(victim, do.refusal(victim, "was removed from cluster" if is_removed else "has already been bootstrapped"))
+    do.check_serves(victim)
+    cluster.same_hash()
+
+
+@pytest.mark.parametrize("apart", [False, True], ids=["plain", "apart"])
+def test_a_founder_joins_the_cluster_that_it_has_met(first, apart):
+    member = newcomer(first, "new")
+    if apart:
+        do.place_apart(member)
+    member.spawn()
+    message = do.said(member, "To join the other cluster instead")
+    do.said(member, "starting local member")
+    member.stop()
+    added = do.run(part(message, r"add it there with (.*?),") + f" {member.name} --peer-urls={member.peer_url}", first)
+    do.join_as_printed(member, message, added)
+    do.check_serves(member)
+
+
+# Members that join
+
+
+def test_a_member_with_wrong_flags_is_led_into_its_cluster(first):
+    member = newcomer(first)
+    member.flags += ["--name", "mistyped"]
+    member.flags += [part(do.refusal(member, "couldn't find local name"), r"change (--[\w-]+)"), member.name]
+
+    message = do.refusal(member, "member count is unequal")
+    added = do.run(part(message, r"add this member first \((.*?)\)") + f" {member.name} --peer-urls={member.peer_url}", first)
+    printed = part(added, r'ETCD_INITIAL_CLUSTER="(.*)"')
+
+    wrong = f"http://127.0.0.1:{free_port()}"
+    member.flags += [part(message, r"use the (--[\w-]+) that it prints"), f"{printed},{first.name}={wrong}"]
+    message = do.refusal(member, "no match found for existing member")
+    assert wrong not in part(message, r"as the cluster \((.*)\)")
+    member.flags += [part(message, r"(--[\w-]+) must have the same"), printed]
+    do.check_serves(member.start())
+
+
+def test_a_member_with_the_name_and_address_of_another_gets_its_own(first):
+    second = first.cluster.join("ours")
+    first.cluster.wait_health()
+    member = first.cluster.announce("ours")
+    second.get(b"the addition is applied")
+    member.flags += ["--name", second.name, "--initial-advertise-peer-urls", second.peer_url]
+    name, address = part(do.refusal(member, "must not be removed"), r"Check (--\S+ and --[\w-]+)").split(" and ")
+    member.flags += [name, member.name, address, member.peer_url]
+    do.check_serves(member.start())
+
+
+def test_a_member_that_adds_itself_waits_for_a_founder(clusters):
+    cluster = clusters("ours", "ours", start=False, flags=[do.LENIENT])
+    founder, member = cluster.members
+    joining(member, founder).spawn()
+    do.said(member, "found one with a member that is started without --join")
+    founder.initial_cluster = f"{founder.name}={founder.peer_url}"
+    do.write(founder.start(), DATA)
+    member.wait_ready()
+    do.check_serves(member)
+
+
+@pytest.mark.parametrize("way", ["rename", "remove"])
+def test_a_member_that_adds_itself_has_the_address_and_the_name_of_others(first, way):
+    gone = first.cluster.join("ours", learner=way == "remove")
+    if way == "remove":
+        gone.kill()
+    member = joining(newcomer(first), first)
+    member.flags += ["--name", gone.name, "--initial-advertise-peer-urls", gone.peer_url if way == "rename" else member.peer_url]
+    if way == "rename":
+        member.spawn()
+        member.flags += [part(do.said(member, "another member answers at"), r"correct (--[\w-]+)"), member.peer_url]
+        member.stop()
+    message = do.refusal(member, f"is called {gone.name} too")
+    if way == "rename":
+        member.flags += [part(message, r"choose another (--[\w-]+)"), member.name]
+    else:
+        do.run(part(message, r"remove it \((.*?)\)"), first)
+    do.check_serves(member.start())
+
+
+@slow
+def test_a_member_that_adds_itself_takes_the_place_of_one_that_has_just_ended(first):
+    gone = first.cluster.join("ours", learner=True)
+    member = joining(newcomer(first), first)
+    member.peer_listen_port, member.peer_port = member.peer_port, gone.peer_port
+    member.spawn()
+    do.said(member, "or stop the other member")
+    gone.stop()
+    do.said(member, "start this member again, and it takes the other's place")
+    assert member.wait_exit() == 1
+    member.peer_listen_port = None
+    do.check_serves(member.start())
+
+
+@slow
+def test_a_member_that_a_spare_has_replaced_comes_back_as_a_learner(clusters):
+    cluster = do.filled(clusters, 3, flags=["--spare-after=6s", "--learner-serves-clients"])
+    victim, other, _ = cluster.members
+    cluster.join("ours", learner=True)
+    former = victim.id
+    victim.kill()
+    until(lambda: former not in [one.ID for one in other.call("MemberList").members], "the spare steps in")
+    victim.spawn()
+    message = do.said(victim, "add it as a learner")
+    do.join_as_printed(victim, message, do.run(f"etcdctl member add {victim.name} --learner --peer-urls={victim.peer_url}", other))
+    do.check_serves(victim)
+
+
+# Two histories
+
+
+def fenced(clusters, apart: bool = False) -> tuple[Member, str]:
+    """One of three was forced while the others were down, and has a write of its own. It still has the flag."""
+    cluster = do.filled(clusters, 3, apart=apart)
+    victim, *others = cluster.members
+    for member in cluster.members:
+        member.kill()
+    victim.flags.append(FORCE)
+    do.write(victim.start(), {b"key/own": b"1"})
+    for member in others:
+        member.spawn()
+    return victim, do.said(victim, "this member is fenced and serves nothing")
+
+
+@pytest.mark.parametrize("apart", [False, pytest.param(True, marks=slow)], ids=["plain", "apart"])
+def test_a_fenced_member_goes_on_with_the_others(clusters, apart):
+    victim, message = fenced(clusters, apart)
+    assert "etcdctl member remove, etcdctl member add" in message
+    victim.flags.remove(FORCE)
+    do.replace_by_hand(victim, message)
+    do.check_serves(victim)
+    victim.cluster.same_hash()
+
+
+def test_a_fenced_member_goes_on_with_its_own_data(clusters):
+    victim, message = fenced(clusters)
+    flag = part(message, r"stop all others, and start it once without, and then with (--[\w-]+)")
+    victim.cluster.stop()
+    victim.flags.remove(flag)
+    victim.spawn()
+    victim.flags.append(part(do.said(victim, "this member is fenced and serves nothing"), r"start it with (--[\w-]+)"))
+    victim.stop()
+    do.check_serves(victim.start(), DATA | {b"key/own": b"1"})
+
+
+def test_a_cluster_is_forced_for_the_second_time(first):
+    first.stop()
+    first.flags.append(FORCE)
+    first.start().cluster.join("ours").kill()
+    first.kill()
+    first.spawn()
+    flag = part(do.said(first, "once without it, and then with it"), r"(--[\w-]+) is ignored")
+    first.kill()
+    first.flags.remove(flag)
+    first.spawn()
+    do.said(first, "restarting local member")
+    first.kill()
+    first.flags.append(flag)
+    do.check_serves(first.start())

@@ -188,5 +188,6 @@ def replace_by_hand(member: Member, message: str) -> None:
 def check_serves(member: Member, data: dict[bytes, bytes] = DATA) -> None:
     """It has just this data, and takes a write."""
     rows = until(lambda: member.call("Range", key=b"key/", range_end=b"key0"), member.log_tail).kvs
-    assert {row.key: row.value for row in rows} == data
+    served, expected = {(row.key, row.value) for row in rows}, set(data.items())
+    assert served == expected, f"{member} lacks {sorted(expected - served)}, and has {sorted(served - expected)} besides"
     write(member, {b"afterwards": b"1"})

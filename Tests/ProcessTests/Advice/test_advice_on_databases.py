@@ -1,5 +1,6 @@
 """A member whose database is lost, or does not fit its other files, serves its data again by the advice that it prints."""
 
+import os
 import pathlib
 import shutil
 
@@ -172,6 +173,18 @@ def test_the_folders_of_a_member_are_moved_into_place(clusters):
     place.mkdir()
     for name in ("snap", "wal"):
         shutil.move(only.data / name, place)
+    do.check_serves(only.start())
+
+
+@pytest.mark.parametrize("folder", ["", "member/wal"], ids=["data", "log"])
+def test_a_directory_that_is_not_writable_gets_the_permission(clusters, folder):
+    only = do.filled(clusters).any()
+    only.stop()
+    # With its capabilities, root may write everywhere.
+    only.prefix = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] * (os.geteuid() == 0)
+    (only.data / folder).chmod(0o500)
+    message = do.refusal(only, "is not writable")
+    do.run(part(message, r"with chown or (\w+)") + " u+rwx " + part(message, r"permission to read, write and enter (.*?) \(owner"), only)
     do.check_serves(only.start())
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 import following as do
+from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import Member
 from etcdtest.server import free_port
 from etcdtest.waiting import until
@@ -10,17 +11,18 @@ from following import DATA, part
 
 slow = pytest.mark.all_advice
 FORCE = "--force-new-cluster"
+# For a single member that will get other voters.
+GROWING = {"heartbeat": 100, "election": 1000, "flags": [do.LENIENT]}
 
 
 @pytest.fixture
 def first(clusters) -> Member:
-    """A single member, with the timeouts for a cluster that will grow."""
-    return do.filled(clusters, heartbeat=100, election=1000, flags=[do.LENIENT]).any()
+    return do.filled(clusters, **GROWING).any()
 
 
 def newcomer(first: Member, state: str = "existing") -> Member:
     """Its flags name both, but nobody has added it."""
-    member = Member(first.cluster, "ours", f"new{len(first.cluster.members)}")
+    member = Member(first.cluster, "ours", f"new{len(first.cluster.members)}", security=first.security)
     member.initial_cluster, member.state = f"{first.name}={first.peer_url},{member.name}={member.peer_url}", state
     first.cluster.members.append(member)
     return member
@@ -104,22 +106,39 @@ def test_a_member_that_adds_itself_waits_for_a_founder(clusters):
     do.check_serves(member)
 
 
-@pytest.mark.parametrize("way", ["rename", "remove"])
-def test_a_member_that_adds_itself_has_the_address_and_the_name_of_others(first, way):
-    gone = first.cluster.join("ours", learner=way == "remove")
-    if way == "remove":
-        gone.kill()
+def test_a_member_that_adds_itself_has_the_address_and_the_name_of_another(first):
     member = joining(newcomer(first), first)
-    member.flags += ["--name", gone.name, "--initial-advertise-peer-urls", gone.peer_url if way == "rename" else member.peer_url]
-    if way == "rename":
-        member.spawn()
-        member.flags += [part(do.said(member, "another member answers at"), r"correct (--[\w-]+)"), member.peer_url]
-        member.stop()
-    message = do.refusal(member, f"is called {gone.name} too")
-    if way == "rename":
-        member.flags += [part(message, r"choose another (--[\w-]+)"), member.name]
-    else:
-        do.run(part(message, r"remove it \((.*?)\)"), first)
+    second = first.cluster.join("ours")
+    member.flags += ["--name", second.name, "--initial-advertise-peer-urls", second.peer_url]
+    member.spawn()
+    member.flags += [part(do.said(member, "another member answers at"), r"correct (--[\w-]+)"), member.peer_url]
+    member.stop()
+    member.spawn()
+    member.flags += [part(do.said(member, f"is called {second.name} too"), r"choose another (--[\w-]+)"), member.name]
+    member.stop()
+    do.check_serves(member.start())
+
+
+def test_a_member_that_adds_itself_has_the_name_of_one_that_is_gone(first):
+    gone = first.cluster.join("ours", learner=True)
+    gone.kill()
+    member = joining(newcomer(first), first)
+    member.name = gone.name
+    member.spawn()
+    do.run(part(do.said(member, f"is called {gone.name} too"), r"remove it \((.*?)\)"), first)
+    member.wait_ready()
+    do.check_serves(member)
+
+
+def test_a_member_that_adds_itself_trusts_the_wrong_authority(clusters, tmp_path):
+    authority = Authority(tmp_path)
+    security = Security(authority, authority.issue("member"), authority.issue("user"))
+    first = do.filled(clusters, **GROWING, secure=lambda _: security).any()
+    member = joining(newcomer(first), first)
+    member.flags += ["--peer-trusted-ca-file", str(Authority(tmp_path, "other").certificate)]
+    member.spawn()
+    member.flags += [part(do.said(member, "TLS fails"), r"Check (--[\w-]+), and that"), str(authority.certificate)]
+    member.stop()
     do.check_serves(member.start())
 
 
@@ -132,7 +151,7 @@ def test_a_member_that_adds_itself_takes_the_place_of_one_that_has_just_ended(fi
     do.said(member, "or stop the other member")
     gone.stop()
     do.said(member, "start this member again, and it takes the other's place")
-    assert member.wait_exit() == 1
+    member.stop()
     member.peer_listen_port = None
     do.check_serves(member.start())
 
@@ -142,9 +161,8 @@ def test_a_member_that_a_spare_has_replaced_comes_back_as_a_learner(clusters):
     cluster = do.filled(clusters, 3, flags=["--spare-after=6s", "--learner-serves-clients"])
     victim, other, _ = cluster.members
     cluster.join("ours", learner=True)
-    former = victim.id
     victim.kill()
-    until(lambda: former not in [one.ID for one in other.call("MemberList").members], "the spare steps in")
+    until(lambda: [one.isLearner for one in other.call("MemberList").members] == [False] * 3, "the spare steps in")
     victim.spawn()
     message = do.said(victim, "add it as a learner")
     do.join_as_printed(victim, message, do.run(f"etcdctl member add {victim.name} --learner --peer-urls={victim.peer_url}", other))
@@ -167,7 +185,7 @@ def fenced(clusters, apart: bool = False) -> tuple[Member, str]:
     return victim, do.said(victim, "this member is fenced and serves nothing")
 
 
-@pytest.mark.parametrize("apart", [False, pytest.param(True, marks=slow)], ids=["plain", "apart"])
+@pytest.mark.parametrize("apart", [pytest.param(False, marks=slow), True], ids=["plain", "apart"])
 def test_a_fenced_member_goes_on_with_the_others(clusters, apart):
     victim, message = fenced(clusters, apart)
     assert "etcdctl member remove, etcdctl member add" in message

@@ -334,6 +334,20 @@ def test_a_member_with_a_changed_value_is_named(clusters, kind):
     cluster.same_hash()
 
 
+@pytest.mark.all_advice
+def test_two_members_that_differ_are_compared_by_the_printed_command(clusters):
+    cluster = clusters("3.5.16", "3.5.16", **QUICK)
+    m1, m2 = cluster.members
+    m1.put(b"changed-key", SECRET)
+    cluster.same_hash()
+    m2.stop()
+    assert change(m2.data / "member/snap/db", SECRET, SECRET.upper())
+    m2.start()
+    found = finds([m1], {"hashes-differ": "m1 m2"}, "--ignore=slow-disk,no-tolerance", seconds=5)["findings"]["hashes-differ"]
+    cluster.stop()
+    assert "changed-key" in following.run(following.part(found["cure"], "`(.*?)`") + f" {m1.data} {m2.data}; test $? = 1", m1)
+
+
 def test_mixed_versions_and_an_alarm_without_a_difference(clusters):
     cluster = clusters("ours", "3.5.16", "3.5.16", **QUICK)
     m1, m2, _ = cluster.members

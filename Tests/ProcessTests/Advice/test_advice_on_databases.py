@@ -31,7 +31,7 @@ def lose_a_value(member, *others) -> None:
 # A lost database
 
 
-@pytest.mark.parametrize("apart", [False, True], ids=["plain", "apart"])
+@pytest.mark.parametrize("apart", [pytest.param(False, marks=slow), True], ids=["plain", "apart"])
 def test_a_single_member_is_restored_from_a_backup(clusters, apart):
     only = do.restored(do.filled(clusters, apart=apart)).any()
     saved = do.backup(only)
@@ -43,7 +43,7 @@ def test_a_single_member_is_restored_from_a_backup(clusters, apart):
     do.check_serves(only)
 
 
-@pytest.mark.parametrize("apart", [False, True], ids=["plain", "apart"])
+@pytest.mark.parametrize("apart", [pytest.param(False, marks=slow), True], ids=["plain", "apart"])
 def test_a_single_member_is_salvaged(clusters, apart):
     only = do.restored(do.filled(clusters, apart=apart)).any()
     lose_a_value(only)

@@ -50,7 +50,7 @@ def test_a_founder_without_its_data_comes_back_as_a_new_member(clusters, is_remo
     cluster.same_hash()
 
 
-@pytest.mark.parametrize("apart", [False, True], ids=["plain", "apart"])
+@pytest.mark.parametrize("apart", [False, pytest.param(True, marks=slow)], ids=["plain", "apart"])
 def test_a_founder_joins_the_cluster_that_it_has_met(first, apart):
     member = newcomer(first, "new")
     if apart:

@@ -102,7 +102,7 @@ test-helm: ## render the Helm chart, and check it against the schemas of Kuberne
 	@.ci/helm.sh
 	$(PYTEST) --noconftest Tests/HelmTests
 
-test-kubernetes: release ## run a real kube-apiserver on a member, decode its snapshot, bring deleted objects back, and change sites under it
+test-kubernetes: release ## run a real kube-apiserver on a member, decode its snapshot, bring deleted objects back, change sites under it, and let kubeadm upgrade and roll back; needs root
 	@Sources/Scripts/setup.sh tests kubernetes-api
 	@.ci/kubernetes.sh
 	$(PYTEST) Tests/KubernetesTests
@@ -131,7 +131,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/Cluster/test_mixed_cluster.py Tests/ProcessTests/Member/test_crash.py
 	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/Member/test_crash.py
 	SWAPS=$${SWAPS:-200} $(PYTEST) Tests/ProcessTests/Cluster/test_rollback.py
-	ALL_ADVICE=1 $(PYTEST) Tests/ProcessTests/Advice
+	ALL_ADVICE=1 $(PYTEST) Tests/ProcessTests/Advice Tests/ProcessTests/Tools/test_doctor.py
 	SWEEP=all $(PYTEST) -n 3 --dist load Tests/ProcessTests/Disk
 	.ci/earlier.sh
 	KILLS=$${KILLS:-500} $(PYTEST) Tests/ProcessTests/Cluster/test_failover*.py

@@ -6,9 +6,9 @@ package enum Advice {
 
     package static let replacedBySpare =
         "this member was silent for longer than --spare-after, so the cluster has removed it and a spare has taken its place. To use this machine "
-        + "again, add it as a learner with an empty data directory; it can be the next spare"
+        + "again, add it as a learner with an empty data directory and --wal-dir; it can be the next spare"
 
     package static let replaceMember =
         "If the other members are healthy without this one (etcdctl endpoint health), remove it from the cluster and add it again with an empty "
-        + "data directory; otherwise restore a backup into a new directory. " + keepData
+        + "data directory and --wal-dir; otherwise restore a backup into a new directory. " + keepData
 }

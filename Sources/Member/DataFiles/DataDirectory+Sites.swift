@@ -6,11 +6,14 @@ import Storage
 /// What a member has learnt of takeovers, and the data that it puts aside to rejoin.
 extension DataDirectory {
     package var siteMemoryFile: String { member + "/takeovers" }
+    /// A fenced member's copy beside a log in another place. From that log alone it could rebuild its history.
+    private var fenceFile: String { log + "/fenced" }
 
     /// Empty if there is no file. Nil if it is damaged.
     package func readSiteMemory() throws(FileError) -> Sitepb.Memory? {
-        guard try Files.kind(siteMemoryFile) != nil else { return Sitepb.Memory() }
-        let file: Bytes = try Files.read(siteMemoryFile, bytesMax: 16 << 20)
+        let isLost: Bool = try Files.kind(siteMemoryFile) == nil
+        guard try !isLost || Files.kind(fenceFile) != nil && (try? WALReader.exists(log)) == true else { return Sitepb.Memory() }
+        let file: Bytes = try Files.read(isLost ? fenceFile : siteMemoryFile, bytesMax: 16 << 20)
         let bytes: [UInt8] = file.span.array
         let content: [UInt8] = Array(bytes.dropFirst(4))
         guard bytes == Self.sealed(content) else { return nil }
@@ -20,6 +23,12 @@ extension DataDirectory {
     package func write(_ memory: Sitepb.Memory) throws(FileError) {
         let content: Bytes = memory.encoded()
         try Files.replace(siteMemoryFile, with: Bytes(Self.sealed(content.span.array)))
+        guard !memory.fencedBecause.isEmpty, log != member + "/wal" else { return try Files.removeTree(fenceFile) }
+        try Files.replace(fenceFile, with: Bytes(Self.sealed(content.span.array)))
+    }
+
+    package func removeSiteMemory() throws(FileError) {
+        for file in [fenceFile, siteMemoryFile] where Files.stamp(file) != nil { try Files.remove(file) }
     }
 
     /// After its CRC-32C, big-endian.

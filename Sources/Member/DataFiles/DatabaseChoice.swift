@@ -15,11 +15,11 @@ package enum DatabaseChoice {
         // A checkpoint trails our database, but only it is safe to copy while it is written. It has no v2 keys.
         if bolt.checkpointMark != nil { return SyncedEnd.isCopy(in: log) && (try? reader(ours).lastKey(of: .v2)) == nil ? theirs : ours }
         // Upstream etcd has written it last: either after our database, or before an import by an earlier release.
-        let isNewer: Bool = appliedIndex(of: ours).map { $0 <= index } == true
+        if appliedIndex(of: ours).map({ $0 <= index }) == true { return theirs }
         do throws(WALFileError) {
             let found: RecoveredLog = try WALReader.recover(log, snapshots: SnapFiles(snap), use: .inspection, acceptsLoss: true) { _ in }.log
-            return index <= found.lastIndex && (isNewer || found.snapshot.index <= index) ? theirs : ours
-        } catch { return isNewer ? theirs : ours }
+            return found.snapshot.index <= index ? theirs : ours
+        } catch { return ours }
     }
 
     /// Of a file of either kind, which is read without a lock. Nil if it is damaged.

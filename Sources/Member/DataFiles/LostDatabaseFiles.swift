@@ -25,7 +25,7 @@ package enum LostDatabaseFiles {
     /// Writes the intact rows of the best candidate that has any as a bbolt file. Nil if there is none.
     package static func salvage(in directory: String, to output: String) throws(BackendError) -> (source: String, report: SalvageReport)? {
         for source in candidates(in: directory) {
-            let report: SalvageReport = try SalvageReport.salvage(source, to: output)
+            let report: SalvageReport = try SalvageReport.salvage(source, to: output, with: [directory + "/db", directory + "/db.damaged"])
             if report.changes > 0 || report.intactFrom != nil { return (source, report) }
         }
         return nil

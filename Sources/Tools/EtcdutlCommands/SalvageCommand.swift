@@ -63,7 +63,13 @@ enum SalvageCommand {
         let findings: LogFindings = try member.complete(part.path, report)
         findings.tell()
         if findings.applied > 0, report.intactFrom == nil {
-            StandardStreams.errorLine("Warning: a transaction in the log that depends on a lost change may have had another result than before")
+            StandardStreams.errorLine(
+                "Warning: the last \(findings.applied) requests of `etcdutl log \(member.log ?? "")` were applied without what is lost. Those that depend on it may "
+                    + "have changed other keys than before, and got other revisions: check them, and restore with --bump-revision and --mark-compacted"
+            )
+        }
+        if report.intactFrom == nil, let bolt = ["db", "db.damaged"].first(where: { (try? BoltReader("\(snap)/\($0)"))?.checkpointMark != nil }) {
+            StandardStreams.errorLine("Note: the checkpoint \(snap)/\(bolt) may have more, but has no checksums; `etcdutl diff` compares the two")
         }
         try appendDigest(to: part.path)
         try part.publish()

@@ -1,5 +1,4 @@
 import EtcdBase
-import TestSupport
 import Testing
 
 @testable import Storage
@@ -8,6 +7,7 @@ import Testing
     /// A branch page has 123 children, and each row fills a leaf.
     @Test(arguments: [false, true]) func `each commit shows all rows, and leaves no branch with one child`(reopens: Bool) throws {
 
+        let directory = TemporaryDirectory()
         let path = directory.path + "/db"
         var backend = Backend.inMemory()
         let writer = backend.makeWriter()

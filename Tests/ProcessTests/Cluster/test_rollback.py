@@ -104,6 +104,25 @@ def test_the_checkpoint_gives_way_before_the_disk_is_full(clusters):
         assert not (member.data / "member/snap/db").exists() and not member.call("Alarm").alarms
 
 
+def test_a_lost_checkpoint_is_written_again(imported):
+    imported.stop()
+    (imported.data / "member/snap/db").unlink()
+    for kind in ("ours", OFFICIAL):
+        become(imported, kind)
+    assert imported.get(b"late0")
+
+
+def test_a_salvage_takes_from_the_checkpoint_only_what_a_checksum_confirms(imported, tmp_path):
+    for key in (b"ONE-VALUE", b"OTHER-VALUE"):
+        imported.put(key.lower(), key)
+    imported.stop()
+    for name, value in (("lmdb", b"ONE-VALUE"), ("db", b"OTHER-VALUE")):
+        file = imported.data / "member/snap" / name
+        file.write_bytes(file.read_bytes().replace(value, b"N" + value[1:]))
+    assert "Warning" not in utl.utl("snapshot", "salvage", tmp_path / "saved", "--data-dir", imported.data).stderr
+    assert all(value in (tmp_path / "saved").read_bytes() for value in (b"ONE-VALUE", b"OTHER-VALUE"))
+
+
 def test_no_tool_takes_our_database_after_the_official_etcd_has_gone_on(imported):
     become(imported, OFFICIAL)
     for number in range(120):
@@ -111,6 +130,11 @@ def test_no_tool_takes_our_database_after_the_official_etcd_has_gone_on(imported
     imported.stop()
     assert "data directory of a Go etcd" in utl.utl("migrate", "--data-dir", imported.data, "--target-version=3.5", code=1).stderr
     assert "later" in utl.utl("inspect", "keys", imported.data).stdout
+    [segment] = imported.data.glob("member/wal/*.wal")
+    whole = segment.read_bytes()
+    os.truncate(segment, whole.index(b"later"))
+    assert "later" in utl.utl("inspect", "keys", imported.data).stdout
+    segment.write_bytes(whole)
     become(imported, "ours")
     assert imported.get(b"later") == b"119"
 

@@ -123,7 +123,7 @@ extension Refusal: CustomStringConvertible {
 
     private static let contradictingLogs =
         "The logs of the two members contradict each other: one of them lost its data and started again. Find out which one; remove it "
-        + "from the cluster and add it again with an empty data directory and --initial-cluster-state=existing. " + Advice.keepData
+        + "from the cluster and add it again with an empty data directory and --wal-dir, and --initial-cluster-state=existing. " + Advice.keepData
 
     private var why: String {
         switch reason {

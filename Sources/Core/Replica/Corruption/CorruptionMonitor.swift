@@ -227,7 +227,8 @@ struct CorruptionMonitor {
             nextInitial = now + configuration.patience
         } else {
             effects.fatal =
-                text + "If the others agree with each other, remove this member from the cluster and add it anew with an empty data directory. "
+                text
+                + "If the others agree with each other, remove this member from the cluster and add it anew with an empty data directory and --wal-dir. "
                 + Advice.keepData
         }
     }

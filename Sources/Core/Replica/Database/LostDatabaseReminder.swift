@@ -35,7 +35,7 @@ extension Replica {
         effects.warnings.append(
             "this member has lost its database and waits for a copy from the leader: \(wait). To replace the member by hand, "
                 + "with --endpoints of another one: etcdctl member remove \(me.hex); etcdctl member add \(configuration.name) "
-                + "--peer-urls=\(urls.joined(separator: ",")); then start it with an empty --data-dir, --initial-cluster-state=existing "
+                + "--peer-urls=\(urls.joined(separator: ",")); then start it with an empty --data-dir and --wal-dir, --initial-cluster-state=existing "
                 + "and the --initial-cluster that the second command prints. " + Advice.keepData)
     }
 }

@@ -118,14 +118,14 @@ extension SiteTracking {
             let first: String = memory.forcedAt.isEmpty ? "" : "once without, and then "
             return effects.errors.append(
                 "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To go on with the others, replace this member: "
-                    + "etcdctl member remove, etcdctl member add, and a start with an empty --data-dir and --initial-cluster-state=existing. To go on "
-                    + "with this member's data, stop all others, and start it \(first)with --force-new-cluster. See docs/recovery.md, \"A member is fenced\""
+                    + "etcdctl member remove, etcdctl member add, and a start with an empty --data-dir and --wal-dir, and --initial-cluster-state=existing. "
+                    + "To go on with this member's data, stop all others, and start it \(first)with --force-new-cluster. See docs/recovery.md, \"A member is fenced\""
             )
         }
         let cause: String = known.last.map { "site \($0.site) has taken over" } ?? "its takeover was interrupted, and the cluster went on without it"
         effects.errors.append(
             "this member is shut out and serves nothing: \(cause). Its writes after revision \(memory.sharedRevision) may be in no other "
-                + "place. Run etcdctl site rejoin, which saves them and makes this member a learner")
+                + "place. Run etcdctl site rejoin --output lost-writes.json, which saves them and makes this member a learner")
     }
 }
 

@@ -42,7 +42,8 @@ package struct SalvageReport: Sendable {
     }
 
     /// Writes what is intact in the store at `path` into the file of a snapshot, without its digest. No process may have the store open.
-    package static func salvage(_ path: String, to output: String) throws(BackendError) -> SalvageReport {
-        try LMDBFile(path).salvage(to: output)
+    /// `checkpoints`: bbolt files that may have the damaged rows.
+    package static func salvage(_ path: String, to output: String, with checkpoints: [String]) throws(BackendError) -> SalvageReport {
+        try LMDBFile(path).salvage(to: output, with: checkpoints)
     }
 }

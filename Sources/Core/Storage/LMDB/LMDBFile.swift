@@ -149,13 +149,14 @@ struct LMDBFile: ~Copyable {
     }
 
     /// Writes all that is intact into the file of a snapshot.
-    func salvage(to output: String) throws(BackendError) -> SalvageReport {
+    func salvage(to output: String, with checkpoints: [String]) throws(BackendError) -> SalvageReport {
         guard byteCount > 0 else { throw .corrupt(path: path, reason: "it is empty") }
         guard let map = unsafe csystem_map_for_reading(descriptor, byteCount) else { throw Self.failure(path, "mapping") }
         defer { unsafe munmap(map, byteCount) }
         let mapped = unsafe MappedFile(map, byteCount: byteCount, line: nil)
         defer { mapped?.end() }
-        let salvage = LMDBSalvage(unsafe RawSpan(_unsafeStart: map, byteCount: byteCount), path: path)
+        var salvage = LMDBSalvage(unsafe RawSpan(_unsafeStart: map, byteCount: byteCount), path: path)
+        for checkpoint in checkpoints { try? salvage.repair(from: checkpoint) }
         try salvage.write(to: output)
         var report = salvage.report
         report.unreadableFrom = mapped?.unreadable

@@ -26,7 +26,9 @@ struct LMDBSalvage: ~Escapable {
     /// What the other buckets hold, in the order of the keys.
     private(set) var settings: [Setting] = []
     /// Places of values whose checksum is wrong, with their keys. Of a long row it is the place of its intact outline.
-    private(set) var damaged: [(key: [UInt8], value: LMDBStructure.KeyPlace, isOutline: Bool)] = []
+    private(set) var damaged: [(key: [UInt8], value: LMDBStructure.KeyPlace, isOutline: Bool, sum: UInt32)] = []
+    /// The values of `rows` that come from another file. Their places are empty.
+    private var repaired: [[UInt8]: [UInt8]] = [:]
     /// How many rows the buckets had, as far as that is known.
     private(set) var expectedRows: [Bucket: UInt64] = [:]
     let knowsFreePages: Bool
@@ -54,6 +56,27 @@ struct LMDBSalvage: ~Escapable {
         settings.removeAll { isInValue[$0.page] }
         rows.sort { $0.revision < $1.revision }
         settings.sort { $0.key.lexicographicallyPrecedes($1.key) }
+    }
+
+    /// Takes damaged rows from a bbolt file, if their checksums here confirm what that has.
+    @_lifetime(self: copy self)
+    mutating func repair(from path: String) throws(BoltError) {
+        let reader: BoltReader = try BoltReader(path)
+        let wanted: Set<[UInt8]> = Set(damaged.map(\.key))
+        guard !wanted.isEmpty, let bucket = try reader.buckets().first(where: { $0.text == Bucket.key.name }) else { return }
+        defer { rows.sort { $0.revision < $1.revision } }
+        var cursor: BoltCursor = reader.cursor(over: bucket)
+        while try cursor.next() {
+            let key: [UInt8] = cursor.key.array
+            guard wanted.contains(key), let place = damaged.firstIndex(where: { $0.key == key }), let row = RevisionKey.decode(cursor.key) else {
+                continue
+            }
+            let sum: UInt32 = damaged[place].isOutline ? LongRow.sum(cursor.key, cursor.value) : LMDBSum.of(.key, cursor.key, cursor.value)
+            guard sum == damaged[place].sum else { continue }
+            damaged.remove(at: place)
+            repaired[key] = cursor.value.array
+            rows.append(Row(revision: row.revision, isTombstone: row.isTombstone, value: .init(place: 0, count: 0), page: 0))
+        }
     }
 
     private func half(_ place: Int) -> Int { Int(file.byte(at: place)) | Int(file.byte(at: place + 1)) << 8 }
@@ -113,7 +136,8 @@ struct LMDBSalvage: ~Escapable {
             rows.append(Row(revision: revision, isTombstone: isTombstone, value: .init(place: long.offset, count: long.byteCount), page: page))
         } else if damaged.count < Self.damagedMax {
             damaged.append(
-                (key.array, .init(place: head.place + LongRow.fieldBytes, count: head.count - LongRow.fieldBytes - LMDBSum.byteCount), true))
+                (key.array, .init(place: head.place + LongRow.fieldBytes, count: head.count - LongRow.fieldBytes - LMDBSum.byteCount), true, long.sum)
+            )
         }
         return true
     }
@@ -139,7 +163,7 @@ struct LMDBSalvage: ~Escapable {
         // What the main tree has beside the buckets has no checksum, and neither has the list of free pages.
         let isSetting = [LMDBEnvironment.formatKey, LMDBEnvironment.rowPagesKey].contains { key.array.elementsEqual($0.utf8) }
         let hasSum = !isSetting && (knowsFreePages || key.byteCount != 8)
-        if hasSum, damaged.count < Self.damagedMax { damaged.append((key.array, place, false)) }
+        if hasSum, damaged.count < Self.damagedMax { damaged.append((key.array, place, false, sum)) }
         return false
     }
 }
@@ -162,6 +186,10 @@ extension LMDBSalvage {
                     let key = RevisionKey(row.revision, tombstone: row.isTombstone).array
                     guard key != last else { continue }
                     last = key
+                    if let value = repaired[key] {
+                        try tree.add(key.rawSpan, value.rawSpan, to: &output)
+                        continue
+                    }
                     try tree.add(key.rawSpan, file._extracting(unchecked: row.value.place, count: row.value.count), to: &output)
                 }
                 // The writes in the log must get the revisions that clients have seen. etcd's restore raises the revision by such a row too.

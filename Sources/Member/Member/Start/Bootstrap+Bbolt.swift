@@ -7,24 +7,25 @@ import Replica
 import Service
 import Storage
 
-/// What a start does with `member/snap/db`. That file is also the memory of `--keep-bbolt`: the setting is on as long as it is there and current.
+/// What a start does with `member/snap/db`.
 extension Bootstrap {
-    /// Names this directory. The lowest bit says that `--max-cluster-version` is set.
-    private func checkpointMark(of directory: DataDirectory) -> UInt64 { directory.incarnation << 1 | (flags.maxClusterVersion == nil ? 0 : 1) }
+    /// In `keepBboltFile`: `--max-cluster-version` is set.
+    private static var heldByFlag: String { "until the version is released\n" }
 
     /// Runs `start` with `--keep-bbolt` decided, and without our database if the bbolt file has the data. After a refusal that database is back.
     func withCurrentDatabase(_ directory: DataDirectory, _ start: (Bootstrap) throws -> Bootstrapped) throws -> Bootstrapped {
         let imports: Bool = DatabaseChoice.current(in: directory.snap, log: directory.log) == directory.goDatabase
         let (stored, outdated): (UInt64?, String) = (directory.checkpointMark, directory.database + ".outdated")
         // Whoever has held the version for a migration finishes that by removing the setting.
-        let isFinished: Bool = flags.maxClusterVersion == nil && stored == checkpointMark(of: directory) | 1
+        let isFinished: Bool = flags.maxClusterVersion == nil && (try? Files.read(directory.keepBboltFile))?.string == Self.heldByFlag
+        let wasOn: Bool = stored != nil || Files.stamp(directory.keepBboltFile) != nil
         var decided: Bootstrap = self
-        decided.flags.keepsBbolt = flags.keepsBbolt ?? ((imports || stored != nil) && !isFinished)
+        decided.flags.keepsBbolt = flags.keepsBbolt ?? (imports && stored == nil || wasOn && !isFinished)
         if imports, Files.stamp(directory.database) != nil {
             // Upstream etcd does not keep it, and its files may have been put back over ours.
             if stored == nil { try SyncedEnd.remove(in: directory.log) }
             try Files.rename(directory.database, to: outdated)
-        } else if !imports, stored.map({ $0 | 1 }) != checkpointMark(of: directory) | 1, decided.flags.keepsBbolt == true {
+        } else if !imports, stored != directory.incarnation, decided.flags.keepsBbolt == true {
             try putGoDatabaseAside(directory)
         }
         do {
@@ -59,11 +60,14 @@ extension Bootstrap {
                 logger.warn("--keep-bbolt is off now, so member/snap/db was removed. A rollback to upstream etcd needs etcdutl migrate")
             }
             try putGoDatabaseAside(directory)
+            try Files.removeTree(directory.keepBboltFile)
             return nil
         }
+        let setting: String = flags.maxClusterVersion == nil ? "" : Self.heldByFlag
+        if (try? Files.read(directory.keepBboltFile))?.string != setting { try Files.replace(directory.keepBboltFile, with: Bytes(setting)) }
         logger.info("keeping member/snap/db and the cluster's version, so that upstream etcd can start here; --keep-bbolt=false ends that")
         let kept: KeptBbolt = KeptBbolt(
-            in: directory.snap, mark: checkpointMark(of: directory), quotaBytes: flags.backendQuota ?? .max, logger: logger)
+            in: directory.snap, mark: directory.incarnation, quotaBytes: flags.backendQuota ?? .max, logger: logger)
         try kept.follow(store)
         return kept
     }
@@ -93,5 +97,8 @@ extension Bootstrap {
 }
 
 extension DataDirectory {
+    /// Is there while `--keep-bbolt` is on, also if the checkpoint is lost.
+    fileprivate var keepBboltFile: String { member + "/keep-bbolt" }
+    /// The `incarnation` of the directory whose checkpoint `db` is.
     var checkpointMark: UInt64? { (try? BoltReader(goDatabase))?.checkpointMark }
 }

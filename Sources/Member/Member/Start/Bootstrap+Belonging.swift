@@ -58,7 +58,7 @@ extension Bootstrap {
         let isCompacting = database.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) != nil
         // No log continues that origin: it may be left from the files that the restored ones have replaced.
         if found.entries.isEmpty, !isCompacting || stored.isEmpty {
-            if try Files.kind(directory.siteMemoryFile) != nil { try Files.remove(directory.siteMemoryFile) }
+            try directory.removeSiteMemory()
             return try newOrigin(of: database, isRewound: true, directory)
         }
         guard !isCompacting else { return stored }

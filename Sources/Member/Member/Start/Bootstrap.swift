@@ -70,7 +70,8 @@ struct Bootstrap<Peers: RemotePeers> {
     private func warnOfOpenPermissions(_ directory: DataDirectory) {
         let open = directory.openToOthers
         guard !open.isEmpty else { return }
-        let roots = open.contains { !$0.hasPrefix(directory.path) } ? "\(directory.path) \(directory.log)" : directory.path
+        let isLogOpen: Bool = open.contains { !($0 + "/").hasPrefix(directory.path + "/") }
+        let roots: String = ([directory.path] + (isLogOpen ? [directory.log] : [])).map(RecoveryAdvice.word).joined(separator: " ")
         logger.warn(
             "other users of this machine may read the member's data: its directories should have mode 0700, its files 0600",
             ["open": .strings(Array(open.prefix(5))), "count": .int(open.count), "run": .string("chmod -R go-rwx \(roots)")])
@@ -101,7 +102,7 @@ struct Bootstrap<Peers: RemotePeers> {
             throw StartError(
                 "--force-new-cluster: --data-dir \(directory.path) holds no data to make a cluster of; check the path, or leave the flag out")
         }
-        if try Files.kind(directory.siteMemoryFile) != nil { try Files.remove(directory.siteMemoryFile) }
+        try directory.removeSiteMemory()
         if case .cluster(let running) = flags.discovery { return try enter(running, directory, walDirectory, now: now) }
         if flags.discovery != nil {
             var known = self

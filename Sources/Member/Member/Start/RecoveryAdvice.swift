@@ -38,7 +38,7 @@ struct RecoveryAdvice {
     }
 
     /// For a shell, and without slashes at the end.
-    private static func word(_ text: String) -> String {
+    static func word(_ text: String) -> String {
         let word: String = String(text.reversed().drop { $0 == "/" }.reversed())
         guard word.contains(where: { !$0.isLetter && !$0.isNumber && !"/._-:=,+@".contains($0) }) else { return word }
         return "'" + word.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"

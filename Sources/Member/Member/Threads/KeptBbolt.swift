@@ -39,6 +39,7 @@ final class KeptBbolt {
         guard store.file != nil else { return }
         try attempt {
             dropSuccessor()
+            try check(store)
             checkpoint = try BoltCheckpoint.open(path, of: store)
             if checkpoint == nil {
                 guard try store.bytesInUse() < spareBytes else { throw Obstacle.noRoom }
@@ -133,6 +134,6 @@ final class KeptBbolt {
         } catch { throw .system(path: path, operation: "removing", reason: error.reason) }
         logger.error(
             "the bbolt checkpoint is given up and removed, so a rollback to upstream etcd needs etcdutl migrate. To get it back, remove the cause, and "
-                + "restart with --keep-bbolt", ["reason": .string(endedBecause ?? ""), "path": .string(path)])
+                + "restart the member", ["reason": .string(endedBecause ?? ""), "path": .string(path)])
     }
 }

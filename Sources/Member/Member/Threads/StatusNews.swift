@@ -126,7 +126,8 @@ struct StatusNews {
                 + "delete keys last. The alarm ends by itself, but one of an operator or of a Go member needs etcdctl alarm disarm"
         case Alarms.corrupt:
             "the members' data differ: compare etcdctl endpoint hashkv --cluster, replace the member that is wrong "
-                + "(etcdctl member remove, member add, an empty --data-dir); the alarm then ends, or else etcdctl alarm disarm. " + Advice.keepData
+                + "(etcdctl member remove, member add, an empty --data-dir and --wal-dir); the alarm then ends, or else etcdctl alarm disarm. "
+                + Advice.keepData
         default: "etcdctl alarm list"
         }
     }

@@ -64,7 +64,7 @@ extension PeerTransport {
         guard answerer.map({ $0 == id.hex }) ?? (text != "to field mismatch") else {
             return
                 "to field mismatch: another member\(answerer.map { " (\($0.prefix(16)))" } ?? "") answers at this address. If it is left from an earlier cluster or "
-                + "was removed, stop it, and start the new member there with an empty data directory. Otherwise check the address and its DNS record"
+                + "was removed, stop it, and start the new member there with an empty data directory and --wal-dir. Otherwise check the address and its DNS record"
         }
         let hasQuorum = header(PeerHeaders.quorumName.lowercased()) != nil
         if header(PeerHeaders.refusedName.lowercased()) != nil, !isYounger {

@@ -24,6 +24,9 @@ def b64(text: str | bytes) -> str:
 def plain(value, own=frozenset()):
     """The answer with the type of each value in OWN instead of the value. Members come in the order of their ids, which are random."""
     if isinstance(value, dict):
+        if "message" in value:
+            # Debian's build lacks these fields of upstream's 3.5. test_json_clients.py compares them.
+            value = {k: v for k, v in value.items() if k not in ("error", "grpc_code", "http_code", "http_status")}
         found = {k: type(v).__name__ if k in OWN | own else plain(v, own) for k, v in value.items() if k not in NEWER}
         return found | ({"members": sorted(found["members"], key=repr)} if isinstance(found.get("members"), list) else {})
     return [plain(item, own) for item in value] if isinstance(value, list) else value

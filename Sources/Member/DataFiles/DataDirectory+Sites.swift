@@ -12,7 +12,7 @@ extension DataDirectory {
     /// Empty if there is no file. Nil if it is damaged.
     package func readSiteMemory() throws(FileError) -> Sitepb.Memory? {
         let isLost: Bool = try Files.kind(siteMemoryFile) == nil
-        guard try !isLost || Files.kind(fenceFile) != nil && (try? WALReader.exists(log)) == true else { return Sitepb.Memory() }
+        guard !isLost || Files.stamp(fenceFile) != nil && (try? WALReader.exists(log)) == true else { return Sitepb.Memory() }
         let file: Bytes = try Files.read(isLost ? fenceFile : siteMemoryFile, bytesMax: 16 << 20)
         let bytes: [UInt8] = file.span.array
         let content: [UInt8] = Array(bytes.dropFirst(4))

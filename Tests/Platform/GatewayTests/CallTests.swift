@@ -51,7 +51,7 @@ import Testing
         for (request, expected) in [
             ("POST /v3/kv/none", (404, #"{"code":5,"message":"Not Found"}"#)),
             ("GET /v3/kv/range", (501, #"{"code":12,"message":"Method Not Allowed"}"#)),
-            ("POST /v3/lock/lock", (501, #"{"code":12,"message":"unknown service v3lockpb.Lock"}"#)),
+            ("POST /v3/lock/lock", (501, #"{"code":12,"message":"unknown service v3lockpb.Lock","error":"unknown service v3lockpb.Lock"}"#)),
         ] {
             let fixture = try Fixture()
             fixture.client.send(request + " HTTP/1.1\r\nHost: x\r\n\r\n")

@@ -30,7 +30,12 @@ import Testing
         fixture.server.send(stream, head: whole.slice(0, count: 1), shared: whole.slice(1, count: whole.count - 1))
         #expect(fixture.run { fixture.client.text.contains("{\"result\":{\"watch_id\":\"300\"}}\n") })
         fixture.server.finish(stream, code: GRPCCode.unavailable, message: "etcdserver: server stopped")
-        #expect(fixture.run { fixture.client.text.hasSuffix("{\"error\":{\"code\":14,\"message\":\"etcdserver: server stopped\"}}\n\r\n0\r\n\r\n") })
+        #expect(
+            fixture.run {
+                fixture.client.text.hasSuffix(
+                    "{\"error\":{\"code\":14,\"message\":\"etcdserver: server stopped\",\"grpc_code\":14,\"http_code\":503,\"http_status\":\"Service Unavailable\"}}\n\r\n0\r\n\r\n"
+                )
+            })
         #expect(!fixture.service.calls[0].isClosed && fixture.server.streamCount == 0)
     }
 
@@ -52,7 +57,10 @@ import Testing
         fixture.post("/v3/watch", #"{"create_request":{}}"#)
         #expect(fixture.run { fixture.service.calls.count == 1 })
         fixture.server.finish(fixture.service.calls[0].stream, code: GRPCCode.permissionDenied, message: "no")
-        #expect(fixture.response() == (403, "{\"error\":{\"code\":7,\"message\":\"no\"}}\n"))
+        #expect(
+            fixture.response() == (
+                403, "{\"error\":{\"code\":7,\"message\":\"no\",\"grpc_code\":7,\"http_code\":403,\"http_status\":\"Forbidden\"}}\n"
+            ))
     }
 
     @Test(arguments: ["", " \n", "{bad", #"{"create_request":"#, "x"])

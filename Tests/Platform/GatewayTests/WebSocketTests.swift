@@ -88,7 +88,11 @@ import Testing
         #expect(fixture.run { fixture.service.calls.count == 1 })
         fixture.server.finish(fixture.service.calls[0].stream, code: GRPCCode.unavailable, message: "etcdserver: server stopped")
         #expect(fixture.run { closure(fixture) == 1001 })
-        #expect(frames(fixture).first?.payload == Array(#"{"error":{"code":14,"message":"etcdserver: server stopped"}}"#.utf8))
+        #expect(
+            frames(fixture).first?.payload
+                == Array(
+                    #"{"error":{"code":14,"message":"etcdserver: server stopped","grpc_code":14,"http_code":503,"http_status":"Service Unavailable"}}"#
+                        .utf8))
         #expect(!fixture.client.isClosed)
         fixture.client.send(frame(0x88, [3, 0xE9]))
         #expect(fixture.run { fixture.client.isClosed })

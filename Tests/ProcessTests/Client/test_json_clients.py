@@ -144,7 +144,8 @@ def test_a_watch_as_patroni_and_apisix_make_it_ends_when_the_member_stops(member
     client.call("Put", key=b"/service/leader", value=b"b")
     assert watch.chunk()["result"]["events"][0]["kv"]["value"] == b64("b")
     assert member.stop() == 0
-    assert watch.chunk() == {"error": {"code": 14, "message": "etcdserver: server stopped"}}
+    assert watch.chunk() == {
+        "error": {"code": 14, "message": "etcdserver: server stopped", "grpc_code": 14, "http_code": 503, "http_status": "Service Unavailable"}}
     assert watch.chunk() is None
     watch.close()
 
@@ -209,3 +210,17 @@ def test_cve_2018_16886_a_certificate_makes_nobody_a_user(authority):
         assert put("z", Authorization=token) == (403, "etcdserver: permission denied")
         assert put("a", Authorization=token) == (200, None)
         assert put("a", Authorization="no") == (401, "etcdserver: invalid auth token")
+
+
+def test_errors_have_all_fields_of_upstream_3_5(clusters):
+    def errors(kind: str) -> list[dict]:
+        [member] = clusters(kind, flags=["--bcrypt-cost=4"]).members
+        member.call("UserAdd", name="root", password="root")
+        member.call("UserGrantRole", user="root", role="root")
+        member.call("AuthEnable")
+        unary = ask(member.endpoint + "/v3/kv/put", "POST", b'{"key": "YQ=="}')[2]
+        stream = ask(member.endpoint + "/v3/maintenance/snapshot", "POST", b"{}", {"Grpc-Metadata-token": "wrong"})[2]
+        return [json.loads(unary), json.loads(stream)["error"]]
+
+    (our_unary, our_stream), (unary, stream) = errors("ours"), errors("3.5.1")
+    assert our_unary == unary and our_stream.keys() == stream.keys() | {"code"} and our_stream["grpc_code"] == our_stream["code"]

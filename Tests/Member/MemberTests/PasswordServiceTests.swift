@@ -53,7 +53,7 @@ import Testing
         guard case .hashed(let attacked) = try result(service, .hash(password: Array("secret".utf8))),
             case .hashed(let other) = try result(service, .hash(password: Array("secret".utf8)))
         else { throw Unexpected() }
-        for id in 100..<300 { service.start(PasswordWork(id: UInt64(id), task: .compare(password: Array("wrong".utf8), hash: attacked))) }
+        for id in 100..<300 { service.start(PasswordWork(id: UInt64(id), task: .compare(password: Array("wrong\(id)".utf8), hash: attacked))) }
         service.start(PasswordWork(id: 7, task: .compare(password: Array("secret".utf8), hash: other)))
         var (answers, inputs): ([UInt64: PasswordResult], [ReplicaInput]) = ([:], [])
         while answers.count < 201 {
@@ -64,6 +64,21 @@ import Testing
         }
         guard case .matches = answers[7] else { throw Unexpected() }
         #expect(answers.values.contains { if case .refused = $0 { true } else { false } })
+    }
+
+    @Test func `equal logins at one moment all get a token of their own`() throws {
+        let service = service()
+        guard case .hashed(let hash) = try result(service, .hash(password: Array("secret".utf8))) else { throw Unexpected() }
+        for id in 0..<500 { service.start(PasswordWork(id: UInt64(id), task: .compare(password: Array("secret".utf8), hash: hash))) }
+        var (prefixes, count, inputs): (Set<String>, Int, [ReplicaInput]) = ([], 0, [])
+        while count < 500 {
+            replica.inbox.wait()
+            replica.inbox.drain(into: &inputs)
+            for case .input(.passwordDone(_, .matches(let prefix))) in inputs.map(\.kind) { prefixes.insert(prefix) }
+            count += inputs.count
+            inputs.removeAll()
+        }
+        #expect(prefixes.count == 500)
     }
 
     @Test func `a hash that would take hours to compare is refused`() throws {

@@ -44,7 +44,7 @@ import Testing
         fixture.post("/v3/kv/range", "{}")
         #expect(fixture.run { fixture.service.calls.count == 1 })
         fixture.server.fail(fixture.service.calls[0].stream, code: code, message: "it \"failed\"")
-        #expect(fixture.response() == (status, #"{"code":\#(code),"message":"it \"failed\""}"#))
+        #expect(fixture.response() == (status, #"{"code":\#(code),"message":"it \"failed\"","error":"it \"failed\""}"#))
     }
 
     @Test func `paths and methods that lead nowhere, and calls that the service has not, say so in JSON`() throws {

@@ -100,7 +100,7 @@ def contract_of_help(text):
     text = re.sub(r"(NAME:\n\tetcdctl\n[^\0]*?COMMANDS:\n)[^\0]*?\n\n", r"\1<commands>\n\n", text)
     text = re.sub(r"(?m)^((?:\t[a-z -]+| +(?:-\w, +)?--[^\t]+))\t.*", r"\1", text)
     text = text.replace("\tcan-stop\n", "")
-    return re.sub(r" +--(?:(?:min|max)-(?:create|mod)-rev=0|(?:range|stream)\[=false\]|consistency=\"l\")\n", "", text)
+    return re.sub(r" +--(?:(?:min|max)-(?:create|mod)-rev=0|(?:range|stream|skip-unstarted)\[=false\]|consistency=\"l\")\n", "", text)
 
 
 def run(client, side, arguments, *, stdin="", env=None, endpoints=None, cwd=None):

@@ -9,13 +9,12 @@ import EtcdWire
 struct TxnIntervals {
     private struct Interval {
         var start: Bytes
-        /// Empty if the interval is only `start`.
         var end: Bytes
-
-        func contains(_ key: Bytes) -> Bool { end.isEmpty ? key == start : key >= start && key < end }
     }
 
     private var puts: Set<Bytes> = []
+    private var deletedKeys: Set<Bytes> = []
+    /// Ascending, and without overlaps.
     private var deletes: [Interval] = []
 
     /// False if the branch has at most one put, and neither deletions nor nested transactions.
@@ -39,9 +38,8 @@ struct TxnIntervals {
     init(_ plan: borrowing TxnPlan, _ branch: Range<Int>, in message: RawSpan) throws(StoreError) {
         for index in branch {
             guard case .deleteRange(let request) = plan.operations[index] else { continue }
-            deletes.append(
-                Interval(
-                    start: Bytes(copying: message.subscripted(request.key)), end: Bytes(copying: message.subscripted(request.rangeEnd))))
+            let (key, end): (Bytes, Bytes) = (Bytes(copying: message.subscripted(request.key)), Bytes(copying: message.subscripted(request.rangeEnd)))
+            if end.isEmpty { deletedKeys.insert(key) } else if key < end { delete(Interval(start: key, end: end)) }
         }
         for index in branch {
             guard case .txn(let nested) = plan.operations[index] else { continue }
@@ -66,11 +64,28 @@ struct TxnIntervals {
             if isDeleted(key) || (puts.contains(key) && !success.puts.contains(key)) { throw .duplicateKey }
         }
         puts.formUnion(failure.puts)
-        deletes += success.deletes + failure.deletes
+        deletedKeys.formUnion(success.deletedKeys.union(failure.deletedKeys))
+        for interval in success.deletes + failure.deletes { delete(interval) }
+    }
+
+    private mutating func delete(_ interval: Interval) {
+        let met: Range<Int> = count { $0.end < interval.start }..<count { $0.start <= interval.end }
+        let merged: Interval = deletes[met].reduce(interval) { Interval(start: min($0.start, $1.start), end: max($0.end, $1.end)) }
+        deletes.replaceSubrange(met, with: CollectionOfOne(merged))
     }
 
     private func isDeleted(_ key: Bytes) -> Bool {
-        for interval in deletes where interval.contains(key) { return true }
-        return false
+        let before: Int = count { $0.start <= key }
+        return before > 0 && key < deletes[before - 1].end || deletedKeys.contains(key)
+    }
+
+    /// By binary search: the intervals that pass come first.
+    private func count(_ passes: (Interval) -> Bool) -> Int {
+        var (low, high): (Int, Int) = (0, deletes.count)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if passes(deletes[middle]) { low = middle + 1 } else { high = middle }
+        }
+        return low
     }
 }

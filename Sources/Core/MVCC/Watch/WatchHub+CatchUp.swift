@@ -67,28 +67,49 @@ extension WatchHub {
         var seen = 0
         var end = published
         var lastMain = start
-        store.backend.scanOutlines(from: Revision(main: start, sub: 0), through: Revision(main: published, sub: .max)) {
-            revision, isTombstone, row, long in
-            if revision.main != lastMain, seen >= limits.sliceRows || rows.bytes.count >= limits.sliceBytes {
-                end = lastMain
-                return false
-            }
-            guard let view = try? Mvccpb.KeyValue.View(decoding: row) else {
-                store.backend.noteDamaged(revision)
-                return false
-            }
-            lastMain = revision.main
-            seen += 1
-            guard isWanted(row.subscripted(view.key), asChange: rows.changes.count) else { return true }
-            guard long != nil else {
-                Self.take(revision, isTombstone, row, view, into: &rows)
+        for (first, last) in changes(from: start, store)?.map({ ($0, $0) }) ?? [(start, published)] where end == published {
+            store.backend.scanOutlines(from: Revision(main: first, sub: 0), through: Revision(main: last, sub: .max)) {
+                revision, isTombstone, row, long in
+                if revision.main != lastMain, seen >= limits.sliceRows || rows.bytes.count >= limits.sliceBytes {
+                    end = lastMain
+                    return false
+                }
+                guard let view = try? Mvccpb.KeyValue.View(decoding: row) else {
+                    store.backend.noteDamaged(revision)
+                    return false
+                }
+                lastMain = revision.main
+                seen += 1
+                guard isWanted(row.subscripted(view.key), asChange: rows.changes.count) else { return true }
+                guard long != nil else {
+                    Self.take(revision, isTombstone, row, view, into: &rows)
+                    return true
+                }
+                guard let whole = try? store.rowBytes(revision), let view = try? store.rowView(of: whole, at: revision) else { return false }
+                Self.take(revision, isTombstone, whole, view, into: &rows)
                 return true
             }
-            guard let whole = try? store.rowBytes(revision), let view = try? store.rowView(of: whole, at: revision) else { return false }
-            Self.take(revision, isTombstone, whole, view, into: &rows)
-            return true
         }
         return store.backend.isDamaged ? nil : end
+    }
+
+    /// The revisions from `start` on in which the keys of this slice have changed, ascending. Nil unless the index finds them for less than a scan costs.
+    private func changes(from start: Int64, _ store: borrowing Store) -> [Int64]? {
+        var budget: Int = Int(min(published - start, Int64(limits.sliceRows))) / 2
+        guard start > store.compactRevision, scratch.candidates.count < budget else { return nil }
+        var found: Set<Int64> = []
+        for watcher in scratch.candidates {
+            var walk: KeyIndex.Walk = selectors.walk(watchers[Int(watcher)].selector, in: store.index)
+            while let ref = walk.next() {
+                let history: KeyHistory? = KeyHistory(of: ref)
+                let earlier: Range<Int> = history.map { $0.count(through: start - 1)..<$0.count } ?? 0..<0
+                budget -= 1 + earlier.count
+                guard budget >= 0 else { return nil }
+                if let history { for place in earlier { found.insert(history[place].main) } }
+                found.insert(ref.latest.main)
+            }
+        }
+        return found.filter { start <= $0 && $0 <= published }.sorted()
     }
 
     /// Notes the change for the selectors of this slice that match its key.

@@ -297,3 +297,12 @@ struct WatchSelectors: ~Copyable {
         return other.isUnbounded || arena.span(end.bytes).compare(arena.span(other.bytes)) < 0 ? other : end
     }
 }
+
+extension WatchSelectors {
+    /// The keys of the index that the selector matches, deleted ones too.
+    func walk(_ selector: UInt32, in index: borrowing KeyIndex) -> KeyIndex.Walk {
+        let record: Record = records[Int(selector)]
+        let end: [UInt8] = record.kind == .range ? arena.span(record.end).array : record.kind == .key ? [] : [0]
+        return index.walk(BorrowedKeyRange(arena.span(record.key), end.rawSpan))
+    }
+}

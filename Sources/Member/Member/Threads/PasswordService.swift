@@ -13,8 +13,8 @@ final class PasswordService: Sendable {
     private let worker = ClientWorker(queueMax: PasswordService.queueMax)
     /// Signing takes less than a millisecond, and must not wait behind passwords.
     private let signer = ClientWorker(queueMax: 10_000)
-    /// Comparisons that wait, by the stored hash, which no two users share.
-    private let comparing = Mutex<[[UInt8]: Int]>([:])
+    /// Comparisons that wait, by the stored hash, which no two users share, and by the password. Equal ones are computed once.
+    private let comparing: Mutex<[[UInt8]: [[UInt8]: [PasswordWork]]]> = Mutex([:])
     private let verified = Mutex(VerifiedPasswords())
     private let cost: Int
     private let lengthMin: Int
@@ -25,10 +25,11 @@ final class PasswordService: Sendable {
     private let signedTokens: SignedTokens?
     private let replica: ReplicaInbox
 
-    /// At 60 ms each, clients further back would give up before their turn.
-    private static let queueMax = 100
+    /// At 60 ms each, they take 15 s.
+    private static let queueMax = 256
     /// So that wrong passwords for one user do not shut out the others.
     private static let queueMaxOfUser = 20
+    private static let equalLoginsMax: Int = 10_000
     /// A comparison at this cost takes about four seconds.
     private static let costMax = 16
     /// A password below this length is worth a warning.
@@ -52,30 +53,28 @@ final class PasswordService: Sendable {
         switch work.task {
         case .hash: isAccepted = worker.submit { [self] in answer(work, result(of: work.task)) }
         case .sign: isAccepted = signer.submit { [self] in answer(work, result(of: work.task)) }
-        case .compare(_, let hash):
-            guard beginComparing(hash) else { break }
-            isAccepted = worker.submit { [self] in
-                answer(work, result(of: work.task))
-                endComparing(hash)
+        case .compare(let password, let hash):
+            isAccepted = comparing.withLock { waiting in
+                if let count = waiting[hash]?[password]?.count {
+                    guard count < Self.equalLoginsMax else { return false }
+                } else {
+                    guard waiting[hash]?.count ?? 0 < Self.queueMaxOfUser, worker.submit({ [self] in compare(password, hash) }) else { return false }
+                }
+                waiting[hash, default: [:]][password, default: []].append(work)
+                return true
             }
-            if !isAccepted { endComparing(hash) }
         }
         if !isAccepted { answer(work, .refused) }
     }
 
-    private func beginComparing(_ hash: [UInt8]) -> Bool {
-        comparing.withLock { waiting in
-            guard waiting[hash, default: 0] < Self.queueMaxOfUser else { return false }
-            waiting[hash, default: 0] += 1
-            return true
+    private func compare(_ password: [UInt8], _ hash: [UInt8]) {
+        let outcome: PasswordResult = result(of: .compare(password: password, hash: hash))
+        let logins: [PasswordWork] = comparing.withLock { waiting in
+            defer { if waiting[hash]?.isEmpty == true { waiting[hash] = nil } }
+            return waiting[hash]?.removeValue(forKey: password) ?? []
         }
-    }
-
-    private func endComparing(_ hash: [UInt8]) {
-        comparing.withLock { waiting in
-            let left = waiting[hash, default: 0] - 1
-            precondition(left >= 0)
-            waiting[hash] = left == 0 ? nil : left
+        for login in logins {
+            if case .matches = outcome { answer(login, .matches(tokenPrefix: tokenPrefix())) } else { answer(login, outcome) }
         }
     }
 

@@ -1,6 +1,7 @@
 # For `promtool test rules`: cases that span days. promtool evaluates all rules at each interval, so this file has a long one.
 rule_files: [../../../Configs/prometheus-rules.yaml]
 evaluation_interval: 1h
+group_eval_order: [etcd-quorum, etcd, etcd-swift]
 tests:
   - name: one cluster has lost data today, one two days ago, and one never
     interval: 1m

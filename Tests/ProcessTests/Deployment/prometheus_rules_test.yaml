@@ -1,6 +1,7 @@
 # For `promtool test rules`: a cluster that is well, and one with a fault for each rule.
 rule_files: [../../../Configs/prometheus-rules.yaml]
 evaluation_interval: 1m
+group_eval_order: [etcd-quorum, etcd, etcd-swift]
 tests:
   - name: a cluster that is well
     interval: 1m

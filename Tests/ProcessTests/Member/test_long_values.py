@@ -37,6 +37,8 @@ def test_a_large_database_starts_unread_and_is_replaced_after_the_scrub_has_foun
     with Cluster(["ours"], flags=[*QUOTA, "--snapshot-count", "100000"]) as running:
         member = running.start().leader()
         member.put(b"damaged", bytes(5000) + MARK)
+        # The log is bounded in bytes, so it cannot bring that value back.
+        member.put(b"damaged", b"newer")
         for number in range(1100):
             member.put(b"large/%d" % number, bytes(1_000_000))
         assert member.stop() == 0
@@ -46,8 +48,9 @@ def test_a_large_database_starts_unread_and_is_replaced_after_the_scrub_has_foun
         assert "the checksum of revision 2.0 in bucket key is wrong" in member.log() and "the database is lost" not in member.log()
         member.drop_client()
         member.start()
-        assert "the database is lost" in member.log()
-        assert until(lambda: member.get(b"damaged"), "the value") == bytes(5000) + MARK
+        assert "is made again from its intact rows" in member.log()
+        assert until(lambda: member.get(b"damaged"), "the value") == b"newer"
+        assert member.call("Range", key=b"large/", range_end=b"large0", count_only=True).count == 1100
 
 
 def test_a_new_member_writes_the_database_of_one_of_ours_once():

@@ -82,7 +82,7 @@ class Console:
     def content(self, path: str, fields: dict) -> tuple[int, dict]:
         """The status and the reply, without what tells who has answered."""
         status, reply = self.ask("v3/" + path, fields)
-        return status, reply | {"header": None, "message": reply.get("message", "").removeprefix("etcdserver: ")}
+        return status, reply | {"header": None} | {name: reply.get(name, "").removeprefix("etcdserver: ") for name in ("message", "error")}
 
     def code(self, path: str, token=None, **fields) -> int:
         return self.ask("v3/" + path, fields, token)[1].get("code", 0)

@@ -93,7 +93,11 @@ package struct Disputes: Sendable {
     /// Forgets the peers that have ceased to repeat their word, what removed members have said, and contradictions of other terms than `term`.
     package mutating func age(removed: Set<MemberID>, term: Term, now: Instant) {
         origins = origins.filter { !removed.contains($0.key) }
-        rivals = rivals.filter { now - $0.value.renewedAt < Self.lifetime }
+        rivals = rivals.filter { peer, record in
+            // The word of an older history stays: a forced start has removed all of its members.
+            if case .younger = record.encounter.finding, removed.contains(peer) { return false }
+            return now - record.renewedAt < Self.lifetime
+        }
         claims = claims.filter { now - $1.renewedAt < Self.lifetime && !removed.contains($0) && ($1.term == .zero || $1.term == term) }
     }
 

@@ -1,0 +1,22 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+import Testing
+
+@Suite struct DisputesTests {
+    private func state(of id: UInt64, among members: [UInt64]) -> Sitepb.MemberState {
+        var state = Sitepb.MemberState()
+        (state.id, state.leader, state.members, state.lastTerm) = (id, id, members, 3)
+        state.listed = members.map { member in .with { ($0.id, $0.peerURLs, $0.clientURLs) = (member, ["\(member)"], ["\(member)"]) } }
+        return state
+    }
+
+    @Test func `the majority goes on when it removes a forced member that it has just met`() {
+        let now = Instant(nanoseconds: 0)
+        var disputes = Disputes(origin: nil, patience: .seconds(3))
+        disputes.note(Encounter(with: MemberID(1), .younger(state(of: 1, among: [1]))), leader: MemberID(2), now: now)
+        #expect(disputes.verdict(state(of: 2, among: [1, 2, 3]), .current) == .goOn)
+        disputes.age(removed: [MemberID(1)], term: Term(3), now: now)
+        #expect(disputes.verdict(state(of: 2, among: [2, 3]), .current) == .goOn)
+    }
+}

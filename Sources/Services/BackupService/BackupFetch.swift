@@ -94,6 +94,9 @@ final class BackupFetch {
         let (spool, snapshot) = (try BackupCopy.unnamed(in: scratch), try BackupCopy.unnamed(in: scratch))
         defer { withExtendedLifetime((spool, snapshot)) {} }
         guard let changes = try collect(point, spool) else { return nil }
+        if let later = point.fromLaterSnapshot(upTo: changes.revision), reader.canOpen(later.snapshot.name) {
+            return try fill(copy, from: later, scratch)
+        }
         guard compaction <= changes.revision else {
             throw BackupFailure(.storage, "--compact-to is \(compaction): must be \(changes.revision) at most")
         }

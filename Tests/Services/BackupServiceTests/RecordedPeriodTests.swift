@@ -33,6 +33,14 @@ import Testing
         #expect(try point("@260", []).period == nil)
     }
 
+    @Test func `a snapshot whose revision was seen by the date counts, although no name tells that`() throws {
+        var late = files
+        (late[1].until, late[2].from) = (201_500, 201_500)
+        let chosen = try point("@200", late)
+        #expect(chosen.snapshot == backups[0] && chosen.fromLaterSnapshot(upTo: 199) == nil)
+        #expect(chosen.fromLaterSnapshot(upTo: 200)?.snapshot == backups[1])
+    }
+
     @Test func `a missing file ends a period, and the next snapshot begins another`() {
         let holed = files.filter { $0.after != 150 }
         #expect(RestorablePeriod.all(backups, holed).map { [$0.first.revision, $0.lastRevision] } == [[100, 150], [200, 350]])

@@ -140,6 +140,14 @@ struct RestorePoint {
         throw Self.refusal("\(moment.map { "\($0)" } ?? "the newest state") is in a gap of the changes in \(choice.place)", nearest)
     }
 
+    /// Only the files tell that `reached` was seen by the date. The last snapshot by then counts: an earlier one may have other users with the same
+    /// number of changes.
+    func fromLaterSnapshot(upTo reached: Int64) -> RestorePoint? {
+        var point: RestorePoint = self
+        point.snapshot = period?.snapshots.last { $0.revision <= reached && $0.seconds <= milliseconds / 1000 } ?? snapshot
+        return point.snapshot.seconds > snapshot.seconds ? point : nil
+    }
+
     /// An earlier backup takes the place of a damaged one only if recorded changes lead as far.
     private func checkReplacement(_ choice: BackupChoice, _ catalogue: Catalogue, _ breaks: [HistoryBreak]) throws(BackupFailure) {
         for backup in catalogue.backups where catalogue.damaged.contains(backup.name) && backup.seconds > snapshot.seconds {

@@ -255,9 +255,12 @@ def test_a_slow_disk_and_a_slow_link_in_an_idle_cluster_are_found_while_they_las
 def test_history_fills_the_quota_and_the_commands_cure_it(clusters, kind):
     only = clusters(kind, flags=["--quota-backend-bytes=8000000", "--backend-batch-interval=1ms"]).any()
 
+    def counted() -> float:
+        return only.metric("etcd_swift_backend_quota_used_bytes") if kind == "ours" else only.call("Status").dbSizeInUse
+
     def fill(size: int) -> None:
         """A hash makes the member commit, so that its status has the size."""
-        until(lambda: only.put(b"key", SECRET * 3000) and only.call("Hash") and only.call("Status").dbSizeInUse > size, "a larger database", pause=0)
+        until(lambda: only.put(b"key", SECRET * 3000) and only.call("Hash") and counted() > size, "a larger database", pause=0)
 
     def check_cure(finding: dict) -> None:
         cure([only], finding)

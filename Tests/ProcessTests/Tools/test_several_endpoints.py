@@ -40,6 +40,10 @@ def test_every_command_for_the_whole_cluster_includes_the_learner(clusters, kind
             # This release of the official tool lists the members without its login (etcd #21516).
             at, flags = ([learner, voter], []) if login and program == OFFICIAL else ([learner], ["--cluster"])
             for command in ("defrag", "endpoint status", "endpoint health", "endpoint hashkv"):
+                if program == OFFICIAL and command == "endpoint health":
+                    # Talos sends the same read, and takes an answer to mean that the member serves clients.
+                    assert f"{learner.address} is unhealthy" in etcdctl([learner], *login, *command.split(), program=program).stderr
+                    continue
                 printed = succeeds(at, *login, *command.split(), *flags, program=program)
                 assert voter.address in printed and learner.address in printed, printed
     assert "check --user" in etcdctl([voter, learner], "snapshot", "save", str(tmp_path / "saved.db")).stderr

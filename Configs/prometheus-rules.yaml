@@ -1,6 +1,6 @@
 # Alert rules for Prometheus, for members of this suite and of the official etcd alike. The alerts have the names of etcd's own rules, so that
 # routes and silences fit both. They expect that the name of the scrape job contains "etcd".
-# `make references` writes docs/alerts.md from the annotations.
+# `make references` writes docs/reference/alerts.md from the annotations.
 #
 #     scrape_configs:
 #       - job_name: etcd
@@ -52,7 +52,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} member(s) of {{ $labels.job }} are down, or the others cannot reach them"
-          action: Read its log, and start it. If its disk is lost, see docs/recovery.md#replace-a-member.
+          action: Read its log, and start it. If its disk is lost, see docs/recover/recovery.md#replace-a-member.
 
       # A target that is down keeps its last role for a day. Where members list their peers, a majority of voters with a leader overrules the targets.
       - alert: etcdInsufficientMembers
@@ -64,7 +64,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "only {{ $value }} voter(s) of {{ $labels.job }} are up: the cluster can't write"
-          action: Start the missing members. Restore a snapshot only if most are lost for good. See docs/recovery.md#no-leader.
+          action: Start the missing members. Restore a snapshot only if most are lost for good. See docs/recover/recovery.md#no-leader.
 
       - alert: etcdNoLeader
         expr: etcd_server_has_leader{job=~".*etcd.*"} == 0
@@ -72,7 +72,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} knows no leader"
-          action: If the others have one, check port 2380 and the certificates between them. Otherwise see docs/recovery.md#no-leader.
+          action: If the others have one, check port 2380 and the certificates between them. Otherwise see docs/recover/recovery.md#no-leader.
 
       - alert: etcdHighNumberOfLeaderChanges
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m])) >= 4
@@ -80,7 +80,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has changed its leader {{ $value | humanize }} times in 15 minutes"
-          action: Look for members that restart, slow disks, packet loss and CPU throttling. Then see docs/failover.md#choose-the-election-timeout.
+          action: Look for members that restart, slow disks, packet loss and CPU throttling. Then see docs/operate/failover.md#choose-the-election-timeout.
 
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
@@ -93,7 +93,7 @@ groups:
           summary: "{{ $value | humanize }}% of the calls of {{ $labels.grpc_method }} fail on {{ $labels.instance }}"
           action: >-
             Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means a full database or another limit
-            (docs/resources.md), and `FailedPrecondition` often a quota on a prefix.
+            (docs/operate/resources.md), and `FailedPrecondition` often a quota on a prefix.
 
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
@@ -106,7 +106,7 @@ groups:
           summary: "{{ $value | humanize }}% of the calls of {{ $labels.grpc_method }} fail on {{ $labels.instance }}"
           action: >-
             Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means a full database or another limit
-            (docs/resources.md), and `FailedPrecondition` often a quota on a prefix.
+            (docs/operate/resources.md), and `FailedPrecondition` often a quota on a prefix.
 
       # Needs --metrics=extensive. Lock and Campaign wait for others by design.
       - alert: etcdGRPCRequestsSlow
@@ -128,7 +128,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for member {{ $labels.To }}"
-          action: Check the network and the CPU of both. If they are far apart, see docs/failover.md#choose-the-election-timeout.
+          action: Check the network and the CPU of both. If they are far apart, see docs/operate/failover.md#choose-the-election-timeout.
 
       - alert: etcdHighNumberOfFailedProposals
         expr: rate(etcd_server_proposals_failed_total{job=~".*etcd.*"}[15m]) > 5
@@ -136,7 +136,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the cluster does not agree in time on {{ $value | humanize }} writes a second of {{ $labels.instance }}"
-          action: Look for elections and slow disks, and see docs/failover.md#when-a-member-works-only-in-part.
+          action: Look for elections and slow disks, and see docs/operate/failover.md#when-a-member-works-only-in-part.
 
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.5
@@ -176,7 +176,7 @@ groups:
           summary: "the database of {{ $labels.instance }} has {{ $value | humanize }}% of the size at which writes are refused"
           action: >-
             `etcdctl doctor` says what takes the space; in an upstream member the whole file counts. Raise the quota or compact, and delete keys last. See
-            docs/recovery.md#no-space.
+            docs/recover/recovery.md#no-space.
 
       - alert: etcdExcessiveDatabaseGrowth
         expr: |
@@ -191,7 +191,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the database of {{ $labels.instance }} grows so fast that writes will be refused within four hours"
-          action: Check that compactions run. `etcdctl du` and `top` show who writes. To stop that client, see docs/quotas.md.
+          action: Check that compactions run. `etcdctl du` and `top` show who writes. To stop that client, see docs/operate/quotas.md.
 
       - alert: etcdDatabaseHighFragmentationRatio
         expr: |
@@ -213,7 +213,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the proxy {{ $labels.instance }} finds no member that takes calls"
-          action: Its log gives the reason for each member. If the cluster is healthy, check the proxy's endpoints and certificates (docs/proxy.md).
+          action: Its log gives the reason for each member. If the cluster is healthy, check the proxy's endpoints and certificates (docs/operate/proxy.md).
 
       # Without any backup the age is infinite.
       - alert: etcdBackupTooOld
@@ -241,7 +241,7 @@ groups:
           summary: "the cluster that {{ $labels.instance }} backs up has lost data or was restored"
           action: >-
             After a planned restore, nothing. Otherwise `etcd-backup fetch` names the last state before the loss: restore that. See
-            docs/backups.md#when-the-cluster-has-lost-data.
+            docs/recover/backups.md#when-the-cluster-has-lost-data.
 
       - alert: etcdBackupChangesBehind
         expr: etcd_backup_changes_lag_seconds > 30
@@ -259,7 +259,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the changes that {{ $labels.instance }} records have a gap, whose revisions cannot be restored"
-          action: The log gives the reason. Check with `etcd-backup list --periods` that a new period has begun; see docs/continuous-backups.md#gaps.
+          action: The log gives the reason. Check with `etcd-backup list --periods` that a new period has begun; see docs/recover/continuous-backups.md#gaps.
 
       # A resource that fails is tried again within seconds, so its failures keep coming.
       - alert: etcdConfdResourceFailing
@@ -286,7 +286,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has lost its database, and gets no copy from the leader"
-          action: Check that the cluster has a leader, and the member free disk space. See docs/recovery.md#the-database-file-is-damaged.
+          action: Check that the cluster has a leader, and the member free disk space. See docs/recover/recovery.md#the-database-file-is-damaged.
 
       - alert: etcdDiskStalled
         expr: etcd_swift_disk_stalled{job=~".*etcd.*"} == 1
@@ -294,14 +294,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the disk of the write-ahead log of {{ $labels.instance }} does not answer"
-          action: Check the disk; a restart does not help. See docs/recovery.md#a-disk-stalls-or-is-slow.
+          action: Check the disk; a restart does not help. See docs/recover/recovery.md#a-disk-stalls-or-is-slow.
 
       - alert: etcdDiskNearlyFull
         expr: etcd_swift_disk_nearly_full{job=~".*etcd.*"} == 1
         labels: {severity: critical}
         annotations:
           summary: "the disk of the write-ahead log of {{ $labels.instance }} is nearly full"
-          action: Free space before the member exits, but delete no file of the write-ahead log. See docs/recovery.md#no-space.
+          action: Free space before the member exits, but delete no file of the write-ahead log. See docs/recover/recovery.md#no-space.
 
       - alert: etcdMembersOfOtherOrigin
         expr: etcd_swift_members_of_other_origin{job=~".*etcd.*"} > 0
@@ -310,8 +310,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects {{ $value }} member(s) that began with other data, or that call it removed or foreign"
           action: >-
-            Delete nothing. If the log has `this member began with`, see docs/recovery.md#members-were-restored-differently. Otherwise see
-            docs/recovery.md#a-process-is-left-from-an-earlier-cluster.
+            Delete nothing. If the log has `this member began with`, see docs/recover/recovery.md#members-were-restored-differently. Otherwise see
+            docs/recover/recovery.md#a-process-is-left-from-an-earlier-cluster.
 
       # Only the leader has these series. Without its name, the alert outlasts an election.
       - alert: etcdStandbyBehind
@@ -335,7 +335,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another history of its cluster goes on"
-          action: Keep its data, and see docs/recovery.md#a-member-is-fenced.
+          action: Keep its data, and see docs/recover/recovery.md#a-member-is-fenced.
 
       - alert: etcdMemberShutOut
         expr: etcd_swift_shut_out{job=~".*etcd.*"} == 1
@@ -343,7 +343,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another site has taken over"
-          action: Keep its data, which may have the last writes. Start all members of its site, and let them rejoin (docs/sites.md#the-way-back).
+          action: Keep its data, which may have the last writes. Start all members of its site, and let them rejoin (docs/operate/sites.md#the-way-back).
 
       # The proxy and the other services count them too, whatever their job is called.
       - alert: etcdLogLinesDropped
@@ -359,7 +359,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          action: Replace the files; no restart is needed. See docs/security.md#renew-certificates.
+          action: Replace the files; no restart is needed. See docs/operate/security.md#renew-certificates.
 
       - alert: etcdCertificateFilesRejected
         expr: etcd_swift_tls_files_rejected{job=~".*etcd.*"} == 1

@@ -47,7 +47,7 @@ x-settings: &settings
   # Clients need the older revisions for this long. Empty: until a client compacts them.
   ETCD_AUTO_COMPACTION_RETENTION: ${ETCD_AUTO_COMPACTION_RETENTION:-}
   # These two count on whichever member is a learner: it serves all calls, and it takes the place of a voter that has been dead for this long,
-  # such as 5m. They and the priorities below are explained in docs/failover.md.
+  # such as 5m. They and the priorities below are explained in docs/operate/failover.md.
   ETCD_LEARNER_SERVES_CLIENTS: ${ETCD_LEARNER_SERVES_CLIENTS:-false}
   ETCD_SPARE_AFTER: ${ETCD_SPARE_AFTER:-0}
   # A leader whose disk is much slower than the others' hands over.

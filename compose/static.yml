@@ -5,7 +5,7 @@
 #
 # The console is at http://127.0.0.1:2379/ui.
 #
-# The variables in compose/.env or the environment change the ports, the image and the limits. docs/compose.md says how the fourth member joins, and
+# The variables in compose/.env or the environment change the ports, the image and the limits. docs/start/compose.md says how the fourth member joins, and
 # how members are restored.
 #
 # In a swarm the volumes stay on the machine where a member first ran, so each service needs a placement constraint there. A swarm publishes

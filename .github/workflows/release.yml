@@ -1,4 +1,4 @@
-# Publishes the files and images of a tag. docs/releasing.md lists the repository's variables.
+# Publishes the files and images of a tag. docs/develop/releasing.md lists the repository's variables.
 name: Release
 
 on:

@@ -30,7 +30,7 @@
 #   kubectl delete persistentvolumeclaim data-etcd-4
 #
 # This file was checked against the schemas of Kubernetes, and its settings run as local processes in Tests/ProcessTests/Cluster/test_join.py. It has run
-# unchanged under a real kubelet 1.34 on one node, growing from one member to three and with a lost volume. docs/kubernetes.md also describes the Helm
+# unchanged under a real kubelet 1.34 on one node, growing from one member to three and with a lost volume. docs/start/kubernetes.md also describes the Helm
 # chart beside it, which has values for TLS, a root password and backups.
 apiVersion: v1
 kind: Service

@@ -15,7 +15,7 @@ from etcdtest import paths
 from etcdtest.prometheus import RULES, promtool
 
 TEXT = "it's \"a\": {{ .b }} $(C) \\ #d\n---\nkind: Pod\t<ü😀> "
-PAGE = (paths.ROOT / "docs/kubernetes.md").read_text()
+PAGE = (paths.ROOT / "docs/start/kubernetes.md").read_text()
 DEFAULTS = yaml.safe_load((CHART / "values.yaml").read_text())
 MONITORED = {"metrics.enabled": True, "metrics.podMonitor.enabled": True, "backup.enabled": True}
 RESTORE = {"startFromSnapshot.enabled": True, "auth.rbac.rootPassword": "x"}

@@ -34,7 +34,7 @@ def packages(folder, *options):
 
 def blocks(page, heading):
     """The blocks of commands between a heading and the next one."""
-    section = re.search(rf"^#+ {heading}\n(.*?)(?=^#|\Z)", (paths.ROOT / "docs" / page).read_text(), re.M | re.S)
+    section = re.search(rf"^#+ {heading}\n(.*?)(?=^#|\Z)", manual.PAGES[page].read_text(), re.M | re.S)
     assert section, f"{page} has no heading {heading}"
     found = [textwrap.dedent(block) for block in re.findall(r"(?<=\n\n)(?:    .*\n)+", "\n" + section[1])]
     assert found, f"{page} has no commands under {heading}"

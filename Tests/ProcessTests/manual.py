@@ -20,6 +20,8 @@ from etcdtest import paths
 from etcdtest.waiting import PATIENCE, is_readable, until
 
 DOCS = paths.ROOT / "docs"
+# By file name, which is unique among the folders.
+PAGES = {page.name: page for page in sorted(DOCS.rglob("*.md"))}
 ADDRESSES = {"m1": "10.0.0.1", "m2": "10.0.0.2", "m3": "10.0.0.3", "m4": "10.0.0.4", "m5": "10.0.0.5", "m6": "10.0.0.6", "ops": "10.0.0.9"}
 PROGRAMS = ["etcd", "etcdctl", "etcdutl", "etcd-admin", "etcd-backup", "etcd-discovery", "etcd-proxy", "etcd-confd", "etcd-metad"]
 PROMPT = r"(?:m\d|ops)(?:,(?:m\d|ops))*"
@@ -43,9 +45,9 @@ def commands(text: str) -> list[Command]:
 
 
 def procedures() -> dict[str, list[Command]]:
-    """The sections that have commands for the machines, by the target of a link to them."""
+    """The sections that have commands for the machines, by file name and anchor."""
     found = {}
-    for page in sorted(DOCS.glob("*.md")):
+    for page in PAGES.values():
         for heading, body in re.findall(r"^#+ (.*)\n((?:(?!#+ ).*\n)*)", page.read_text(), re.M):
             if typed := commands(body):
                 found[f"{page.name}#{re.sub(r'[^a-z0-9_ -]', '', heading.lower()).replace(' ', '-')}"] = typed

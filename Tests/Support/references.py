@@ -1,4 +1,4 @@
-"""Writes docs/flags.md from the help of the built programs, docs/metrics.md from what they show at /metrics, and docs/alerts.md from the rules."""
+"""Writes three pages of docs/reference: flags from the help of the built programs, metrics from their /metrics, and alerts from the rules."""
 
 import pathlib
 import re
@@ -11,7 +11,8 @@ from etcdtest import names, paths
 from etcdtest.metrics import exposed
 from etcdtest.prometheus import RULES
 
-FLAGS, METRICS, ALERTS = paths.ROOT / "docs/flags.md", paths.ROOT / "docs/metrics.md", paths.ROOT / "docs/alerts.md"
+DOCS = paths.ROOT / "docs"
+FLAGS, METRICS, ALERTS = DOCS / "reference/flags.md", DOCS / "reference/metrics.md", DOCS / "reference/alerts.md"
 NOTICE = "<!-- Written by Tests/Support/references.py. Change the texts at their source, and run `make references`. -->"
 WIDTH = 160
 # A shorter description is repeated, because that is easier to read than a reference to it.
@@ -31,7 +32,8 @@ def prose(text: str) -> str:
 
 
 def link(page: str) -> str:
-    return f"[{page}]({page.lower()}.md)"
+    (path,) = DOCS.rglob(f"{page.lower()}.md")
+    return f"[{page}](../{path.relative_to(DOCS)})"
 
 
 def paragraph(text: str) -> str:
@@ -198,10 +200,10 @@ def with_placeholders(template: str) -> str:
 def with_links(action: str) -> str:
     """The path of a page, with or without an anchor, becomes a link that shows the heading."""
     def titled(path: re.Match[str]) -> str:
-        titles = re.findall(r"^#+ (.*)", (ALERTS.parent / path[2]).read_text(), re.M)
+        titles = re.findall(r"^#+ (.*)", (DOCS / path[2]).read_text(), re.M)
         found = [title for title in titles if path[3] in (None, anchor(title))]
         assert found, f"there is no heading {path[0]}"
-        return f"[{found[0]}]({path[1]})"
+        return f"[{found[0]}](../{path[1]})"
 
     return re.sub(r"docs/(([\w/-]+\.md)(?:#([\w-]+))?)", titled, prose(action))
 
@@ -213,7 +215,7 @@ def alerts_page() -> str:
     blocks = [
         "# Alerts", NOTICE,
         paragraph(f"When an alert about members fires, run `etcdctl doctor` first: it often names the cause and the commands ({link('Doctor')})."),
-        paragraph(f"[{RULES.name}](../{RULES.relative_to(paths.ROOT)}) has the thresholds, and {link('Monitoring')} says how to load it."),
+        paragraph(f"[{RULES.name}](../../{RULES.relative_to(paths.ROOT)}) has the thresholds, and {link('Monitoring')} says how to load it."),
         table(("alert", "summary", "what to do"), sorted(rows)),
         paragraph(
             "Learners do not count towards the quorum. The rules remember the role of a learner that is down, but take one that Prometheus has never "

@@ -1,4 +1,4 @@
-# docs/kubernetes.md describes these values. Where a name is that of the bitnami chart, it means the same. No value is evaluated as a template.
+# docs/start/kubernetes.md describes these values. Where a name is that of the bitnami chart, it means the same. No value is evaluated as a template.
 
 # The number of members. Three survive one failure, five survive two.
 replicaCount: 3

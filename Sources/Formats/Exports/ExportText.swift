@@ -1,8 +1,8 @@
 import CommandLine
 import EtcdBase
 
-/// Writes the JSON of an export (docs/export.md). Decides which bytes stand as text and which as base64, and escapes what an editor or a terminal
-/// might change or hide.
+/// Writes the JSON of an export (docs/tools/export.md). Decides which bytes stand as text and which as base64, and escapes what an editor or a
+/// terminal might change or hide.
 package struct ExportText: ~Copyable {
     package static let version: Int64 = 1
 

@@ -1,4 +1,4 @@
-/// The bounds that keep a template from using up the stack, the memory or the processor. docs/templates.md lists them.
+/// The bounds that keep a template from using up the stack, the memory or the processor. docs/applications/templates.md lists them.
 package enum TemplateLimits {
     package static let sourceBytesMax = 8 << 20
     /// Of the output, and of each string.

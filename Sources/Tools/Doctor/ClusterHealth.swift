@@ -68,12 +68,13 @@ package struct ClusterAnswers {
     package var cureForSplit: String {
         guard members.contains(where: { !$0.site.isEmpty }) else { return Self.cureForForcedSplit }
         return
-            "Keep clients away from the old site, and mend the link between the sites, which shuts it out. See docs/sites.md, \"The old site is shut out\"."
+            "Keep clients away from the old site, and mend the link between the sites, which shuts it out. "
+            + "See docs/operate/sites.md, \"The old site is shut out\"."
     }
 
     private static let cureForForcedSplit: String =
         "One was started with --force-new-cluster while the other still ran. Stop one of them now, and keep its data: each has writes that the other "
-        + "lacks. See docs/recovery.md, \"Force a new cluster\"."
+        + "lacks. See docs/recover/recovery.md, \"Force a new cluster\"."
 }
 
 /// Decides which members are healthy, how many voters may still fail, and whether one may be stopped. Leaves the asking to its callers.

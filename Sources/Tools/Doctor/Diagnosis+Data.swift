@@ -11,7 +11,7 @@ extension Diagnosis {
     mutating func checkHashes() {
         let cure = { (isClear: Bool) in
             (isClear
-                ? "Replace that member (docs/recovery.md, \"Replace a member\"), and check its memory and disk. "
+                ? "Replace that member (docs/recover/recovery.md, \"Replace a member\"), and check its memory and disk. "
                 : "No majority agrees, so keep all data directories, and compare copies of them with `etcdutl diff` before you replace a member. ")
                 + "\(Advice.keepData). Then clear the alarm, if it is raised."
         }
@@ -23,7 +23,7 @@ extension Diagnosis {
         } else if hasAlarm("CORRUPT") {
             let cure =
                 "The members' logs say whose hash differed. Replace that member unless that has been done, then clear the alarm. "
-                + "See docs/recovery.md, \"Members hold different data\"."
+                + "See docs/recover/recovery.md, \"Members hold different data\"."
             let evidence = "the alarm CORRUPT is raised, so that writes are refused; no difference between the members was found now"
             findings.append(Finding(.corruptAlarm, .critical, [], evidence, cure: cure, commands: ["etcdctl alarm list", "etcdctl alarm disarm"]))
         }
@@ -143,7 +143,8 @@ extension Diagnosis {
         let full: [Member] = lowOnDisk
         guard !full.isEmpty, !hasAlarm("NOSPACE") else { return }
         let evidence = "the disk of \(labels(full.map(\.id))) is nearly full; a member ends when its disk is full"
-        findings.append(Finding(.lowSpace, .critical, full.map(\.id), evidence, cure: "Free space on that disk. See docs/recovery.md, \"No space\"."))
+        findings.append(
+            Finding(.lowSpace, .critical, full.map(\.id), evidence, cure: "Free space on that disk. See docs/recover/recovery.md, \"No space\"."))
     }
 
     /// At most one finding, since all members hold the same data.
@@ -158,7 +159,7 @@ extension Diagnosis {
         if hasAlarm("NOSPACE"), !lowOnDisk.isEmpty, full.isEmpty {
             let members: [UInt64] = lowOnDisk.map(\.id)
             let evidence: String = "the alarm NOSPACE is raised, so that writes are refused; the disk of \(labels(members)) is nearly full"
-            let cure: String = "Free space on that disk. The alarm then ends by itself. See docs/recovery.md, \"No space\"."
+            let cure: String = "Free space on that disk. The alarm then ends by itself. See docs/recover/recovery.md, \"No space\"."
             findings.append(Finding(.noSpace, .critical, members, evidence, cure: cure))
         } else if hasAlarm("NOSPACE"), fullest.quota != nil, fullest.share < 0.5, answering.allSatisfy({ $0.metrics?.isOurs == true }) {
             let evidence: String = "the alarm NOSPACE is raised, so that writes are refused, although there is room; " + fullest.text
@@ -199,7 +200,7 @@ extension Diagnosis {
                 + "versions, and set --auto-compaction-retention=1h on all members. Members of the official etcd then need a defragmentation."
             : "Present keys take the space. Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed"
                 + (facts.isForConsole ? "" : " (`etcdctl du` shows the largest prefixes)") + ", then compact and defragment."
-        return disk + cure + " See docs/recovery.md, \"No space\"."
+        return disk + cure + " See docs/recover/recovery.md, \"No space\"."
     }
 
     // MARK: Versions
@@ -209,7 +210,7 @@ extension Diagnosis {
             .sorted { ($0.value.count, $0.key) > ($1.value.count, $1.key) }
         guard groups.count > 1 else { return }
         let evidence = "the members run different versions: " + groups.map { "\($0.key) on \(labels($0.value))" }.joined(separator: "; ")
-        let cure = "Finish the upgrade, one member at a time, and ask `etcdctl member can-stop` before each. See docs/upgrades.md."
+        let cure = "Finish the upgrade, one member at a time, and ask `etcdctl member can-stop` before each. See docs/operate/upgrades.md."
         findings.append(Finding(.mixedVersions, .warning, groups.dropFirst().flatMap(\.value), evidence, cure: cure))
     }
 }

@@ -23,7 +23,7 @@ extension Diagnosis {
             let owner = certificate.subject.isEmpty ? "a certificate" : "the certificate of \"\(certificate.subject)\""
             let when = left > 0 ? "expires in \(Self.time(left))" : "expired \(Self.time(-left)) ago"
             let evidence = "\(owner) \(when): \(uses.map(\.place).joined(separator: ", "))"
-            let cure = "Put a new certificate in its place; members read it without a restart. See docs/security.md, \"Renew certificates\"."
+            let cure = "Put a new certificate in its place; members read it without a restart. See docs/operate/security.md, \"Renew certificates\"."
             let members = Set(uses.compactMap(\.member)).sorted()
             findings.append(
                 Finding(left > 0 ? .certificateExpiring : .certificateExpired, left > 0 ? .warning : .critical, members, evidence, cure: cure))
@@ -111,13 +111,14 @@ extension Diagnosis {
         let ofPeers = "the peer port takes requests without a certificate at \(peers)"
         guard !clients.isEmpty else {
             let cure =
-                "Require certificates there (--peer-client-cert-auth): users and roles do not apply. See docs/security.md, \"TLS between members\"."
+                "Require certificates there (--peer-client-cert-auth): users and roles do not apply. "
+                + "See docs/operate/security.md, \"TLS between members\"."
             return findings.append(Finding(.openPeerPort, .warning, [], ofPeers + ", and not only from its own machine", cure: cure))
         }
         let evidence = "the cluster is open: \(clients) can be used without a user or a certificate, and not only from its own machine"
         let cure =
             "Enable authentication, or require client certificates (--client-cert-auth), or listen on a loopback address only. "
-            + "See docs/security.md."
+            + "See docs/operate/security.md."
         let commands = ["etcdctl user add root", "etcdctl user grant-role root root", "etcdctl auth enable"]
         findings.append(Finding(.openCluster, .warning, [], evidence + (peers.isEmpty ? "" : "; " + ofPeers), cure: cure, commands: commands))
     }

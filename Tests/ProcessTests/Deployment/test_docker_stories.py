@@ -56,8 +56,8 @@ def follow(shell, page, heading):
 
 def test_the_manuals_single_containers(engine, shell):
     try:
-        follow(shell, "docs/images.md", "A single container")
-        follow(shell, "docs/images.md", "A root password")
+        follow(shell, "docs/start/images.md", "A single container")
+        follow(shell, "docs/start/images.md", "A root password")
     finally:
         engine.run("docker", "rm", "--force", "s1", "s2")
         engine.run("docker", "volume", "rm", "s1", "s2")
@@ -75,8 +75,8 @@ def test_the_readmes_stories(engine, shell, way):
         if "down" in command.split():
             until(lambda: all_four_agree(engine, shell, compose), "all four members agree", pause=1)
             if way == "static":
-                follow(shell, "docs/compose.md", "Backups and monitoring")
-                follow(shell, "docs/compose.md", "confd and metad")
+                follow(shell, "docs/start/compose.md", "Backups and monitoring")
+                follow(shell, "docs/start/compose.md", "confd and metad")
         printed = shell(command.replace("docker compose", compose))
         assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
     assert engine.docker("ps", "--all", "--quiet") == "" and engine.docker("volume", "ls", "--quiet") == ""
@@ -124,7 +124,7 @@ def test_a_site_is_lost_and_comes_back(engine, shell, tmp_path):
             engine.docker("volume", "rm", f"etcd-sites_{lost_volume}")
         shell(f"{compose} up --detach")
 
-    commands = list(stories("docs/compose.md", "Two sites"))
+    commands = list(stories("docs/start/compose.md", "Two sites"))
     for word in ("up", "status", "kill", "takeover", "start", "rejoin", "move"):
         assert any(word in command.split() for command, _ in commands), f"the manual has no {word}"
     for command, pattern in commands:

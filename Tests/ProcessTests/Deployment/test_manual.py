@@ -104,25 +104,29 @@ def test_every_procedure_is_in_a_scenario():
     assert set(manual.procedures()) == {step for steps in SCENARIOS.values() for step in steps if "$ " not in step}
 
 
+def test_no_two_pages_have_the_same_file_name():
+    assert list(manual.PAGES.values()) == sorted(manual.DOCS.rglob("*.md"))
+
+
 def test_lines_outside_tables_have_at_most_160_columns():
-    pages = [paths.ROOT / "README.md", *manual.DOCS.glob("*.md")]
+    pages = [paths.ROOT / "README.md", *manual.PAGES.values()]
     lines = [(page.name, line) for page in pages for line in page.read_text().splitlines()]
     assert not [(name, line) for name, line in lines if len(line) > 160 and not line.startswith("|")]
 
 
 def test_every_alert_and_metric_that_the_manual_names_exists():
-    text = "".join(page.read_text() for page in manual.DOCS.glob("*.md"))
-    known = (paths.ROOT / "Configs/prometheus-rules.yaml").read_text() + (manual.DOCS / "metrics.md").read_text()
+    text = "".join(page.read_text() for page in manual.PAGES.values())
+    known = (paths.ROOT / "Configs/prometheus-rules.yaml").read_text() + manual.PAGES["metrics.md"].read_text()
     assert not {name for name in re.findall(r"`(etcd[A-Z]\w+|etcd_\w+)`", text) if name not in known}
 
 
 def test_every_alert_has_an_entry_that_says_what_to_do():
     alerts = set(re.findall(r"- alert: (\w+)", (paths.ROOT / "Configs/prometheus-rules.yaml").read_text()))
-    entries = re.findall(r"(?m)^\| `(\w+)` \| [^|]+ \| [^|]+ \|$", (manual.DOCS / "alerts.md").read_text())
+    entries = re.findall(r"(?m)^\| `(\w+)` \| [^|]+ \| [^|]+ \|$", manual.PAGES["alerts.md"].read_text())
     assert alerts and sorted(entries) == sorted(alerts)
 
 
-# Examples for the rows of docs/exit-statuses.md, by status and program. One member runs, and nothing listens at port 1.
+# Examples for the rows of docs/reference/exit-statuses.md, by status and program. One member runs, and nothing listens at port 1.
 NOBODY = "ETCDCTL_ENDPOINTS=http://127.0.0.1:1 ETCDCTL_COMMAND_TIMEOUT=200ms ETCDCTL_DIAL_TIMEOUT=200ms"
 EXITS = {
     "1 | all": ["etcdctl nonsense", "etcdutl --nonsense", "etcd-metad --nonsense", "etcd --data-dir first.etcd", f"{NOBODY} etcdctl get a"],
@@ -156,7 +160,7 @@ EXITS = {
 
 
 def test_every_exit_status_has_an_example():
-    rows = re.findall(r"(?m)^\| ((?:\d|any)[^|]* \| [^|]+) \|", (manual.DOCS / "exit-statuses.md").read_text())
+    rows = re.findall(r"(?m)^\| ((?:\d|any)[^|]* \| [^|]+) \|", manual.PAGES["exit-statuses.md"].read_text())
     assert sorted(rows) == sorted(EXITS)
 
 

@@ -14,7 +14,7 @@ from etcdtest import names
 def test_a_reference_is_up_to_date(path, page):
     changes = "\n".join(difflib.unified_diff(path.read_text().splitlines(), page().splitlines(), "committed", "now", n=0, lineterm=""))
     if changes:
-        pytest.fail(f"{changes}\ndocs/{path.name} is stale: run `make references`", pytrace=False)
+        pytest.fail(f"{changes}\ndocs/reference/{path.name} is stale: run `make references`", pytrace=False)
 
 
 def test_no_recorded_flag_or_metric_is_missing_from_the_references():

@@ -41,7 +41,7 @@ def recipe(name: str) -> str:
 
 
 def manual_tests() -> str:
-    section = (paths.ROOT / "docs/library.md").read_text().partition("\n## Test an application\n")[2].partition("\n## ")[0]
+    section = (paths.ROOT / "docs/applications/library.md").read_text().partition("\n## Test an application\n")[2].partition("\n## ")[0]
     return "\n".join(re.findall(r"```swift\n(.*?)```", section, re.S))
 
 

@@ -6,7 +6,7 @@
 {{- $url := dig "metadata" "annotations" "etcd-swift/first-peer-url" "" . }}
 {{- $running := int .spec.replicas }}
 {{- if not $url }}
-{{- fail (printf "the StatefulSet %s is not of this chart, and cannot be upgraded in place: see docs/kubernetes.md" $name) }}
+{{- fail (printf "the StatefulSet %s is not of this chart, and cannot be upgraded in place: see docs/start/kubernetes.md" $name) }}
 {{- else if ne $url (include "etcd-swift.firstPeerURL" $) }}
 {{- fail (printf "the members know each other by addresses such as %s: to change auth.peer.secureTransport or clusterDomain, restore a backup" $url) }}
 {{- else if and (lt 0 $wanted) (lt $wanted $running) (ne (int $.Values.scaleDownFrom) $running) }}

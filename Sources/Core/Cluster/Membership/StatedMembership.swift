@@ -26,7 +26,8 @@ package struct StatedMembership: Sendable, Equatable {
             texts.append(
                 "\(flag) has \(urls.joined(separator: ",")) for member \(member.label), but the members use the stored "
                     + "\(member.peerURLs.joined(separator: ",")). Correct the flag, or run: etcdctl member update \(member.id.hex) "
-                    + "--peer-urls=\(urls.joined(separator: ",")). That needs a quorum; without one, see docs/recovery.md, \"Addresses have changed\""
+                    + "--peer-urls=\(urls.joined(separator: ",")). That needs a quorum; without one, "
+                    + "see docs/recover/recovery.md, \"Addresses have changed\""
             )
         }
         return texts

@@ -119,7 +119,8 @@ extension SiteTracking {
             return effects.errors.append(
                 "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To go on with the others, replace this member: "
                     + "etcdctl member remove, etcdctl member add, and a start with an empty --data-dir and --wal-dir, and --initial-cluster-state=existing. "
-                    + "To go on with this member's data, stop all others, and start it \(first)with --force-new-cluster. See docs/recovery.md, \"A member is fenced\""
+                    + "To go on with this member's data, stop all others, and start it \(first)with --force-new-cluster. "
+                    + "See docs/recover/recovery.md, \"A member is fenced\""
             )
         }
         let cause: String = known.last.map { "site \($0.site) has taken over" } ?? "its takeover was interrupted, and the cluster went on without it"

@@ -15,7 +15,7 @@ struct ConfdSettings: Sendable {
     let mode: Mode
     /// The backend is named as a command, as only abtreece/confd has it.
     let isFork: Bool
-    /// The program is called `confd`, and does what confd 0.16 does where its own rules are stricter. docs/confd.md has the table.
+    /// The program is called `confd`, and does what confd 0.16 does where its own rules are stricter. docs/applications/confd.md has the table.
     let followsOriginal: Bool
     let backend: BackendSettings
     let directory: String

@@ -51,7 +51,8 @@ struct SiteRejoin {
             client.print("Rejoined: \(client.labels(rejoined)). Each keeps its earlier data in a folder shut-out-* of its data directory.\n")
         }
         for id in client.found.values.filter(\.state.fenced).map(\.state.id).sorted() {
-            failures.append("\(client.labels([id])) has another history, and cannot rejoin. Replace it: see docs/recovery.md, \"A member is fenced\"")
+            failures.append(
+                "\(client.labels([id])) has another history, and cannot rejoin. Replace it: see docs/recover/recovery.md, \"A member is fenced\"")
         }
         guard failures.isEmpty else { throw SiteClient.failure(failures.joined(separator: "; ")) }
         let rest: [UInt64] = all.map(\.state.id).filter { !rejoined.contains($0) }
@@ -98,7 +99,7 @@ struct SiteRejoin {
                     last == 0
                         ? "no member that answers knows of a takeover, so none has to rejoin. If there was one, check the link between the sites"
                         : "no news of the takeover has reached \(client.labels(unaware)). Check the peer ports between the sites. A site that was "
-                            + "founded anew never gets it: see docs/sites.md, \"The old site is shut out\". Nothing was changed"
+                            + "founded anew never gets it: see docs/operate/sites.md, \"The old site is shut out\". Nothing was changed"
                 )
             }
             client.pause(.milliseconds(200))

@@ -17,7 +17,7 @@ const makeRoom = ({ cluster }) => cluster.has_quorum && link("Make room", "load"
 const seeWatches = link("See who watches", "load", { tab: "watches" });
 
 /**
- * The title of each finding of docs/doctor.md, and its cure in the console.
+ * The title of each finding of docs/recover/doctor.md, and its cure in the console.
  * @type {Record<string, [string, ((context: any, found: Finding) => Child)?]>}
  */
 const FINDINGS = {
@@ -47,7 +47,7 @@ const FINDINGS = {
 };
 
 /** `See docs/FILE, "Title".` or the same in brackets. The console does not have the manual, so these become a footnote. */
-const REFERENCE = / (?:See |\()(docs\/[\w-]+\.md)(?:, "([^"]+)")?[.)]/g;
+const REFERENCE = / (?:See |\()(docs\/[\w/-]+\.md)(?:, "([^"]+)")?[.)]/g;
 
 /** @param {import("./cluster.js").Context} context @param {Finding} found @returns {HTMLElement} */
 export function finding(context, found) {

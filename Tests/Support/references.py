@@ -1,5 +1,6 @@
 """Writes three pages of docs/reference: flags from the help of the built programs, metrics from their /metrics, and alerts from the rules."""
 
+import functools
 import pathlib
 import re
 import textwrap
@@ -7,7 +8,7 @@ from collections.abc import Iterable
 
 import yaml
 
-from etcdtest import names, paths
+from etcdtest import contract, names, paths
 from etcdtest.metrics import exposed
 from etcdtest.prometheus import RULES
 
@@ -17,6 +18,44 @@ NOTICE = "<!-- Written by Tests/Support/references.py. Change the texts at their
 WIDTH = 160
 # A shorter description is repeated, because that is easier to read than a reference to it.
 SHARED_WORDS_MIN = 10
+V2 = "ETCDCTL_API=2 etcdctl"
+# A flag of upstream etcd is only named, unless its description gives a unit, a limit, a format, a hidden default, a danger or a difference.
+WORTH_DESCRIBING = re.compile(r"\b0: \d|[Ss]econds|[Yy]ears|hours|days|at least|\d to \d|jwt,|\$\{|\bhere\b|effect|not given|explicitly|ETCD_|loses")
+# Flags that a page of the manual explains, by command and page. The reference links to that page.
+EXPLAINED = {
+    "etcd": {
+        "Failover": "learner-serves-clients leader-priority slow-leader-handover heartbeat-interval election-timeout",
+        "Sites": "site never-lead",
+        "Configuration": "config-file environment-file feature-gates",
+        "Cluster": "auto-defrag learner-auto-promote",
+        "Recovery": "auto-disarm-nospace",
+        "Performance": "busy-poll-time shared-turns",
+        "Resources": "client-threads",
+        "Upgrades": "keep-bbolt",
+        "Security": "json-cert-auth refuse-foreign-sites host-whitelist audit-log",
+        "Console": "enable-ui ui-read-only",
+    },
+    "etcdctl doctor": {"Doctor": "certificate-days ignore max-watchers observe slow-disk slow-link"},
+    "etcdctl find": {"Usage": "ignore-case show-secrets"},
+    "etcdctl import": {"Export": "dry-run prefix prune whole-prefix without-lease"},
+    "etcdctl quota set": {"Quotas": "bytes keys warn"},
+    "etcdctl site move": {"Sites": "force"},
+    "etcdctl site rejoin": {"Sites": "output"},
+    "etcdctl site takeover": {"Sites": "dry-run force yes"},
+    "etcdctl timeline": {"Timeline": "kind since"},
+    "etcdctl undo": {"Undo": "all-keys dry-run from identity keep-new kubernetes-namespace match only-missing to without-lease yes"},
+    "etcdctl ui": {"Console": "read-only snapshot"},
+    "etcd-proxy gateway": {"Proxy": "endpoints-auto-sync-interval"},
+    "etcd-proxy grpc": {"Proxy": "auth-token cors endpoints-auto-sync-interval host-whitelist json-cert-auth namespace refuse-foreign-sites"},
+    "etcd-backup": {"Backups": "compress continuous encrypt-to user", "S3": "s3-addressing-style s3-cacert s3-endpoint s3-part-mib s3-region"},
+    "etcd-backup fetch": {"Backups": "at identity"},
+    "etcd-backup list": {"Backups": "identity verify"},
+    "etcd-confd": {
+        "Confd": "backend file filter interval metrics-addr min-reload-interval onetime prefix-rule reload-signal require-keys "
+                 "show-command-output shutdown-timeout stop-signal systemd-notify watch password-file prefix username",
+    },
+    "etcd-metad": {"Metad": "config listen_manage stale_after trusted_proxies wait_timeout xff"},
+}
 
 Row = tuple[str, ...]
 
@@ -31,9 +70,13 @@ def prose(text: str) -> str:
     return "`".join(part if number % 2 else re.sub(r"[<*]|(?<!\w)_", r"\\\g<0>", part) for number, part in enumerate(parts))
 
 
-def link(page: str) -> str:
+def page_path(page: str) -> pathlib.Path:
     (path,) = DOCS.rglob(f"{page.lower()}.md")
-    return f"[{page}](../{path.relative_to(DOCS)})"
+    return path
+
+
+def link(page: str) -> str:
+    return f"[{page}](../{page_path(page).relative_to(DOCS)})"
 
 
 def paragraph(text: str) -> str:
@@ -63,12 +106,44 @@ def flag_row(spellings: Iterable[str], default: str, meaning: str) -> Row:
     return " or ".join(code(name) for name in spellings if name), "" if default in ("", "false", "0", "0s") else f" ({code(default)})", prose(meaning)
 
 
+def long_name(row: Row) -> str:
+    return row[0].split("`")[-2]
+
+
+@functools.cache
+def upstream_flags() -> dict[str, set[str]]:
+    """The commands of upstream etcd, under the names that they have here, with their flags."""
+    proxies = {"command: etcd grpc-proxy start": "etcd-proxy grpc", "command: etcd gateway start": "etcd-proxy gateway"}
+    pairs = [(proxies.get(row["section"], "etcd"), row["flag"]) for row in contract.table("flags-etcd.tsv")]
+    for row in [*contract.table("ctl.tsv"), *contract.table("ctl-v2.tsv")]:
+        pairs.append((f"{row.get('program', V2)} {row['command']}".removesuffix(" (global)"), row["flag"]))
+    flags: dict[str, set[str]] = {}
+    for command, flag in pairs:
+        flags.setdefault(command, set()).add(flag)
+    return flags
+
+
+def is_as_upstream(command: str, row: Row) -> bool:
+    if command.startswith(V2):
+        return True
+    return long_name(row) in upstream_flags().get(command, ()) and not WORTH_DESCRIBING.search(row[2])
+
+
+def shortened(command: str, row: Row) -> Row:
+    """The row with a link in place of its description if a page has that, and with none if upstream etcd has the same flag."""
+    for page, flags in EXPLAINED.get(command, {}).items():
+        if long_name(row).removeprefix("--") in flags.split():
+            assert long_name(row) in page_path(page).read_text(), f"the page {page} does not explain {row[0]}"
+            return *row[:2], f"see {link(page)}"
+    return (*row[:2], "") if is_as_upstream(command, row) else row
+
+
 def flag_list(rows: Iterable[Row]) -> str:
-    """Flags with the same description share one item."""
-    flags: dict[str, list[str]] = {}
+    """Flags with the same description share one item. Those without one come first."""
+    flags: dict[str, list[str]] = {"": []}
     for name, default, meaning in rows:
         flags.setdefault(meaning, []).append(name + default)
-    return bullets(f"{', '.join(group)}: {meaning}" for meaning, group in flags.items())
+    return bullets(", ".join(group) + (meaning and f": {meaning}") for meaning, group in flags.items() if group)
 
 
 def member_flags(text: str) -> list[str]:
@@ -79,7 +154,8 @@ def member_flags(text: str) -> list[str]:
         remarks = [
             (flag, "", "now without `experimental-`" if remark == f"now {flag.replace('experimental-', '')}" else remark)
             for flag, remark in re.findall(r"^  (--\S+) +(.*)", body, re.M)]
-        blocks += [f"### {title}", flag_list(flag_row([flag], default, meaning) for flag, default, meaning in described or remarks)]
+        rows = [flag_row([flag], default, meaning) for flag, default, meaning in described or remarks]
+        blocks += [f"### {title}", flag_list(shortened("etcd", row) if described else row for row in rows)]
     return blocks
 
 
@@ -119,29 +195,38 @@ def described_once(title: str, rows: list[Row], sections: dict[Row, str]) -> str
     """`sections` remembers where each flag was first described. Later commands refer to that place."""
     own, shared = [], {}
     for row in rows:
-        shared.setdefault(sections.setdefault(row, title), []).append(row)
+        first = sections.setdefault(row, title)
+        shared.setdefault(first if shortened(title, row) == row else title, []).append(row)
     references = []
     for first, group in shared.items():
         if first == title or sum(len(meaning.split()) for _, _, meaning in group) < SHARED_WORDS_MIN:
             own += group
         else:
             references += [(name, "", f"see [{first}](#{anchor(first)})") for name, _, _ in group]
-    return flag_list([row for row in rows if row in own] + references)
+    return flag_list([shortened(title, row) for row in rows if row in own] + references)
 
 
 def tool_blocks(program: str, texts: dict[tuple[str, ...], str], sections: dict[Row, str]) -> list[str]:
-    """A command gets a section only if it has flags of its own. The others share one list."""
+    """A command gets a section only if it has flags to describe. The others share two lists."""
     blocks = [paragraph(summary(texts[program,])), described_once(program, own_flags((program,), texts[program,]), sections)]
-    plain, detailed = [], []
+    upstream, plain, detailed = [], [], []
     for words, text in sorted(texts.items()):
-        if words[0] != program or len(words) == 1 or not text or "completion" in words:
+        if words[0] != program or len(words) == 1 or not text or "completion" in words or words[1:] == ("version",):
             continue
         title, is_group = " ".join(words), any(other[:-1] == words for other in texts)
-        if rows := own_flags(words, text):
+        rows = own_flags(words, text)
+        if is_group and not rows:
+            continue
+        call = code(" ".join([*words[1:], "…" if is_group else arguments(words, text)]).strip())
+        if title in upstream_flags() and all(is_as_upstream(title, row) for row in rows):
+            upstream.append(call + (": " if rows else "") + ", ".join(name + default for name, default, _ in rows))
+        elif rows:
             usage = "Its subcommands have these flags too." if is_group else code(arguments(words, text))
             detailed += [f"### {title}", paragraph(f"{summary(text)} {usage}"), described_once(title, rows, sections)]
-        elif not is_group:
-            plain.append(f"{code(' '.join([*words[1:], arguments(words, text)]).strip())}: {summary(text)}")
+        else:
+            plain.append(f"{call}: {summary(text)}")
+    if upstream:
+        blocks += ["These commands and their flags are those of upstream etcd:", bullets(upstream)]
     if plain:
         blocks += ["These commands have no flags of their own:", bullets(plain)]
     return [block for block in blocks + detailed if block]
@@ -152,10 +237,13 @@ def flags_page() -> str:
     blocks = [
         "# Flags", NOTICE,
         paragraph(
-            f"The commands and flags of every program. `PROGRAM help COMMAND` adds details and examples. {link('Configuration')} says how "
+            f"The commands and flags of every program. {link('Configuration')} says how "
             "a member takes its flags from variables and files. `etcd grpc-proxy start` and `etcd gateway start` have the flags of `etcd-proxy grpc` "
             "and `etcd-proxy gateway`."),
-        "A default is in parentheses, unless it is empty, zero or false. A command's arguments follow its description.",
+        paragraph(
+            "A flag without a description is that of upstream etcd, apart from [the known differences](../../COMPATIBILITY.md). `etcd --help` and "
+            "`PROGRAM help COMMAND` describe every flag. A default is in parentheses, unless it is empty, zero or false. The commands `version` "
+            "and `completion` are not listed."),
         contents(names.PROGRAMS),
     ]
     sections: dict[Row, str] = {}
@@ -171,6 +259,18 @@ def metric_rows(text: str) -> list[Row]:
     return [(code(name), kind, ", ".join(map(code, sorted(labels))), prose(helps[name])) for name, (kind, labels) in sorted(exposed(text).items())]
 
 
+def metric_blocks(rows: list[Row]) -> list[str]:
+    """A metric of upstream etcd is only named."""
+    upstream = {code(row["metric"]) for row in contract.table("metrics.tsv")}
+    described, kinds = [], {}
+    for name, kind, labels, meaning in rows:
+        if name in upstream:
+            kinds.setdefault(kind, []).append(name + (labels and f" ({labels})"))
+        else:
+            described.append(f"{name} ({kind}{labels and '; ' + labels}): {meaning}")
+    return [bullets(described), *(paragraph(f"{kind.capitalize()}s of upstream etcd: {', '.join(group)}.") for kind, group in sorted(kinds.items()))]
+
+
 def metrics_page() -> str:
     with names.Services() as services:
         programs = {program: metric_rows(text) for program, text in names.metric_pages(services).items()}
@@ -180,22 +280,16 @@ def metrics_page() -> str:
         "# Metrics", NOTICE,
         paragraph(
             f"What the programs export to Prometheus; {link('Monitoring')} says where. The type and the labels are in parentheses. Upstream etcd has "
-            "no metrics that begin with `etcd_swift_`. A metric with labels may be absent until there is something to count."),
+            "no metrics that begin with `etcd_swift_`. A metric with labels may be absent until there is something to count. Those of "
+            "upstream etcd are only named here; the `# HELP` lines of `/metrics` describe them."),
         contents(sections),
     ]
     for title, rows in sections.items():
-        blocks += [f"## {title}", bullets(f"{name} ({kind}{labels and '; ' + labels}): {meaning}" for name, kind, labels, meaning in rows)]
+        blocks += [f"## {title}", *metric_blocks(rows)]
     return "\n\n".join(blocks) + "\n"
 
 
 # Alerts
-
-def with_placeholders(template: str) -> str:
-    text = re.sub(r"\{\{ \$labels\.(\w+) \}\}", lambda label: "ID" if label[1] == "To" else label[1].upper(), template)
-    text = text.replace("{{ $value | humanizeDuration }}", "TIME")
-    text = re.sub(r"\{\{ (\$value|\.Value).*?\}\}", "N", text).replace("{{ else }}", ", or ")
-    return prose(re.sub(r"\{\{.*?\}\}", "", text))
-
 
 def with_links(action: str) -> str:
     """The path of a page, with or without an anchor, becomes a link that shows the heading."""
@@ -211,12 +305,14 @@ def with_links(action: str) -> str:
 def alerts_page() -> str:
     rules = [rule for group in yaml.safe_load(RULES.read_text())["groups"] for rule in group["rules"] if "alert" in rule]
     # An alert with two severities has two rules with the same texts.
-    rows = {(code(rule["alert"]), with_placeholders(rule["annotations"]["summary"]), with_links(rule["annotations"]["action"])) for rule in rules}
+    rows = {(code(rule["alert"]), with_links(rule["annotations"]["action"])) for rule in rules}
     blocks = [
         "# Alerts", NOTICE,
         paragraph(f"When an alert about members fires, run `etcdctl doctor` first: it often names the cause and the commands ({link('Doctor')})."),
-        paragraph(f"[{RULES.name}](../../{RULES.relative_to(paths.ROOT)}) has the thresholds, and {link('Monitoring')} says how to load it."),
-        table(("alert", "summary", "what to do"), sorted(rows)),
+        paragraph(
+            "Each alert's summary says what is wrong, and names the member or service that the advice below is about. "
+            f"[{RULES.name}](../../{RULES.relative_to(paths.ROOT)}) has the thresholds, and {link('Monitoring')} says how to load it."),
+        table(("alert", "what to do"), sorted(rows)),
         paragraph(
             "Learners do not count towards the quorum. The rules remember the role of a learner that is down, but take one that Prometheus has never "
             "scraped for a voter, unless it is a standby. Upstream etcd 3.5 does not export its list of peers, so there the role is remembered for a "

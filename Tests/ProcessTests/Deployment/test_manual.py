@@ -122,7 +122,7 @@ def test_every_alert_and_metric_that_the_manual_names_exists():
 
 def test_every_alert_has_an_entry_that_says_what_to_do():
     alerts = set(re.findall(r"- alert: (\w+)", (paths.ROOT / "Configs/prometheus-rules.yaml").read_text()))
-    entries = re.findall(r"(?m)^\| `(\w+)` \| [^|]+ \| [^|]+ \|$", manual.PAGES["alerts.md"].read_text())
+    entries = re.findall(r"(?m)^\| `(\w+)` \| [^|]+ \|$", manual.PAGES["alerts.md"].read_text())
     assert alerts and sorted(entries) == sorted(alerts)
 
 

@@ -11,6 +11,22 @@ import Testing
         return state
     }
 
+    private func verdict(of own: Sitepb.MemberState, meeting others: [Sitepb.MemberState]) -> Disputes.Verdict {
+        var disputes = Disputes(origin: nil, patience: .seconds(3))
+        for theirs in others {
+            disputes.note(Encounter(with: MemberID(theirs.id), .older(theirs)), leader: MemberID(1), now: Instant(nanoseconds: 0))
+        }
+        return disputes.verdict(own, .current)
+    }
+
+    @Test func `a member that may yet apply a removal proves no majority`() {
+        var others = [state(of: 2, among: [1, 2, 3]), state(of: 3, among: [1, 2, 3])]
+        (others[0].leader, others[1].leader) = (0, 0)
+        #expect(verdict(of: state(of: 1, among: [1]), meeting: others) != .goOn)
+        others[0].lastIndex += 1
+        #expect(verdict(of: state(of: 1, among: [1]), meeting: others) == .goOn)
+    }
+
     @Test func `the majority goes on when it removes a forced member that it has just met`() {
         let now = Instant(nanoseconds: 0)
         var disputes = Disputes(origin: nil, patience: .seconds(3))

@@ -86,6 +86,29 @@ def test_an_empty_member_serves_nothing_while_one_with_the_data_dials_it(grown):
     assert second.get(b"k", serializable=True) == b"v"
 
 
+def test_an_empty_member_passes_its_fence_on_to_the_voters_that_it_has_added(grown):
+    first, *old = grown.members
+    for member in grown.members:
+        member.kill()
+    grown.members = [first]
+    try:
+        first.forget()
+        first.start()
+        new = grow(grown)
+    finally:
+        grown.members += old
+    new[1].kill()
+    for member in old:
+        member.spawn()
+    wait_fenced(first, new[0])
+    first.kill()
+    first.spawn()
+    new[1].spawn()
+    wait_fenced(new[1])
+    grown.wait_health(old)
+    assert old[0].get(b"k") == b"v"
+
+
 def test_a_forced_cluster_with_new_members_ignores_the_flag_and_fences_the_old_majority(grown):
     first, *old = grown.members
     for member in grown.members:

@@ -11,8 +11,8 @@ package struct Disputes: Sendable {
         case goOn
         /// It serves no clients for as long as the cause lasts.
         case diverged(String)
-        /// It takes no part any more, also after a restart.
-        case fenced(String)
+        /// It takes no part any more, also after a restart. It passes the fence on to the members that the other history does not dial.
+        case fenced(String, with: [UInt64] = [])
         case exit(String)
         case removed(by: MemberID, spare: MemberID?)
     }
@@ -66,7 +66,10 @@ package struct Disputes: Sendable {
         case .removed, .otherData: claims[encounter.peer] = record
         case .older(let theirs), .younger(let theirs):
             if leader != .zero, theirs.leader != leader.rawValue {
-                record.supported = theirs.members
+                // An entry that it has yet to apply may remove one of them.
+                if theirs.appliedIndex == theirs.lastIndex || theirs.appliedTerm == theirs.term && theirs.leader != 0 {
+                    record.supported = theirs.members
+                }
                 if theirs.leader != 0 { record.ledSince = rivals[encounter.peer]?.ledSince ?? now }
             }
             rivals[encounter.peer] = theirs.shutOut || theirs.lacksData ? nil : record
@@ -151,7 +154,8 @@ package struct Disputes: Sendable {
             let place: String = "member \(peer.hex)" + (theirs.listed.first { $0.id == theirs.id }?.peerURLs.first.map { " at \($0)" } ?? "")
             if contact == .current, isLongLed(record) || theirs.hasQuorum(of: { rivals[MemberID($0.id)]?.supported.contains(theirs.id) == true }) {
                 return .fenced(
-                    "it was bootstrapped empty, restored or forced, but a majority of its cluster runs and counts it as a member, says \(place)")
+                    "it was bootstrapped empty, restored or forced, but a majority of its cluster runs and counts it as a member, says \(place)",
+                    with: own.listed.filter { !theirs.counts($0) }.map(\.id))
             }
             // A leader's word does not prove a majority yet, but a single voter has nobody to set against it.
             guard own.blank && !theirs.blank || theirs.leader != 0 && own.hasQuorum(of: { $0.id == own.id }) else { continue }

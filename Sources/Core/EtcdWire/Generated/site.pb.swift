@@ -159,6 +159,7 @@ extension Sitepb {
         package var fencedBecause: String = ""
         package var forcedAt: [String] = []
         package var forcedOut: [UInt64] = []
+        package var fencedWith: [UInt64] = []
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -174,6 +175,7 @@ extension Sitepb {
                 case 8: self.fencedBecause = try cursor.string(span, tag)
                 case 9: self.forcedAt.append(try cursor.string(span, tag))
                 case 10: try cursor.uint64s(span, tag, into: &self.forcedOut)
+                case 11: try cursor.uint64s(span, tag, into: &self.fencedWith)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -190,6 +192,7 @@ extension Sitepb {
             size &+= FieldSize.of(0x42, string: self.fencedBecause)
             for value in self.forcedAt { size &+= FieldSize.of(0x4a, always: value) }
             size &+= FieldSize.of(0x52, packed: self.forcedOut)
+            size &+= FieldSize.of(0x5a, packed: self.fencedWith)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -203,8 +206,9 @@ extension Sitepb {
             buffer.field(0x42, string: self.fencedBecause)
             for value in self.forcedAt { buffer.field(0x4a, always: value) }
             buffer.field(0x52, packed: self.forcedOut)
+            buffer.field(0x5a, packed: self.fencedWith)
         }
-        package static var jsonNames: StaticString { "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut" }
+        package static var jsonNames: StaticString { "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,fenced_with|fencedWith" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("takeovers", list: self.takeovers)
@@ -217,6 +221,7 @@ extension Sitepb {
             json.field("fenced_because", string: self.fencedBecause)
             json.field("forced_at", list: self.forcedAt)
             json.field("forced_out", list: self.forcedOut)
+            json.field("fenced_with", list: self.fencedWith)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -234,6 +239,7 @@ extension Sitepb {
                 case 7: if let value = try json.string() { self.fencedBecause = value }
                 case 8: try json.read(list: &self.forcedAt)
                 case 9: try json.read(list: &self.forcedOut)
+                case 10: try json.read(list: &self.fencedWith)
                 default: break
                 }
             }

@@ -51,6 +51,10 @@ extension SiteTracking {
     mutating func take(_ note: SiteNote, from peer: MemberID, isConfirmed: Bool, own: Sitepb.MemberState, now: Instant, into effects: inout Effects) {
         guard status != .fenced else { return }
         switch note {
+        case .fence:
+            guard isConfirmed, !isShutOut else { return }
+            let reason: String = "it has joined member \(peer.hex), which began anew and has yielded to the majority of its cluster"
+            fence(because: reason, with: [], now: now, into: &effects)
         case .order(let order): if isConfirmed, isOfOwnSite(peer) { attempt.order = (order, now + configuration.electionTimeout) }
         case .greeting(let theirs):
             guard theirs.id == peer.rawValue else { return }
@@ -106,12 +110,13 @@ extension SiteTracking {
         greet(Set(membership.members.keys), own, into: &effects)
     }
 
-    mutating func fence(because reason: String, now: Instant, into effects: inout Effects) {
-        remember(into: &effects) { $0.fencedBecause = reason }
+    mutating func fence(because reason: String, with others: [UInt64], now: Instant, into effects: inout Effects) {
+        remember(into: &effects) { ($0.fencedBecause, $0.fencedWith) = (reason, others) }
         remind(now: now, into: &effects)
     }
 
     mutating func remind(now: Instant, into effects: inout Effects) {
+        if status == .fenced { for peer in memory.fencedWith { send(.fence, to: MemberID(peer), into: &effects) } }
         guard status?.isFenced == true, nextReminder <= now else { return }
         nextReminder = now + .seconds(60)
         guard isShutOut else {
@@ -134,21 +139,26 @@ extension SiteTracking {
 enum SiteNote {
     case greeting(Sitepb.MemberState)
     case order(Sitepb.Order)
+    /// The sender's history has yielded to one that does not know the receiver.
+    case fence
 }
 
 /// A note travels as the context of a ballot of term 1. No election has that term, so that any other program ignores it.
 extension Message {
+    private static let fenceContext: Bytes = Bytes("fence")
+
     fileprivate init(_ note: SiteNote, from: MemberID, to: MemberID) {
         switch note {
         case .greeting(let state): self.init(.voteResponse, from: from, to: to, term: Term(1), reject: true, context: state.encoded())
         case .order(let order): self.init(.preVoteResponse, from: from, to: to, term: Term(1), reject: true, context: order.encoded())
+        case .fence: self.init(.voteResponse, from: from, to: to, term: Term(1), reject: true, context: Self.fenceContext)
         }
     }
 
     var siteNote: SiteNote? {
         guard term == Term(1) else { return nil }
         if kind == .preVoteResponse, !context.isEmpty { return (try? Sitepb.Order(decoding: context.span)).map(SiteNote.order) }
-        return greeting.map(SiteNote.greeting)
+        return context == Self.fenceContext ? .fence : greeting.map(SiteNote.greeting)
     }
 
     package var greeting: Sitepb.MemberState? {

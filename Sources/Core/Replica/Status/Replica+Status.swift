@@ -67,7 +67,7 @@ extension Replica {
         let contact: Disputes.Contact = isCurrent ? .current : isLeaderless ? .lost : .awaited
         switch history.weigh(ownState, contact, removed: state.membership.removed, now: now, into: &effects) {
         case .goOn, .diverged: break
-        case .fenced(let reason): sites.fence(because: reason, now: now, into: &effects)
+        case .fenced(let reason, let others): sites.fence(because: reason, with: others, now: now, into: &effects)
         case .exit(let text): effects.fatal = text
         case .removed(let peer, let spare):
             if let spare { effects.errors.append("\(Advice.replacedBySpare). The spare is member \(spare.hex)") }

@@ -15,6 +15,8 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         case grow
         /// The answer or the question back may be lost, so each side learns in a step of its own.
         case learn(UInt64, from: UInt64)
+        /// A fenced member reaches those to which it passes its fence on.
+        case passOn
         /// So long that all which was said is forgotten.
         case wait
     }
@@ -23,6 +25,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         fileprivate var running: Set<UInt64> = []
         /// They are fenced, or have exited.
         fileprivate var ended: Set<UInt64> = []
+        fileprivate var fencedWith: Set<UInt64> = []
         fileprivate var younger: [UInt64]
         fileprivate var isBlank: Bool = true
         fileprivate var disputes: [UInt64: Disputes] = [:]
@@ -53,7 +56,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
 
     package func explore(statesMax: Int) -> SearchResult<String> { search(statesMax: statesMax).described { $0.map { "\($0)" } } }
 
-    package func steps(from state: State) -> [Step] { older.map(Step.startOrStop) + [.write, .grow, .wait] + meetings }
+    package func steps(from state: State) -> [Step] { older.map(Step.startOrStop) + [.write, .grow, .passOn, .wait] + meetings }
 
     private func isLed(younger isYounger: Bool, _ state: State) -> Bool {
         state.running.subtracting(state.ended).intersection(isYounger ? state.younger : kept).count * 2 > (isYounger ? state.younger : older).count
@@ -80,6 +83,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
             guard isLed(younger: true, state), state.younger.count < anew + additionsMax else { return nil }
             next.younger.append(UInt64(100 + state.younger.count))
             next.running.formUnion(next.younger.suffix(1))
+        case .passOn: next.ended.formUnion(state.fencedWith)
         case .wait: (next.disputes, next.told) = ([:], [:])
         case .learn(let id, let peer):
             guard state.running.isSuperset(of: [id, peer]), !state.ended.contains(id) else { return nil }
@@ -91,7 +95,8 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
             next.told[id << 8 | peer] = theirs.lacksData ? nil : [own.leader, theirs.leader, UInt64(theirs.members.count), theirs.blank ? 1 : 0]
             switch disputes.verdict(own, own.leader == 0 ? .lost : .current) {
             case .goOn, .diverged: break
-            case .fenced, .exit, .removed: next.ended.insert(id)
+            case .fenced(_, let others): (next.ended, next.fencedWith) = (state.ended.union([id]), state.fencedWith.union(others))
+            case .exit, .removed: next.ended.insert(id)
             }
         }
         return next
@@ -99,7 +104,9 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
 
     package func fingerprint(of state: State) -> UInt64 {
         var hasher: StateHasher = StateHasher()
-        for numbers in [state.running.sorted(), state.ended.sorted(), state.younger, [state.isBlank ? 1 : 0]] { hasher.add(numbers) }
+        for numbers in [state.running.sorted(), state.ended.sorted(), state.fencedWith.sorted(), state.younger, [state.isBlank ? 1 : 0]] {
+            hasher.add(numbers)
+        }
         for (pair, numbers) in state.told.sorted(by: { $0.key < $1.key }) { hasher.add([pair] + numbers) }
         return hasher.value
     }
@@ -112,7 +119,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         guard state.told.isEmpty else { return nil }
         var met: State = state
         met.running.formUnion(older)
-        for step in meetings { met = apply(step, to: met) ?? met }
+        for step in meetings + [.passOn] { met = apply(step, to: met) ?? met }
         return isLed(younger: true, met) == isLed(younger: false, met) ? "once all members have met, both histories take writes, or none" : nil
     }
 }

@@ -289,6 +289,9 @@ struct Bootstrap<Peers: RemotePeers> {
                 logger.info("adding checksums to the database of an earlier release", ["path": .string(path), "done": .string("\(percent) %")])
             }
         } catch .foreignBoltDatabase(let bolt) {
+            if directory.checkpointMark != nil {
+                logger.warn("the database is rebuilt from the bbolt checkpoint, which has no checksums", ["from": .string(bolt)])
+            }
             var work = try BoltImport(bolt, to: path, mapBytes: mapBytes, isGoMembers: true)
             while try work.step() == .more {}
             logger.info("imported the database of a Go etcd member", ["from": .string(bolt), "to": .string(path), "entries": .int(work.entries)])

@@ -96,7 +96,7 @@ struct BackgroundThread: ~Copyable {
         while true {
             // An installation gives the name to the new file within the slice after which the writer is that one's.
             places.lookIfDue(now: Clock.now) { [writer] in writer.file.map { [$0] } ?? [] }
-            inbox.wait(until: bbolt?.isRewriting == true ? Clock.now : min(nextSlice, places.nextLook, scrub?.nextSlice ?? .distantFuture))
+            inbox.wait(until: min(nextSlice, bbolt?.deadline ?? .distantFuture, places.nextLook, scrub?.nextSlice ?? .distantFuture))
             inbox.drain(into: &work)
             for item in work {
                 switch item {

@@ -12,6 +12,7 @@ final class KeptBbolt {
     private var checkpoint: BoltCheckpoint?
     /// The same without compacted rows and outdated pages, while it is written. No compaction may run meanwhile.
     private var successor: BoltCheckpoint?
+    private var nextSlice: Instant = Instant(nanoseconds: 0)
     /// The time of the first commit that the checkpoint lacks.
     private(set) var behindSince: Instant?
     /// The size of a new file for each byte that the store has in use, as of the last one.
@@ -33,6 +34,7 @@ final class KeptBbolt {
     private var temporary: String { directory + "/tmp-db" }
     private var spareBytes: Int64 { ((try? Files.freeBytes(directory)) ?? .max) - Self.freeBytesMin }
     var isRewriting: Bool { successor != nil }
+    var deadline: Instant { isRewriting ? nextSlice : .distantFuture }
 
     /// At the start, and after a leader's database was installed. Requires that a file which is there has a state of this store.
     func follow(_ store: BackendWriter) throws(BackendError) {
@@ -55,18 +57,24 @@ final class KeptBbolt {
         behindSince = behindSince ?? Clock.now
         try attempt {
             try check(store)
+            let before: Int64 = checkpoint.byteCount
             if renews { try renew(store) } else { try checkpoint.append(from: store) }
+            // So a rewrite ends, however much clients write.
+            try successor?.append(from: store, bytesMax: Int(checkpoint.byteCount - before))
         }
     }
 
-    /// At least once a second, and without a pause while `isRewriting`. `isIdle`: no compaction runs or waits.
+    /// At least once a second, and at the `deadline`. `isIdle`: no compaction runs or waits.
     func tend(_ store: BackendWriter, hasLeader: Bool, isIdle: Bool) throws(BackendError) {
         guard let fileBytes = checkpoint?.byteCount else { return }
         try attempt {
             try check(store)
             if let behindSince, !hasLeader || behindSince + Self.interval <= Clock.now { try renew(store) }
             if let successor {
-                if try successor.append(from: store, bytesMax: 1 << 20) == .done { try replace(by: successor, store) }
+                guard case let start = Clock.now, nextSlice <= start else { return }
+                if try successor.append(from: store, bytesMax: 256 << 10) == .done { try replace(by: successor, store) }
+                // The pause leaves the disk to the log. It is shorter while a compaction waits.
+                nextSlice = Clock.now + min((Clock.now - start).scaled(by: isIdle ? 3 : 1), .milliseconds(50))
             } else if isIdle, case let needed = Int64(Double(try store.bytesInUse()) * ratio), needed < spareBytes - Self.freeBytesMin {
                 // etcd holds the whole file against its quota.
                 let waste: Int64 = min(2 * needed + (16 << 20), quotaBytes / 4 * 3 - needed)

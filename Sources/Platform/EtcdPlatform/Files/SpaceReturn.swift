@@ -13,16 +13,18 @@ package enum SpaceReturn {
     }
 
     private static let state = Mutex(State())
-    private static let stepBytes: off_t = 4 << 20
-    /// In microseconds. Leaves the disk to others between two steps.
-    private static let pause: UInt32 = 5_000
+    /// A smaller file is closed at once.
+    private static let fileBytesMin: off_t = 4 << 20
+    private static let stepBytes: off_t = 1 << 20
+    /// Between two steps the disk is left to others for so many times as long as a step has taken, and for a millisecond at least.
+    private static let pause: UInt32 = 2
 
     /// Whether space is still being returned.
     package static var isRunning: Bool { state.withLock(\.isRunning) }
 
     /// Closes the file. Its space is returned by a short-lived thread if that pays off.
     package static func close(_ descriptor: Int32) {
-        guard removedBytes(descriptor) > stepBytes else { return closeAtOnce(descriptor) }
+        guard removedBytes(descriptor) > fileBytesMin else { return closeAtOnce(descriptor) }
         let isFirst = state.withLock { state in
             state.waiting.append(descriptor)
             defer { state.isRunning = true }
@@ -35,7 +37,7 @@ package enum SpaceReturn {
     /// 0 for a file that has a name, and must stay as it is, and for one that is nearly all holes.
     private static func removedBytes(_ descriptor: Int32) -> off_t {
         var status = stat()
-        guard unsafe fstat(descriptor, &status) == 0, status.st_nlink == 0, status.st_blocks * 512 > stepBytes else { return 0 }
+        guard unsafe fstat(descriptor, &status) == 0, status.st_nlink == 0, status.st_blocks * 512 > fileBytesMin else { return 0 }
         return status.st_size
     }
 
@@ -44,8 +46,9 @@ package enum SpaceReturn {
             var bytes = csystem_is_sole_user(descriptor) != 0 ? removedBytes(descriptor) : 0
             while bytes > stepBytes {
                 bytes -= stepBytes
+                let start: Int64 = csystem_nanoseconds()
                 guard ftruncate(descriptor, bytes) == 0 else { break }
-                usleep(pause)
+                usleep(pause * UInt32(min(max((csystem_nanoseconds() - start) / 1000, 500), 2500)))
             }
             closeAtOnce(descriptor)
         }

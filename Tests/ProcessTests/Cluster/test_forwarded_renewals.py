@@ -1,4 +1,4 @@
-"""A follower passes a burst of lease renewals on to the leader over few connections."""
+"""A follower passes a burst of lease renewals on to the leader over few connections, and to one of ours by whichever way Raft's messages take."""
 
 import contextlib
 import queue
@@ -7,6 +7,7 @@ import pytest
 
 from etcdtest.relay import Links
 from etcdtest.rpc import lease
+from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE
 
 LEASES = range(1, 1501)
@@ -38,4 +39,23 @@ def test_a_burst_of_renewals_shares_connections(clusters, kind):
         # So the renewals come faster than their answers.
         links.slow_down(0.02, 0)
         assert renew_all(follower) == dict.fromkeys(LEASES, TTL)
-        assert 0 < links.before[leader].count_connections(b"POST /leases") <= 96
+        assert links.before[leader].count_connections(b"POST /leases") in ([0] if kind == "ours" else range(1, 97))
+
+
+def test_a_leader_that_cannot_be_dialled_renews_leases(three):
+    moved, follower, _ = three.members
+    follower.call("LeaseGrant", ID=1, TTL=TTL)
+    moved.kill()
+    moved.peer_listen_port = free_port()
+    moved.start()
+    three.move_leader(moved)
+    assert renew_all(follower) == dict.fromkeys(LEASES, 0) | {1: TTL}
+    assert follower.call("LeaseTimeToLive", ID=1).grantedTTL == TTL
+
+
+def test_a_long_list_of_keys_reaches_a_follower(three):
+    follower, keys = three.followers()[0], [b"%d" % number * 100_000 for number in range(4)]
+    follower.call("LeaseGrant", ID=1, TTL=TTL)
+    for key in keys:
+        follower.put(key, lease=1)
+    assert sorted(follower.call("LeaseTimeToLive", ID=1, keys=True).keys) == keys

@@ -13,7 +13,7 @@ enum PeerHeaders {
             ("X-Server-From", identity.memberID.hex), ("X-Server-Version", identity.serverVersion),
             ("X-Min-Cluster-Version", minClusterVersion), ("X-Etcd-Cluster-ID", identity.clusterID.hex),
             ("X-PeerURLs", identity.peerURLs.joined(separator: ",")),
-        ] + directory(identity)
+        ] + directory(identity) + (identity.incarnation == 0 ? [] : [(callsName, "1")])
     }
 
     // Our own extension: members send each other the numbers of their data directories. A member that lost its disk and returns under
@@ -24,6 +24,8 @@ enum PeerHeaders {
     static let originName = "X-Etcd-Swift-Origin"
     /// The revision and the time of the last takeover. With the origin, that is the `Lineage`. Earlier releases do not send it.
     static let takeoverName: String = "X-Etcd-Swift-Takeover"
+    /// In a request: the sender takes `StreamedCalls`.
+    static let callsName: String = "X-Etcd-Swift-Calls"
     /// Who answers. An outdated DNS record may lead to another member than the one that was asked.
     static let memberName = "X-Etcd-Swift-Member"
     /// In a request: the number that the sender knows for the receiver's data directory.

@@ -27,6 +27,7 @@ final class PeerLink {
     private var dropsLoggedAt: Instant?
     /// As far as its last dial has shown.
     var isGoMember = false
+    var takesStreamedCalls: Bool = false
     /// When a database of it was refused, unless that is dealt with.
     var refusedAt: Instant?
 
@@ -140,6 +141,7 @@ final class PeerLink {
         let before = readersUp
         readersUp += isUp ? 1 : -1
         guard !transport.isClosed else { return }
+        if !isUp { transport.streamedCalls.lost(id) }
         if before == 0 || readersUp == 0 { transport.delegate.link(id, isUp: readersUp > 0) }
     }
 

@@ -43,7 +43,7 @@ extension PeerTransport {
     /// promotion) is given etcd's JSON.
     package func answer(_ token: UInt64, _ answer: PeerAnswer) {
         let stream = StreamHandle(rawValue: token)
-        guard let route = requests.removeValue(forKey: stream) else { return }
+        guard let route = requests.removeValue(forKey: stream) else { return streamedCalls.answer(token, answer) }
         switch answer {
         case .body(let body): respond(stream, 200, body, headers(route))
         case .status(500, _) where route.question == .peerPromote:
@@ -60,7 +60,9 @@ extension PeerTransport {
     // MARK: Our questions
 
     /// Asks a member; the delegate's `answered` gets the answer.
-    package func call(_ call: PeerCall) {
+    package func call(_ call: PeerCall) { if !streamedCalls.ask(call) { callOverHTTP(call) } }
+
+    func callOverHTTP(_ call: PeerCall) {
         let queue = peers[call.to]?.calls[call.question] ?? PeerCallQueue(self)
         peers[call.to]?.calls[call.question] = queue
         queue.add(call)
@@ -93,7 +95,7 @@ extension PeerTransport {
             && objection(toAnswerOf: id, status: response.status, header: { response.header($0) }, text: "") == nil
     }
 
-    private static func line(_ body: Bytes) -> String {
+    static func line(_ body: Bytes) -> String {
         let text = body.string
         return text.hasSuffix("\n") ? String(text.dropLast()) : text
     }

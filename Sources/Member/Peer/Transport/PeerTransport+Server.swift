@@ -119,6 +119,7 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
         server?.limitUnacknowledged(of: stream, to: limits.acknowledgementTimeout)
         attach(stream, writer)
         peer.isGoMember = request.header(PeerHeaders.incarnationName.lowercased()) == nil
+        peer.takesStreamedCalls = request.header(PeerHeaders.callsName.lowercased()) == "1"
         peer.isHeardOf()
     }
 

@@ -52,6 +52,7 @@ package final class PeerTransport: TimerHandler {
     private var lost: Set<MemberID> = []
     /// Peers' requests that the replica has not answered.
     var requests: [StreamHandle: PeerRoute] = [:]
+    private(set) lazy var streamedCalls: StreamedCalls = .init(self)
     var receivers: [StreamHandle: SnapshotReceiver] = [:]
     package var isReceivingDatabase: Bool { !receivers.isEmpty }
     var receiverNumber: UInt64 = 0
@@ -213,12 +214,14 @@ package final class PeerTransport: TimerHandler {
     func received(_ messages: [Message]) {
         let isWanted = { (index: Int) in messages[index].to == self.identity.memberID && !self.removed.contains(messages[index].from) }
         // Usually the array goes on to the replica as it is.
-        if inbox.isEmpty, messages.indices.allSatisfy(isWanted) { return inbox = messages }
-        for index in messages.indices where isWanted(index) { inbox.append(messages[index]) }
+        if inbox.isEmpty, messages.indices.allSatisfy({ isWanted($0) && !StreamedCalls.isBatch(messages[$0]) }) { return inbox = messages }
+        for index in messages.indices where isWanted(index) {
+            if StreamedCalls.isBatch(messages[index]) { streamedCalls.receive(messages[index]) } else { inbox.append(messages[index]) }
+        }
     }
 
     /// Came by POST, from the member that it names or from somebody else.
-    func posted(_ message: Message) { postedInbox.append(message) }
+    func posted(_ message: Message) { if StreamedCalls.isBatch(message) { streamedCalls.receive(message) } else { postedInbox.append(message) } }
 
     func noteUnreachable(_ id: MemberID) { lost.insert(id) }
 
@@ -236,10 +239,14 @@ package final class PeerTransport: TimerHandler {
         guard !lost.isEmpty else { return }
         let ids = lost
         lost.removeAll()
-        for id in ids { delegate.unreachable(id) }
+        for id in ids {
+            delegate.unreachable(id)
+            streamedCalls.lost(id)
+        }
     }
 
     private func flushWriters() {
+        streamedCalls.flush()
         for writer in writersToFlush { writer.flush() }
         writersToFlush.removeAll(keepingCapacity: true)
         encodedEntries = nil
@@ -299,6 +306,7 @@ package final class PeerTransport: TimerHandler {
         remotes.removeAll()
         server.shutDown()
         client.close()
+        streamedCalls.close()
         loop.cancel(beatTimer)
         loop.cancel(probeTimer)
         for phase in phases { loop.removeTurnHandler(phase) }

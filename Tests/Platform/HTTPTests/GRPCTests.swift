@@ -166,6 +166,7 @@ import Testing
         client.send(call(7, small, [("grpc-encoding", "snappy")]) + call(9, small, []) + call(11, [1, 2, 3], gzipField))
         #expect(fixture.run(client) { [1, 3, 5, 7, 9, 11].allSatisfy { client.isEnded($0) } })
         #expect(fixture.delegate.unaries == [[UInt8](repeating: 0, count: 4000)])
+        #expect(client.frames(1).first?.fields["grpc-encoding"] == "gzip")
         #expect(client.status(3) == ("8", "grpc: received message after decompression larger than max (5001 vs. 5000)"))
         #expect(client.status(5).code == "13" && client.status(11).code == "13")
         #expect(client.status(7) == ("12", "grpc: Decompressor is not installed for grpc-encoding \"snappy\""))

@@ -113,7 +113,10 @@ extension HTTP2Session {
                 writeStatus(stream, isAlone: true)
                 return end(stream)
             }
-            writeGRPCHead(stream.id)
+            writeHead(stream.id) { block in
+                encoder.appendGRPCHead(&block)
+                if stream.usesGzip { block.append(field: "grpc-encoding", "gzip") }
+            }
         }
         let count = max(0, min(stream.queuedBytes, Self.frameBytesMax, stream.sendWindow, sendWindow))
         let isLast = stream.ended && count == stream.queuedBytes

@@ -18,7 +18,7 @@ extension HTTPServer {
             countEnd(of: stream, code: GRPCCode.ok)
         }
         connection.needsFlush()
-        guard !session.answer(stream, message) else { return }
+        guard stream.usesGzip || !session.answer(stream, message) else { return }
         enqueue(stream, connection, Outgoing(head: message, shared: nil, prefixed: true))
         session.resume(stream)
     }
@@ -28,6 +28,12 @@ extension HTTPServer {
     package func beginResponse(_ handle: StreamHandle, length: Int, _ part: Bytes) -> Int? {
         guard let stream = self.stream(handle), !stream.ended, stream.connection != nil, takesAnswer(stream) else { return nil }
         guard stream.kind != .translatedUnary else { return stream.translation?.beginAnswer(TranslatedCall(stream, self), length: length, part) }
+        if stream.usesGzip, let message = gzipMessage(length: length) {
+            stream.gzip = message
+            message.append(part)
+            calls.sentMessages(1, stream.method)
+            return 0
+        }
         var prefix = ByteBuffer(capacity: 5)
         prefix.beginMessage(count: length)
         return queue(handle, Outgoing(head: Bytes(copying: prefix.span), shared: part, prefixed: false))
@@ -39,7 +45,11 @@ extension HTTPServer {
         guard stream.kind != .translatedUnary else { return stream.translation?.continueAnswer(TranslatedCall(stream, self), part, isLast: isLast) }
         if isLast { endMessage(stream, lastPart: part.count) }
         guard let (connection, session) = grpc(stream) else { return nil }
-        enqueue(stream, connection, Outgoing(head: part, shared: nil, prefixed: false))
+        if let message = stream.gzip, !isLast {
+            message.append(part)
+            return 0
+        }
+        enqueue(stream, connection, stream.gzip.take()?.finish(part) ?? Outgoing(head: part, shared: nil, prefixed: false))
         session.resume(stream)
         connection.needsFlush()
         return stream.queuedBytes
@@ -140,7 +150,7 @@ extension HTTPServer {
 
     /// The same for several messages at once, given as `FramedMessages`.
     package func send(_ handle: StreamHandle, framed messages: Bytes, shared: Bytes?) -> Int {
-        guard stream(handle)?.kind == .translatedStreaming else {
+        guard let stream = stream(handle), stream.kind == .translatedStreaming || stream.usesGzip else {
             let count = FramedMessages.count(in: messages.span)
             return queue(handle, Outgoing(head: messages, shared: shared, prefixed: false), messages: count)
         }

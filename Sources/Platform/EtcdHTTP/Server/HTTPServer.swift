@@ -352,6 +352,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     // MARK: Output
 
     func enqueue(_ stream: ServerStream, _ connection: Connection, _ piece: consuming Outgoing) {
+        if piece.prefixed, stream.usesGzip { piece = compressed(piece) }
         if connection.isBehind { piece.separate() }
         let count = piece.count
         stream.queue.append(piece)

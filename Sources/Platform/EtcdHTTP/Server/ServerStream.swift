@@ -113,6 +113,8 @@ final class ServerStream {
         @inline(__always) _modify { yield unsafe &uncheckedQueue }
     }
     var overHighWater = false
+    /// The answer that comes in parts, if it is compressed.
+    var gzip: GzipMessage?
 
     init(slot: Int) { self.slot = slot }
 
@@ -138,6 +140,7 @@ final class ServerStream {
         kind = .free
         generation = (generation &+ 1) & StreamHandle.generationMax
         connection = nil
+        if !head.encoding.isEmpty { gzip = nil }
         head.removeAll()
         remoteClosed = false
         deadline = nil

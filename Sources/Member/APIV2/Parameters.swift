@@ -15,16 +15,22 @@ package struct Parameters {
             guard type == "application/x-www-form-urlencoded" else {
                 throw V2Error(.invalidForm, "the body is of the type \"\(type)\", send it as application/x-www-form-urlencoded")
             }
-            try read(request.body.span.array[...])
+            try read(request.body)
         }
-        try read(Array(request.query.utf8)[...])
+        try read(Bytes(Array(request.query.utf8)))
     }
 
-    private mutating func read(_ text: ArraySlice<UInt8>) throws(V2Error) {
-        let pairs = text.split(separator: UInt8(ascii: "&"), maxSplits: Self.countMax)
-        guard pairs.count <= Self.countMax else { throw V2Error(.invalidForm, "more than \(Self.countMax) parameters") }
-        for pair in pairs {
-            guard !pair.contains(UInt8(ascii: ";")) else { throw V2Error(.invalidForm, "invalid semicolon separator in query") }
+    private mutating func read(_ text: Bytes) throws(V2Error) {
+        var (pairs, rest): ([Bytes], Bytes) = ([], text)
+        while !rest.isEmpty {
+            guard pairs.count < Self.countMax else { throw V2Error(.invalidForm, "more than \(Self.countMax) parameters") }
+            let end: Int = rest.span.position(of: UInt8(ascii: "&")) ?? rest.count
+            if end > 0 { pairs.append(rest.slice(0, count: end)) }
+            rest = end < rest.count ? rest.slice(end + 1, count: rest.count - end - 1) : Bytes()
+        }
+        for bytes in pairs {
+            guard bytes.span.position(of: UInt8(ascii: ";")) == nil else { throw V2Error(.invalidForm, "invalid semicolon separator in query") }
+            let pair: [UInt8] = bytes.array
             let equals = pair.firstIndex(of: UInt8(ascii: "=")) ?? pair.endIndex
             do throws(PercentEncoding.Fault) {
                 let name = try PercentEncoding.decoded(strictly: pair[..<equals], plusIsBlank: true)

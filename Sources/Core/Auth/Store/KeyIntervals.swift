@@ -58,6 +58,11 @@ package struct KeyIntervals: Sendable, Equatable {
         return key.compare(end.rawSpan) < 0 && rangeEnd.compare(end.rawSpan) <= 0
     }
 
+    package func contains(_ other: KeyIntervals) -> Bool {
+        other.intervals.allSatisfy { interval in lastPosition(startingBy: interval.start.rawSpan).map { intervals[$0].reaches(interval.end) } == true
+        }
+    }
+
     /// Every key.
     package static let all = KeyIntervals([Authpb.Permission.with { ($0.key, $0.rangeEnd) = ([0], [0]) }])
 

@@ -121,6 +121,7 @@ extension Replica {
     private mutating func watchRefusal(
         _ create: Etcdserverpb.WatchCreateRequest, _ request: Request, _ batch: RequestBatch
     ) throws(CallError) -> String? {
+        watches.logins.uncheck(WatchStreamID(loop: batch.loop, rawValue: request.ticket))
         guard create.startRevision >= 0 else { return nil }
         guard state.auth.isEnabled else {
             // This member may lag behind the one that has answered the login. It would cancel the watch as nobody's a moment later.
@@ -152,6 +153,7 @@ extension Replica {
             let access: AuthStore.KeyAccess
             do throws(CallError) { access = state.access(try watches.logins.user(of: stream, auth)) } catch { access = .none(.invalidAuthToken) }
             if case .unlimited = access { continue }
+            guard watches.logins.takeCheck(of: stream, access, auth) else { continue }
             let keptBefore = watches.hub.keptBytes(stream)
             watches.hub.revoke(stream, store: state.store, into: &watches.outputs) { key, rangeEnd in
                 do throws(AuthError) { try auth.checkRead(access, key, rangeEnd) } catch { return CallError(error).cancelReason }

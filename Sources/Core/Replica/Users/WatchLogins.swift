@@ -13,6 +13,8 @@ struct WatchLogins {
         /// As in `AuthStore.holdsLogin`. The greatest revision for a certificate, which no password can end.
         var revision: UInt64
         var passwordMark: UInt64
+        /// The keys that the user could read when all of the stream's watches were last checked. Nil: it has got another since.
+        var checkedKeys: KeyIntervals?
     }
 
     /// Nil: the stream has watches, and has proved no user.
@@ -61,6 +63,17 @@ struct WatchLogins {
     /// Whether the users have changed since `takeStreamsToCheck`, by an entry or with a snapshot.
     @inline(__always)
     func isBehind(isEnabled: Bool, revision: UInt64) -> Bool { checked.revision != revision || checked.isEnabled != isEnabled }
+
+    /// The stream gets another watch.
+    mutating func uncheck(_ stream: WatchStreamID) { logins[stream]??.checkedKeys = nil }
+
+    /// False if the user has lost no key since the last check.
+    mutating func takeCheck(of stream: WatchStreamID, _ access: AuthStore.KeyAccess, _ auth: AuthStore) -> Bool {
+        let before: KeyIntervals? = logins[stream]??.checkedKeys
+        guard case .limited = access, let keys = try? auth.readableKeys(access) else { return true }
+        logins[stream]??.checkedKeys = keys
+        return before.map(keys.contains) != true
+    }
 
     /// In a fixed order, so that a simulation can be repeated.
     mutating func takeStreamsToCheck(_ auth: AuthStore) -> [WatchStreamID] {

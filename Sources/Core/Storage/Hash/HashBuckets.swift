@@ -57,15 +57,17 @@ package struct HashBuckets: Sendable {
         var (count, cost) = (0, 0)
         var following: Revision?
         let end = Revision(main: last.main, sub: last.sub + 1)
-        _ = try writer.readRows(from: start, before: end) { row, isTombstone, bytes in
-            guard cost < budget else {
-                following = row
-                return false
+        _ = try writer.scan { reader in
+            reader.scanRows(from: start, before: end, .verified) { row, isTombstone, bytes, long in
+                guard cost < budget else {
+                    following = row
+                    return false
+                }
+                count += 1
+                cost += HashRows.cost(of: bytes)
+                sum = HashRows.sum(sum, row, isTombstone, bytes, long)
+                return true
             }
-            count += 1
-            cost += HashRows.cost(of: bytes)
-            sum = HashRows.sum(sum, row, isTombstone, bytes)
-            return true
         }
         hash = sum
         entries += count

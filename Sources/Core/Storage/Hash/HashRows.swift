@@ -19,7 +19,7 @@ package struct HashRows: Sendable {
         assert(zip(skipped, skipped.dropFirst()).allSatisfy { $0 <= $1 })
         self.revision = revision
         self.skipped = skipped
-        extent = readsValues ? .whole : .outline
+        extent = readsValues ? .verified : .outline
     }
 
     package mutating func step(_ writer: BackendWriter, budgetRows: Int = 10_000) throws(BackendError) -> JobProgress {

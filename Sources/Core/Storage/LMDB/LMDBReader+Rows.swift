@@ -6,6 +6,8 @@ import Synchronization
 /// How much of each row a scan reads, and so verifies.
 enum RowExtent {
     case whole
+    /// The same, and a `LongRow` is passed along: a hash goes on from its checksum.
+    case verified
     /// Of a `LongRow` the outline, and all of any other.
     case outline
     /// The span has the row's length, and its bytes must not be used.
@@ -64,7 +66,7 @@ extension LMDBReader {
         return false
     }
 
-    /// `body` may look other rows up. It gets a `LongRow` only with an outline.
+    /// `body` may look other rows up. It gets a `LongRow` only with an outline, or a verified row.
     func scanRows(
         from start: Revision, before end: Revision, _ extent: RowExtent = .whole, _ body: (Revision, _ tombstone: Bool, RawSpan, LongRow?) -> Bool
     ) -> Bool {
@@ -97,7 +99,7 @@ extension LMDBReader {
                         scanned += long.byteCount
                         guard isIntact(long, key) else { return false }
                     }
-                    guard body(revision, isTombstone, bytes(of: long), nil) else { return false }
+                    guard body(revision, isTombstone, bytes(of: long), extent == .verified ? long : nil) else { return false }
                 }
             } else if !body(revision, isTombstone, unsafe value(found), nil) {
                 return false

@@ -174,13 +174,14 @@ install: ## build and install the programs, the unit, manual pages and completio
 	@python3 Sources/Scripts/dist/install.py
 
 # Each script ends with 3 if ONLY selects none of its rows.
-bench: release ## measure ours, the official etcd and the machine itself, and print three tables: full load, ordinary rates with slow disks and links, and real pods (QUICK=1; ONLY="put, 1 client": the rows with this text; KEYS=40000000; TRIALS=50: of each failover; GIGABYTES=1: of pods)
+bench: release ## measure ours, the official etcd and the machine itself, and print four tables: full load, ordinary rates with slow disks and links, real pods, and every call (QUICK=1; ONLY="put, 1 client": the rows with this text; KEYS=40000000; TRIALS=50: of each failover; GIGABYTES=1: of pods)
 	@Sources/Scripts/setup.sh tests zookeeper
 	@$(PYTHON) Tests/Benchmark/bench.py $${QUICK:+--quick} --only "$$ONLY" $${KEYS:+--keys "$$KEYS"} $${TRIALS:+--trials "$$TRIALS"}; first=$$?; \
 	case $$first in 0 | 3) ;; *) exit $$first ;; esac; \
 	$(PYTHON) Tests/Benchmark/ordinary/run.py $${QUICK:+--quick} --only "$$ONLY"; second=$$?; \
 	$(PYTHON) Tests/Benchmark/pods/run.py $${QUICK:+--quick} --only "$$ONLY" $${GIGABYTES:+--gigabytes "$$GIGABYTES"}; third=$$?; \
-	case $$first$$second$$third in 333) exit 3 ;; [03][03][03]) ;; *) exit 1 ;; esac
+	$(PYTHON) Tests/Benchmark/calls/run.py $${QUICK:+--rounds 1} --only "$$ONLY"; fourth=$$?; \
+	case $$first$$second$$third$$fourth in 3333) exit 3 ;; [03][03][03][03]) ;; *) exit 1 ;; esac
 
 hot-functions: ## list the functions that a single client needs, which the linker puts side by side (needs Valgrind)
 	@Sources/Scripts/setup.sh packages tests

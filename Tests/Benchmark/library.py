@@ -24,10 +24,10 @@ GO_PATH = pathlib.Path("/usr/share/gocode")
 LOADS = [("get", 1, 20_000), ("put", 1, 5_000), ("get", 100, 200_000), ("put", 100, 100_000)]
 
 
-def build_go_client(folder: pathlib.Path) -> pathlib.Path:
+def build_go_client(folder: pathlib.Path, name: str = "go_client") -> pathlib.Path:
     if not (GO_PATH / "src/go.etcd.io/etcd/clientv3").exists():
         sys.exit(f"{GO_PATH} has no etcd client: install Debian's packages golang-go and golang-etcd-server-dev")
-    program, source = folder / "go_client", pathlib.Path(__file__).with_name("go_client.go")
+    program, source = folder / name, pathlib.Path(__file__).with_name(f"{name}.go")
     subprocess.run(["go", "build", "-o", program, source], check=True, env={**os.environ, "GO111MODULE": "off", "GOPATH": str(GO_PATH)})
     return program
 

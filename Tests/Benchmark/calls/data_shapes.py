@@ -1,0 +1,128 @@
+"""Calls and commands whose cost depends on the data."""
+
+import contextlib
+import http.client
+import pathlib
+import tempfile
+
+from meter import ALL, Meter, key, shape
+
+from etcdtest import ops
+from etcdtest.rpc import kv, lease, watch
+
+
+@shape(
+    ("100 B", {"size": 100, "count": 1000}), ("100 kB", {"size": 100_000, "count": 200}),
+    ("100 B at a follower", {"size": 100, "count": 1000, "members": 3}))
+def single_keys(meter: Meter, size: int, count: int, members: int = 1) -> None:
+    meter.start(members)
+    value, keys = b"v" * size, [key(number * 7919 % count) for number in range(count)]
+    meter.calls("Put", [{"key": name, "value": value} for name in keys])
+    meter.calls("Range", [{"key": name} for name in keys], writes=False)
+    meter.calls("Txn", [{"compare": [ops.compare("VERSION", "EQUAL", name, 1)], "success": [ops.put(name, value)]} for name in keys])
+    meter.calls("DeleteRange", [{"key": name, "prev_kv": True} for name in keys])
+
+
+STORES = (
+    ("10,000 keys", {"keys": 10_000, "size": 200}), ("100,000 keys", {"keys": 100_000, "size": 200}),
+    ("1,000 values of 100 kB", {"keys": 1000, "size": 100_000}))
+
+
+def watching(meter: Meter, creations: list[dict]):
+    requests = (watch.WatchRequest(create_request=fields) for fields in creations)
+    call = meter.member.client.stream_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest, watch.WatchResponse)
+    stream = call(requests, timeout=120, metadata=meter.metadata)
+    meter.stack.callback(stream.cancel)
+    return stream
+
+
+@shape(*STORES)
+def whole_store(meter: Meter, keys: int, size: int) -> None:
+    member = meter.start()
+    meter.fill(keys, size)
+    meter.reads("Range, all", 4, **ALL)
+    meter.reads("Range, page of 500", 10, **ALL, limit=500)
+    meter.reads("Range, keys only", 3, **ALL, keys_only=True)
+    meter.reads("Range, count", 10, **ALL, count_only=True)
+    meter.reads("Range, first 10 by value", 3, **ALL, sort_target="VALUE", sort_order="ASCEND", limit=10)
+    meter.reads("Range, all by value", 2, **ALL, sort_target="VALUE", sort_order="ASCEND")
+    meter.reads("Range, last 10 changed", 3, **ALL, sort_target="MOD", sort_order="DESCEND", limit=10)
+    meter.reads("Txn, compares all values", 3, compare=[ops.compare("VALUE", "NOT_EQUAL", value=b"x", **ALL)])
+    if meter.is_ours:
+        with meter.row("RangeStream", 1, writes=False):
+            assert sum(map(len, member.client.channel.unary_stream("/etcdserverpb.KV/RangeStream")(kv.RangeRequest(**ALL).SerializeToString())))
+    with meter.row("Watch, the whole history", 1, writes=False):
+        stream, left = watching(meter, [{**ALL, "start_revision": 1}]), keys
+        while left:
+            left -= len(next(stream).events)
+        stream.cancel()
+    meter.reads("Hash", 3)
+    meter.reads("HashKV", 3)
+    with meter.row("Snapshot", 1):
+        assert sum(len(part.blob) for part in member.client.snapshot()) > keys * size
+    meter.calls("Defragment", [{}])
+    meter.calls("DeleteRange, all", [ALL])
+    meter.calls("Compact", [{"revision": member.put(b"last").header.revision, "physical": True}])
+
+
+@shape(*STORES)
+def offline(meter: Meter, keys: int, size: int) -> None:
+    member, folder = meter.start(), pathlib.Path(meter.stack.enter_context(tempfile.TemporaryDirectory()))
+    meter.fill(keys, size)
+    snapshot = folder / "snapshot"
+    snapshot.write_bytes(b"".join(part.blob for part in member.client.snapshot()))
+    member.drop_client()
+    member.stop()
+    meter.command("snapshot status", snapshot)
+    meter.command("snapshot restore", snapshot, "--data-dir", folder / "restored")
+    meter.command("defrag", "--data-dir", member.data)
+    meter.command("backup", "--with-v3", "--data-dir", member.data, "--backup-dir", folder / "backup")
+    if meter.is_ours:
+        meter.command("hashkv", snapshot)
+        meter.command("inspect", snapshot)
+        meter.command("diff", snapshot, member.data)
+        meter.command("log", member.data)
+        meter.command("check v2store", "--data-dir", member.data)
+        meter.command("migrate", "--data-dir", member.data, "--target-version=3.5", "--force")
+
+
+@shape(("1,280 operations", {"count": 1280}), ("12,800 operations", {"count": 12_800}))
+def long_transaction(meter: Meter, count: int) -> None:
+    meter.start()
+    meter.calls("Txn, puts and deletes", [{"success": [ops.put(key(n), b"v") if n % 2 else ops.delete(key(n)) for n in range(count)]}] * 3, window=1)
+
+
+@shape(("300 leases", {"count": 300}), ("3,000 leases", {"count": 3000}), ("3,000 leases at a follower", {"count": 3000, "members": 3}))
+def leases(meter: Meter, count: int, members: int = 1) -> None:
+    member, numbers = meter.start(members), range(1, count + 1)
+    meter.calls("LeaseGrant", [{"ID": number, "TTL": 600} for number in numbers])
+    call = member.client.stream_stream("/etcdserverpb.Lease/LeaseKeepAlive", lease.LeaseKeepAliveRequest, lease.LeaseKeepAliveResponse)
+    with meter.row("LeaseKeepAlive", count, writes=False):
+        assert [answer.TTL for answer in call(lease.LeaseKeepAliveRequest(ID=number) for number in numbers)] == [600] * count
+    meter.calls("LeaseTimeToLive", [{"ID": number, "keys": True} for number in numbers], writes=False)
+    meter.reads("LeaseLeases", 20)
+    meter.calls("LeaseRevoke", [{"ID": number} for number in numbers])
+
+
+@shape(
+    ("300 keys", {"count": 300, "size": 100}), ("3,000 keys", {"count": 3000, "size": 100}), ("values of 500 kB", {"count": 30, "size": 500_000}))
+def v2_keys(meter: Meter, count: int, size: int) -> None:
+    connection = meter.stack.enter_context(contextlib.closing(http.client.HTTPConnection(meter.start().address)))
+
+    def calls(title: str, targets: list[str], body: bytes | None = None) -> None:
+        verb = title.split(",")[0]
+        with meter.row(f"v2 {title}", len(targets), writes=verb not in ("GET", "HEAD")):
+            for target in targets:
+                connection.request(verb, "/v2/keys/" + target, body, {"Content-Type": "application/x-www-form-urlencoded"})
+                response = connection.getresponse()
+                text = response.read()
+                assert response.status < 300, text
+
+    keys, value = [f"folder/{number}" for number in range(count)], b"value=" + b"v" * size
+    calls("PUT", keys, value)
+    calls("POST", ["queue"] * min(count, 300), value)
+    calls("GET", keys[:300])
+    calls("HEAD", keys[:300])
+    calls("GET, recursive", ["folder?recursive=true"] * 3)
+    calls("DELETE", keys[:count // 10])
+    calls("DELETE, recursive", ["folder?recursive=true"])

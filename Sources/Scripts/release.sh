@@ -23,6 +23,8 @@ fold="-Xlinker --icf=all"
 # From Debian 13 on, the static OpenSSL needs these, also in a program that compresses nothing.
 libraries="-Xlinker -lzstd -Xlinker -lz"
 shipped=$(sed -n '/^let executables/,/^]/s/^ *(\{0,1\}"\([a-z-]*\)",.*/\1/p' Package.swift | grep -v '^wire-generator$')
+# The suite comes first: it has nearly all modules, so no processor waits for the last module of a smaller program.
+shipped="etcd-suite $(echo "$shipped" | grep -vx etcd-suite)"
 if [ $# -gt 0 ]; then shipped=$*; fi
 
 # Release.commit is this text until it is overwritten. A copy of the sources that is no clone may name its commit in COMMIT.

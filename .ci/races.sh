@@ -16,7 +16,7 @@ mkdir -p "$reports"
 if [ $# -eq 0 ]; then
     set -- Tests/ProcessTests/Cluster/test_cluster.py Tests/ProcessTests/Member/test_crash.py Tests/ProcessTests/Cluster/test_stalled_disk.py \
         Tests/ProcessTests/Member/test_stop.py Tests/ProcessTests/Member/test_lock_contention.py Tests/ProcessTests/Member/test_reload.py \
-        Tests/ConformanceTests/test_watch.py Tests/ConformanceTests/test_maintenance.py
+        Tests/ProcessTests/Member/test_readers.py Tests/ConformanceTests/test_watch.py Tests/ConformanceTests/test_maintenance.py
 fi
 status=0
 ETCD_UNDER_TEST=$scratch/release/etcd TSAN_OPTIONS="log_path=$reports/race exitcode=0" ROUNDS=${ROUNDS:-10} \

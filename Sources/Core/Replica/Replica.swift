@@ -36,7 +36,7 @@ package struct Replica: ~Copyable {
     /// Requests that wait until this member has caught up with its cluster.
     var early: EarlyRequests
     /// Answers that are made piece by piece.
-    var longAnswers = LongAnswers()
+    var longAnswers: LongAnswers
     /// The loops have yet to take many answers. Until the driver says otherwise, nothing is made that can wait.
     package var isBacklogged = false
     /// What the present turn's requests may still read at once.
@@ -110,6 +110,7 @@ package struct Replica: ~Copyable {
         fences = FenceTracking(last: self.state.applied)
         trackedCalls = TrackedCalls(configuration, completeAfter: max(self.state.applied, self.state.consistentIndex))
         reads = ReadQueue()
+        longAnswers = LongAnswers(readers: configuration.readers)
         early = EarlyRequests(logEnd: self.raft.lastKept)
         turn = TurnBudget(bytesMax: configuration.answerBytesAtOnce)
         let stamp = ResponseStamp(clusterID: configuration.clusterID, memberID: configuration.memberID, raftTerm: self.raft.term)
@@ -167,6 +168,7 @@ package struct Replica: ~Copyable {
         case callAnswered(UInt64, PeerAnswer)
         /// A computation with a password has ended.
         case passwordDone(UInt64, PasswordResult)
+        case read(ReadWork)
         /// The file system of the log and the database is nearly full, or has room again.
         case diskSpace(isLow: Bool)
         /// The bbolt checkpoint is given up for this reason.
@@ -182,7 +184,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): Self.weight(of: messages)
             case .tick: 0
             case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
-                .adopted, .met, .callAnswered, .passwordDone, .diskSpace, .checkpointEnded:
+                .adopted, .met, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded:
                 nil
             }
         }
@@ -205,7 +207,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero || Self.isSignOfLife($0) }
             case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin,
                 .snapshotSent,
-                .adopted, .met, .callAnswered, .passwordDone, .diskSpace, .checkpointEnded, .tick:
+                .adopted, .met, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .tick:
                 false
             }
         }
@@ -249,6 +251,7 @@ package struct Replica: ~Copyable {
         case .snapshotSent(let member, let succeeded): snapshotSent(to: member, succeeded: succeeded)
         case .callAnswered(let id, let answer): callAnswered(id, answer, into: &effects)
         case .passwordDone(let id, let result): passwordDone(id, result, into: &effects)
+        case .read(let work): if let answer = longAnswers.resume(work) { _ = continueLongAnswer(answer, hasRead: true, into: &effects) }
         case .checkpointEnded(let reason): configuration.bbolt = .ended(reason: reason)
         case .diskSpace(let isLow):
             raft.reportDisk(isLow: isLow)

@@ -11,6 +11,7 @@ struct ModelRun: ~Copyable {
     var model = NaiveStore()
     var store: Store
     var plan = TxnPlan()
+    var earlierTxn: (LongCompares, PB.TxnResponse)?
     var changes = ChangeSet()
     /// For a recording: each request with the store's answer, to be compared with the answers of the real etcd.
     var transcript: [String]?
@@ -133,10 +134,15 @@ struct ModelRun: ~Copyable {
     mutating func complete(_ answer: AnswerOutline, into out: inout ByteBuffer) throws {
         while !answer.isMeasured {
             let (textMax, rowsMax) = (pick(200), 1 + pick(9))
+            if chance(50), case let bytesMax = 1 + pick(200) {
+                let job = try answer.beginJob(in: store, textMax: textMax, bytesMax: bytesMax, rowsMax: rowsMax)
+                if chance(80) { job?.run() }
+            }
             try answer.prepare(from: store, textMax: textMax, rowsMax: rowsMax)
         }
         while !answer.isSent {
             let (bytesMax, rowsMax) = (chance(20) ? answer.bytes : 1 + pick(99), 1 + pick(9))
+            if chance(50) { try answer.beginJob(in: store, textMax: 0, bytesMax: bytesMax, rowsMax: rowsMax)?.run() }
             try answer.appendPart(from: store, bytesMax: bytesMax, rowsMax: rowsMax, into: &out)
             #expect(answer.isSent == (answer.sentBytes == answer.bytes))
         }
@@ -207,7 +213,24 @@ struct ModelRun: ~Copyable {
         model = after
     }
 
+    /// Compares piece by piece, and as of a revision that later writes have passed.
+    private mutating func finishEarlierTxn() throws {
+        guard let (txn, expected) = earlierTxn.take() else { return }
+        var out = ByteBuffer()
+        do throws(StoreError) {
+            while !txn.isDone, case let keysMax = 1 + pick(4) { try txn.advance(in: store, keysMax: keysMax)?.run() }
+            let budget = budget()
+            _ = try store.answer(txn, stamp: nil, budget: budget, into: &out)
+        } catch {
+            #expect(error == .compacted && model.compactRevision >= 0)
+            return
+        }
+        try complete(&out)
+        #expect(try PB.TxnResponse(decoding: out.span) == expected)
+    }
+
     mutating func stepTxn() throws {
+        try finishEarlierTxn()
         let request = txnRequest(depth: 0)
         let message = bytes(request)
         var after = model
@@ -233,6 +256,7 @@ struct ModelRun: ~Copyable {
         do { try RequestValidation.check(plan, in: message.span, operationsMax: 128) } catch {
             return record(message, "Txn", out, error)
         }
+        if plan.isReadOnly, case .success(let response) = expected { earlierTxn = (try LongCompares(message, at: store.currentRevision), response) }
         let budget = budget()
         do {
             try store.txn(

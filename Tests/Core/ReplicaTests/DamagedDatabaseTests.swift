@@ -11,7 +11,7 @@ import Testing
 
     /// Whoever reads the old row of a key.
     enum Reader: CaseIterable {
-        case range, sortedRange, pastRange, rangeStream, comparison, readOnlyComparison
+        case range, longRange, longComparison, sortedRange, pastRange, rangeStream, comparison, readOnlyComparison
         case put, putWithPrevious, putWithOldValue, deletion, deletionOfRange, revocation
         case watchFromHistory, watchWithPrevious
     }
@@ -25,6 +25,7 @@ import Testing
         // With a lease, every write of the key needs the old row.
         member.send(.put, put("key", "as written", lease: reader == .watchWithPrevious || reader == .putWithPrevious ? 0 : 5))
         member.send(.put, put("other", "value"))
+        if reader == .longRange || reader == .longComparison { for number in 0..<300 { member.send(.put, put("a\(number)", "")) } }
         if reader == .watchWithPrevious {
             member.send(.watch, PB.WatchRequest.with { $0.requestUnion = .createRequest(.with { ($0.key, $0.prevKv) = (Array("key".utf8), true) }) })
         }
@@ -45,6 +46,10 @@ import Testing
         var request = PB.RangeRequest.with { ($0.key, $0.rangeEnd) = ([0], [0]) }
         switch reader {
         case .range: member.send(.range, range("key"))
+        case .longRange: member.send(.range, request)
+        case .longComparison:
+            let compare = PB.Compare.with { ($0.key, $0.rangeEnd, $0.target, $0.result, $0.targetUnion) = ([0], [0], .value, .less, .value([255])) }
+            member.send(.txn, PB.TxnRequest.with { $0.compare = [compare] })
         case .sortedRange:
             (request.sortTarget, request.sortOrder) = (.value, .descend)
             member.send(.range, request)

@@ -243,6 +243,10 @@ struct SingleMember: ~Copyable {
                 }
             }
         }
+        for work in exchange(&effects.reads, with: []) {
+            work.run()
+            replica.step(.read(work), now: now, into: &effects)
+        }
         if isPrompt, !unsynced.isEmpty { sync() }
     }
 }

@@ -178,6 +178,10 @@ final class TestMember {
         effects.snapshots = []
         calls += effects.calls
         effects.calls = []
+        for work in exchange(&effects.reads, with: []) {
+            work.run()
+            replica?.step(.read(work), now: now, into: &effects)
+        }
         let passwords = effects.passwords
         effects.passwords = []
         for work in passwords { replica?.step(.passwordDone(work.id, work.plainResult), now: now, into: &effects) }

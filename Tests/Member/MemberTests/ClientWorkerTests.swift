@@ -10,7 +10,7 @@ import Testing
         let gate = Mutex(())
     }
 
-    @Test func `jobs run in order, those beyond the queue's bound are refused, and a stop waits for the rest`() {
+    @Test func `jobs run in order, those beyond the queue's bound are refused, and draining waits for the rest`() {
         let worker = ClientWorker(queueMax: 3)
         let record = Record()
         let accepted = record.gate.withLock { _ in
@@ -22,7 +22,7 @@ import Testing
             }
         }
         #expect(accepted == [true, true, true, false, false])
-        worker.stop()
+        worker.drain()
         #expect(record.numbers.withLock { $0 } == [1, 2, 3])
     }
 }

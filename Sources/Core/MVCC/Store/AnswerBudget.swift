@@ -15,6 +15,8 @@ package struct AnswerBudget {
     package private(set) var leavesGaps = false
     /// The answer is incomplete, and nothing more is read for it.
     package private(set) var isExceeded = false
+    /// Of a range with more rows, none is read at once. Requires `leavesGaps`; 0 is no limit.
+    package var rowsMax: UInt16 = 0
 
     package init(bytes: Int, keys: Int = .max) {
         (self.bytes, self.keys) = (bytes, keys)

@@ -29,7 +29,14 @@ package struct AnswerGap {
 /// A message begins with its length. So all rows are measured before the first byte is sent. Only then they are read for the answer, as the
 /// client takes it, so that an answer of a gigabyte needs little memory. All is read as of the moment at which the request ran.
 package final class AnswerOutline {
+    private final class Part {
+        var bytes: ByteBuffer = .init()
+    }
+
     private var text: ByteBuffer
+    /// The text that comes before, where it is too long for one part.
+    private var earlier: Queue<Part> = Queue()
+    private var earlierBytes: Int = 0
     private var gaps: [AnswerGap]
     /// The gap that is measured or sent next.
     private var next = 0
@@ -72,14 +79,56 @@ package final class AnswerOutline {
         self.init(&out, from: start, [gap])
     }
 
-    package var textBytes: Int { text.count }
-    package var isSent: Bool { isMeasured && next == gaps.count && position == text.count }
+    package var textBytes: Int { text.count + earlierBytes }
+    package var isSent: Bool { isMeasured && next == gaps.count && position == text.count && earlier.isEmpty }
+
+    /// It is a range of many rows, and looking one up takes longer than copying it.
+    package var hasShortRows: Bool {
+        guard gaps.count == 1, case .rows(let rows) = gaps[0].content else { return false }
+        return !rows.keysOnly && rows.readCount > 1_000 && textBytes < rows.readCount * 512
+    }
 
     /// Of the range that is being sorted, if there is one.
     package var sortSize: SortSize? {
         guard !isMeasured, next < gaps.count, case .rows(let rows) = gaps[next].content else { return nil }
         return rows.sortSize
     }
+
+    // MARK: Jobs
+
+    /// A job for the next piece, which `prepare` or `appendPart` takes up. Nil if that piece is short, or needs only the index. The limits are theirs.
+    package func beginJob(in store: borrowing Store, textMax: Int, bytesMax: Int, rowsMax: Int) throws(StoreError) -> RowJob? {
+        guard let place = gaps[next...].firstIndex(where: { if case .rows = $0.content { true } else { false } }),
+            case .rows(var rows) = gaps[place].content
+        else { return nil }
+        if isMeasured {
+            // A part ends with a job's rows, and an answer that fits into one part is not cut.
+            guard bytes > bytesMax || gaps.count == 1, gaps[place].bytes > bytesMax / 16, earlier.isEmpty, gaps[place].position - position < bytesMax
+            else { return nil }
+            defer { gaps[place].content = .rows(rows) }
+            return try store.beginJob(&rows, bytesMax: bytesMax, rowsMax: rowsMax)
+        }
+        next = place
+        guard rows.isSorting || isFilling(textMax) else {
+            rows = ahead ?? rows
+            defer { ahead = rows }
+            return try store.beginJob(&rows, bytesMax: nil, rowsMax: rowsMax)
+        }
+        defer { gaps[place].content = .rows(rows) }
+        guard !rows.isSorting else { return try store.beginJob(&rows, bytesMax: nil, rowsMax: rowsMax) }
+        if text.count >= bytesMax {
+            let part = Part()
+            earlierBytes += text.count
+            part.bytes.take(&text)
+            earlier.append(part)
+            gaps[0].position = 0
+        }
+        let job: RowJob? = try store.beginJob(&rows, bytesMax: min(bytesMax, textMax - earlierBytes), rowsMax: rowsMax)
+        job?.bytes.take(&text)
+        return job
+    }
+
+    private func isFilling(_ textMax: Int) -> Bool { gaps.count == 1 && ahead == nil && textBytes < textMax }
 
     // MARK: Measuring
 
@@ -93,10 +142,12 @@ package final class AnswerOutline {
                 next += 1
                 continue
             }
-            if rows.isSorting {
+            let job: RowJob? = (ahead ?? rows).job
+            defer { if job != nil { left = 0 } }
+            if job?.isSort ?? rows.isSorting {
                 try sort(rows, from: store, rowsMax: left)
                 left = 0
-            } else if gaps.count == 1, ahead == nil, text.count < textMax {
+            } else if rows.job != nil || isFilling(textMax) {
                 left -= try fill(rows, from: store, textMax: textMax, rowsMax: left)
             } else {
                 left -= try measure(rows, from: store, rowsMax: left)
@@ -114,8 +165,7 @@ package final class AnswerOutline {
     /// Both return what it has cost, in rows.
     private func fill(_ gap: RangeCursor, from store: borrowing Store, textMax: Int, rowsMax: Int) throws(StoreError) -> Int {
         var rows = gap
-        let before = text.count
-        try store.appendRows(of: &rows, bytesMax: textMax - before, rowsMax: rowsMax, into: &text)
+        try store.appendRows(of: &rows, bytesMax: textMax - textBytes, rowsMax: rowsMax, into: &text)
         let cost = rows.cost - gap.cost
         if rows.isAtEnd {
             rows.appendTail(into: &text)
@@ -124,7 +174,7 @@ package final class AnswerOutline {
             gaps[0].content = .rows(rows)
             gaps[0].position = text.count
         }
-        bytes += text.count - before
+        bytes = textBytes
         return cost
     }
 
@@ -156,7 +206,7 @@ package final class AnswerOutline {
             }
             after[place] = after[place + 1] + gaps[place].bytes
         }
-        bytes = text.count + after[0]
+        bytes = textBytes + after[0]
         isMeasured = true
         next = 0
     }
@@ -167,15 +217,22 @@ package final class AnswerOutline {
     package func appendPart(from store: borrowing Store, bytesMax: Int, rowsMax: Int, into out: inout ByteBuffer) throws(StoreError) {
         precondition(isMeasured && !isSent)
         let start = out.count
-        // A part ends with a whole row. Growing step by step would copy it several times.
-        out.reserve(min(bytes - sentBytes, max(lastPartBytes, bytesMax + bytesMax / 8)))
         var left = rowsMax
+        if let part = earlier.popFirst() {
+            earlierBytes -= part.bytes.count
+            out.take(&part.bytes)
+            left = 0
+        }
         defer { cost += rowsMax - left }
         while !isSent, left > 0, out.count - start < bytesMax {
             let stop = next < gaps.count ? gaps[next].position : text.count
             // Not in pieces: a part has whole rows, which can be translated.
-            out.append(text.span._extracting(unchecked: position, count: stop - position))
-            position = stop
+            if position == 0, stop == text.count, stop > 0 {
+                out.take(&text)
+            } else {
+                out.append(text.span._extracting(unchecked: position, count: stop - position))
+                position = stop
+            }
             guard next < gaps.count else { break }
             if position == text.count { releaseText() }
             guard out.count - start < bytesMax else { break }
@@ -185,6 +242,9 @@ package final class AnswerOutline {
                 next += 1
             case .rows(var rows):
                 let before = rows.cost
+                // A part ends with a whole row. Growing step by step would copy it several times.
+                let expected: Int = min(bytes - sentBytes, max(lastPartBytes, bytesMax + bytesMax / 8))
+                if rows.job == nil { out.reserve(max(0, expected - (out.count - start))) } else { left = 0 }
                 if !rows.hasAllRows { try store.appendRows(of: &rows, bytesMax: bytesMax, rowsMax: left, into: &out) }
                 left -= max(1, rows.cost - before)
                 gaps[next].content = .rows(rows)

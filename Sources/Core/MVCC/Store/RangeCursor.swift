@@ -47,6 +47,10 @@ package struct RangeCursor {
     package private(set) var cost = 0
     /// Nil in the order of the keys, which needs no list.
     let sorter: RowSorter?
+    /// The next piece, which `Store.measure` or `appendRows` takes up.
+    fileprivate(set) var job: RowJob?
+    /// Rows that count as taken, and are read before any others.
+    fileprivate var unread: ArraySlice<Revision> = []
 
     /// Goes on with a range whose first `count` rows are written, up to the key `last`.
     init(
@@ -83,9 +87,12 @@ package struct RangeCursor {
 
     /// All rows were read. Keys behind the limit may still have to be counted.
     var hasAllRows: Bool {
+        guard job == nil, unread.isEmpty else { return false }
         guard let sorter else { return left == 0 || isRangeOver }
         return sorter.isDone && count == sorter.rows.count
     }
+
+    var readCount: Int { count - unread.count }
 
     /// Nothing is left to be read.
     package var isAtEnd: Bool { hasAllRows && (sorter != nil || total != nil) }
@@ -151,6 +158,7 @@ extension Store {
 
     /// Looks at up to `rowsMax` more rows, and returns how many bytes they take in a response.
     package func measure(_ cursor: inout RangeCursor, rowsMax: Int) throws(StoreError) -> Int {
+        if let job = try finishJob(of: &cursor) { return job.length }
         var bytes = 0
         let keysOnly = cursor.keysOnly
         try advance(&cursor, rowsMax: rowsMax) { revision, ref throws(StoreError) in
@@ -162,6 +170,7 @@ extension Store {
 
     /// Appends rows as fields of a response until they have `bytesMax` bytes or more, or `rowsMax` rows are read.
     package func appendRows(of cursor: inout RangeCursor, bytesMax: Int, rowsMax: Int, into out: inout ByteBuffer) throws(StoreError) {
+        if let job = try finishJob(of: &cursor) { return out.take(&job.bytes) }
         let end = out.count + bytesMax
         let (field, keysOnly) = (cursor.field, cursor.keysOnly)
         var budget = AnswerBudget.message
@@ -175,6 +184,36 @@ extension Store {
         }
     }
 
+    /// Finds the next rows, and leaves them to a job: it sorts them, or reads `bytesMax` bytes, or without that only measures them. Nil if the next piece
+    /// needs only the index, or is not worth a job.
+    package func beginJob(_ cursor: inout RangeCursor, bytesMax: Int?, rowsMax: Int) throws(StoreError) -> RowJob? {
+        guard cursor.job == nil, !cursor.hasAllRows else { return nil }
+        if let sorter = cursor.sorter, !sorter.isDone {
+            guard sorter.hasAllKeys else { return nil }
+            cursor.job = RowJob(.sort(sorter), sorter.request.sortTarget == .value ? sorter.items.map(\.revision)[...] : [], of: backend)
+        } else if !cursor.keysOnly, !cursor.end.isEmpty {
+            var rows: [Revision] = []
+            try advance(&cursor, rowsMax: rowsMax) { revision, _ in
+                rows.append(revision)
+                return true
+            }
+            if rows.count <= 8, bytesMax == nil || rows.reduce(0, { $0 + (backend.rowLength(at: $1) ?? 0) }) <= 64 << 10 {
+                cursor.unread = rows[...] + cursor.unread
+                return nil
+            }
+            cursor.job = RowJob(bytesMax.map { .append(field: cursor.field, bytesMax: $0) } ?? .measure, rows[...], of: backend)
+        }
+        return cursor.job
+    }
+
+    private func finishJob(of cursor: inout RangeCursor) throws(StoreError) -> RowJob? {
+        guard let job = cursor.job.take() else { return nil }
+        guard cursor.revision >= prunedRevision else { throw .compacted }
+        try job.finish(with: backend)
+        cursor.unread = job.rows + cursor.unread
+        return job
+    }
+
     /// Calls `take` for each row until it returns false, `rowsMax` rows were read, or the range or its limit is at its end. Before the first
     /// row it may only sort, and after the last one only count: then it does some of that.
     private func advance(
@@ -182,6 +221,14 @@ extension Store {
     ) throws(StoreError) {
         guard cursor.revision >= prunedRevision else { throw .compacted }
         guard !cursor.isAtEnd else { return }
+        guard cursor.unread.isEmpty else {
+            for row in cursor.unread.prefix(rowsMax) {
+                cursor.unread.removeFirst()
+                cursor.spent(1)
+                guard try take(row, nil) else { break }
+            }
+            return
+        }
         if let sorter = cursor.sorter { return try advance(&cursor, sorter, rowsMax: rowsMax, take) }
         if cursor.hasAllRows { return countRest(&cursor, keysMax: rowsMax * Self.keysPerRow) }
         var point = cursor.point
@@ -210,7 +257,7 @@ extension Store {
     ) throws(StoreError) {
         guard sorter.isDone else {
             cursor.spent(rowsMax)
-            if sorter.hasAllKeys { return sorter.merge(rowsMax: rowsMax * 4) }
+            if sorter.hasAllKeys { return try sorter.sort(from: backend) }
             let (start, end) = (cursor.start, cursor.end)
             var budget = AnswerBudget.atOnce(bytes: rowsMax << 10)
             var walk = index.walk(BorrowedKeyRange(start.span, end.span))

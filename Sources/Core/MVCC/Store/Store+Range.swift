@@ -13,20 +13,20 @@ extension Store {
     ) throws(StoreError) -> RangeCursor? {
         if request.revision > now.main { throw .futureRevision }
         let point = request.revision <= 0 ? now : Revision(main: request.revision, sub: .max)
-        if point.main < compactRevision { throw .compacted }
+        if request.revision > 0, point.main < compactRevision { throw .compacted }
 
         let start = out.count
         out.appendResponseHeader(stamp, revision: now.main)
         let range = BorrowedKeyRange(message.subscripted(request.key), message.subscripted(request.rangeEnd))
         do {
             if request.countOnly {
-                let count = count(range, at: point.main, visible: now.main, &budget)
+                let count = count(range, at: point.main, visible: max(now.main, currentRevision), &budget)
                 if let count { out.appendNumber(0x20, UInt64(count)) }
                 return count == nil && budget.leavesGaps ? RangeCursor(request, in: message, at: point, total: nil) : nil
             }
             guard request.isInKeyOrder else { return try appendSorted(request, range, in: message, at: point, &budget, into: &out) }
             guard range.isSingle, !budget.isExceeded || budget.leavesGaps else {
-                return try appendPlain(request, range, in: message, at: point, visible: now.main, &budget, into: &out)
+                return try appendPlain(request, range, in: message, at: point, visible: max(now.main, currentRevision), &budget, into: &out)
             }
             guard let found = index.revision(of: range.start, at: point.main) else { return nil }
             guard try appendSingleRow(0x12, found, keysOnly: request.keysOnly, &budget, into: &out) else {
@@ -100,6 +100,9 @@ extension Store {
         _ budget: inout AnswerBudget, into out: inout ByteBuffer
     ) throws(StoreError) -> RangeCursor? {
         let limit = request.limit > 0 ? Int(request.limit) : Int.max
+        if budget.rowsMax > 0, limit > budget.rowsMax, !request.keysOnly, case let live = index.liveCount(range), live > budget.rowsMax {
+            return RangeCursor(request, in: message, at: point, total: point.main == visible ? live : nil)
+        }
         let keysMax = budget.keysLeft
         var walk = index.walk(range)
         var (count, seen) = (0, 0)

@@ -12,11 +12,7 @@ extension Store {
         return row
     }
 
-    /// The database lacks the row of a revision that the index names, or has none of ours there.
-    func damaged(_ revision: Revision) -> StoreError {
-        backend.noteDamaged(revision)
-        return .damaged(revision)
-    }
+    func damaged(_ revision: Revision) -> StoreError { backend.damaged(revision) }
 
     /// The same, but a long value is missing.
     @inline(__always)

@@ -71,7 +71,7 @@ package struct Store: ~Copyable {
     }
 
     mutating func finish(_ transaction: Transaction) {
-        currentRevision = transaction.visible
+        if transaction.hasChanges { currentRevision = transaction.main }
         if !transaction.gaps.isEmpty, transaction.isAnswered { gaps = transaction.gaps }
     }
 

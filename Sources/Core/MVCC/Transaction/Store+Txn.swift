@@ -43,6 +43,20 @@ extension Store {
         return transaction.isAnswered
     }
 
+    /// Writes the TxnResponse of a transaction that only reads, as of the revision at which its branches were chosen. False: as in `txn`.
+    package mutating func answer(_ txn: LongCompares, stamp: ResponseStamp?, budget: AnswerBudget, into out: inout ByteBuffer) throws(StoreError)
+        -> Bool
+    {
+        try checkRanges(txn.plan, level: 0)
+        var transaction = Transaction(after: txn.revision, budget)
+        var changes = ChangeSet()
+        let message: Bytes = txn.message
+        out.appendResponseHeader(stamp, revision: txn.revision)
+        try apply(txn.plan, level: 0, in: message.span, &transaction, &changes, into: &out)
+        finish(transaction)
+        return transaction.isAnswered
+    }
+
     // MARK: comparisons
 
     func chooseBranches(_ plan: inout TxnPlan, in message: RawSpan) {
@@ -75,25 +89,19 @@ extension Store {
     }
 
     /// All numbers of a missing key are 0. A comparison of its value never holds.
-    private func holdsForMissing(_ compare: TxnPlan.Compare) -> Bool {
+    func holdsForMissing(_ compare: TxnPlan.Compare) -> Bool {
         let target = Etcdserverpb.Compare.CompareTarget(rawValue: compare.target)
         if target == .value { return false }
         return compare.accepts(compare.isKnownTarget ? compare.order(of: 0) : 0)
     }
 
-    private func holds(_ compare: TxnPlan.Compare, _ ref: KeyRef, in message: RawSpan) -> Bool {
+    func holds(_ compare: TxnPlan.Compare, _ ref: KeyRef, in message: RawSpan) -> Bool {
         switch Etcdserverpb.Compare.CompareTarget(rawValue: compare.target) {
         case .version: return compare.accepts(compare.order(of: ref.version))
         case .create: return compare.accepts(compare.order(of: ref.create))
         case .mod: return compare.accepts(compare.order(of: ref.mod))
-        case .lease:
-            guard ref.hasLease else { return compare.accepts(compare.order(of: 0)) }
-            guard let row = try? outlineView(ref.latest) else { return false }
-            return compare.accepts(compare.order(of: row.lease))
-        case .value:
-            guard let bytes = try? rowBytes(ref.latest), let row = try? rowView(of: bytes, at: ref.latest) else { return false }
-            let operand = compare.operandField == 7 ? message.subscripted(compare.value) : RawSpan()
-            return compare.accepts(bytes.subscripted(row.value).compare(operand))
+        case .lease where !ref.hasLease: return compare.accepts(compare.order(of: 0))
+        case .lease, .value: return (try? compare.holds(at: ref.latest, of: backend, in: message)) ?? false
         default: return compare.accepts(0)
         }
     }
@@ -216,6 +224,22 @@ extension TxnPlan {
 
 extension TxnPlan.Compare {
     var isKnownTarget: Bool { (0...4).contains(target) }
+
+    func holds(at revision: Revision, of backend: borrowing Backend, in message: RawSpan) throws(StoreError) -> Bool {
+        let target = Etcdserverpb.Compare.CompareTarget(rawValue: target)
+        var long: LongRow?
+        guard let bytes = target == .value ? backend.row(at: revision) : backend.outline(at: revision, &long),
+            let row = try? Mvccpb.KeyValue.View(decoding: bytes)
+        else { throw backend.damaged(revision) }
+        switch target {
+        case .version: return accepts(order(of: row.version))
+        case .create: return accepts(order(of: row.createRevision))
+        case .mod: return accepts(order(of: row.modRevision))
+        case .lease: return accepts(order(of: row.lease))
+        case .value: return accepts(bytes.subscripted(row.value).compare(operandField == 7 ? message.subscripted(value) : RawSpan()))
+        default: return accepts(0)
+        }
+    }
 
     /// An operand of another type than the target's counts as 0.
     func order(of number: Int64) -> Int {

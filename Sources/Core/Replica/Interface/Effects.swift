@@ -24,6 +24,8 @@ package struct Effects: ~Copyable {
     package var calls: [PeerCall] = []
     /// Slow computations. Each is answered with `Input.passwordDone`, exactly once.
     package var passwords: [PasswordWork] = []
+    /// For the pool of readers. Each comes back as `Input.read`, exactly once. The replica does the work of one that has not run.
+    package var reads: [ReadWork] = []
     /// For the log.
     package var slow: [SlowRequest] = []
     /// For the log: what an operator should know and do.
@@ -51,7 +53,7 @@ package struct Effects: ~Copyable {
     }
 
     package var isEmpty: Bool {
-        log.isEmpty && background.isEmpty && messages.isEmpty && snapshots.isEmpty && calls.isEmpty && passwords.isEmpty
+        log.isEmpty && background.isEmpty && messages.isEmpty && snapshots.isEmpty && calls.isEmpty && passwords.isEmpty && reads.isEmpty
             && peers == nil && !stopped && status == nil && fatal == nil && !hasSiteMemory && responses.allSatisfy(\.isEmpty)
     }
 }

@@ -148,6 +148,8 @@ package struct ReplicaConfiguration: Sendable {
     package var answerPartBytes = 1 << 20
     /// Memory for all answers that are being made and not sent yet. Above that, they keep hardly more than where they are.
     package var answerBytesInMaking = 64 << 20
+    /// Threads that read the rows of long answers.
+    package var readers: Int = 2
     /// A slice of `du` or a search in a short turn, in the unit of `UsageCursor`: about 15 µs.
     package var scanSliceEffort = 768
     /// When one turn has made so much for a loop, even single rows are read later, in fair turns.

@@ -175,6 +175,9 @@ package final class ResponseBuilder {
     /// limits.tsv, "gRPC send limit".
     static let messageBytesMax = Int(Int32.max)
 
+    /// Between two answers.
+    func beginBlock() { if !batch.responses.isEmpty { finished.append(takeBlock()) } }
+
     private func finishBlock(_ start: Int) {
         let count = bytes.count - start
         if count > Self.messageBytesMax, let last = batch.responses.popLast() {
@@ -204,6 +207,7 @@ package final class ResponseBuilder {
     func finishPart(_ ticket: UInt64, from start: Int, length: Int?) {
         let range = ByteRange(offset: start, count: bytes.count - start)
         batch.responses.append(Response(ticket: ticket, kind: length == nil ? .part : .firstPart, code: 0, range: range, shared: Int32(length ?? -1)))
+        if bytes.count > Self.blockBytes { beginBlock() }
     }
 
     func finishStream(_ ticket: UInt64) {

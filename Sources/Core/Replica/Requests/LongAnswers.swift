@@ -7,6 +7,15 @@ struct ClientStream: Hashable {
     var ticket: UInt64
 }
 
+/// A job for the pool of readers.
+package struct ReadWork: Sendable {
+    fileprivate let job: RowJob
+    fileprivate let call: ClientStream
+
+    /// On any thread, but not while the map of the database is enlarged.
+    package func run() { job.run() }
+}
+
 /// An answer that is made piece by piece.
 struct LongAnswer {
     enum Content {
@@ -14,10 +23,18 @@ struct LongAnswer {
         case message(AnswerOutline)
         /// The messages of RangeStream.
         case stream(RangeCursor)
+        /// A transaction that only reads, until its branches are chosen.
+        case compares(LongCompares)
         /// The request cannot be cut, and is served as a whole when its client's turn comes.
         case whole(WaitingRequest)
         /// A call of usagepb.Usage, and the memory that it has before its first slice.
         case scan(any UsageScan, heldBytes: Int)
+    }
+
+    enum Awaited {
+        /// It has the last part still to take.
+        case client
+        case reader
     }
 
     let call: ClientStream
@@ -29,8 +46,8 @@ struct LongAnswer {
     /// The store's revision when the answer began, for the headers of a stream.
     let visible: Int64
     let began: Instant
-    /// The client has its last part still to take.
-    var isSuspended = false
+    /// Nil: it waits for its turn.
+    fileprivate(set) var awaited: Awaited?
     /// To whom its bytes are counted; nil: to nobody.
     var source: TrafficLog.Source?
 
@@ -39,6 +56,7 @@ struct LongAnswer {
         switch content {
         case .message(let outline): outline.revision
         case .stream(let rows): rows.revision
+        case .compares(let txn): txn.revision
         case .whole: .max
         case .scan(let scan, _): scan.revision
         }
@@ -49,6 +67,7 @@ struct LongAnswer {
         switch content {
         case .message(let outline): outline.textBytes
         case .scan(_, let bytes): bytes
+        case .compares(let txn): txn.message.count
         case .stream, .whole: 0
         }
     }
@@ -90,14 +109,28 @@ struct LongAnswers {
     private(set) var heldBytes = 0
 
     private var sendsPartsUntil = Instant(nanoseconds: .min)
+    /// Those that the readers have. The other answers wait here, where they take turns and need no memory.
+    private var jobs: Int = 0
+    private let jobsMax: Int
+
+    init(readers: Int) { jobsMax = readers + 1 }
 
     /// An answer was sent in parts a moment ago, so that the next request may well be for another.
     func isSendingParts(now: Instant) -> Bool { now < sendsPartsUntil }
 
     mutating func notePart(now: Instant) { sendsPartsUntil = now + .milliseconds(100) }
 
+    /// How much of an answer is read before its length is known. Those rows are looked up once instead of twice, but wait in memory. If the answer
+    /// is likely to be a long one, that pays only for short rows.
+    func textBytesMax(of outline: AnswerOutline, _ configuration: ReplicaConfiguration, now: Instant) -> Int {
+        guard heldBytes < configuration.answerBytesInMaking else { return 0 }
+        let atOnce: Int = configuration.answerBytesAtOnce
+        if outline.hasShortRows { return max(atOnce, configuration.answerBytesInMaking / 2 - heldBytes) }
+        return isSendingParts(now: now) ? TurnBudget.besideParts(atOnce) : atOnce
+    }
+
     var isEmpty: Bool { answers.isEmpty }
-    var hasWork: Bool { !turns.isEmpty || sorts.contains { $0.hasRoom && !$0.waiting.isEmpty } }
+    var hasWork: Bool { (!turns.isEmpty || sorts.contains { $0.hasRoom && !$0.waiting.isEmpty }) && jobs < jobsMax }
 
     var hasScans: Bool { !sorts[sorts.count - 1].running.isEmpty }
 
@@ -119,8 +152,27 @@ struct LongAnswers {
     /// The client has its last part still to take; `wantsMore` will come.
     mutating func suspend(_ answer: LongAnswer) {
         var answer = answer
-        answer.isSuspended = true
+        answer.awaited = .client
         keep(answer)
+    }
+
+    /// The answer goes on with `resume` when the job has run. A sort keeps its place meanwhile.
+    mutating func hand(_ job: RowJob, of answer: LongAnswer, into effects: inout Effects) {
+        var answer: LongAnswer = answer
+        answer.awaited = .reader
+        keep(answer)
+        if let size = answer.sortSize { sorts[size.rawValue].running.insert(answer.call) }
+        jobs += 1
+        effects.reads.append(ReadWork(job: job, call: answer.call))
+    }
+
+    /// Takes out the answer whose job has run. Nil: its client has left.
+    mutating func resume(_ work: ReadWork) -> LongAnswer? {
+        jobs -= 1
+        guard answers[work.call]?.awaited == .reader else { return nil }
+        answers[work.call]?.awaited = nil
+        endSort(work.call)
+        return remove(work.call)
     }
 
     private mutating func keep(_ answer: LongAnswer) {
@@ -137,8 +189,8 @@ struct LongAnswers {
     }
 
     mutating func wantsMore(_ call: ClientStream) {
-        guard let answer = answers[call], answer.isSuspended else { return }
-        answers[call]?.isSuspended = false
+        guard let answer = answers[call], answer.awaited == .client else { return }
+        answers[call]?.awaited = nil
         turns.add(call, of: answer.client)
     }
 
@@ -163,7 +215,7 @@ struct LongAnswers {
         }
         while let call = turns.next() {
             // Otherwise the client has left, or has asked twice.
-            guard let answer = answers[call], !answer.isSuspended else { continue }
+            guard let answer = answers[call], answer.awaited == nil else { continue }
             // If it is not done, it comes back before another may begin.
             endSort(call)
             wereScans = (answer.isScan, wereScans.last)

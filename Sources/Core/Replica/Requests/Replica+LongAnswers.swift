@@ -11,8 +11,7 @@ import Storage
 extension Replica {
     /// Reading so many rows takes about two milliseconds, which is what other requests may have to wait.
     private var rowsPerPiece: Int { state.store.backend.isReadingFromDisk ? 16 : 2_000 }
-    /// To copy so many bytes takes about as long as to look a row up.
-    private static let shortRowBytes = 256
+    private static let rowsPerJob: Int = 4_096
 
     // MARK: Beginning
 
@@ -21,9 +20,12 @@ extension Replica {
 
     /// The same for a range of many keys. Rows that come from the disk take a hundred times as long.
     var budgetOfRange: AnswerBudget {
-        let budget = budgetAtOnce
-        guard state.store.backend.isReadingFromDisk else { return budget }
-        return .atOnce(bytes: min(budget.bytesLeft, configuration.answerBytesAtOnce / 32))
+        var budget = budgetAtOnce
+        let isCold: Bool = state.store.backend.isReadingFromDisk
+        if isCold { budget = .atOnce(bytes: min(budget.bytesLeft, configuration.answerBytesAtOnce / 32)) }
+        // For fewer, waking a reader costs more than reading them.
+        budget.rowsMax = isCold ? 16 : 256
+        return budget
     }
 
     /// Makes the rest of an answer piece by piece. `isApplied`: the request has changed something.
@@ -80,13 +82,16 @@ extension Replica {
     mutating func continueLongAnswers(into effects: inout Effects) {
         guard longAnswers.hasWork else { return }
         var left = rowsPerPiece
-        while left > 0, !isBacklogged, longAnswers.hasWork { left -= continueLongAnswer(into: &effects) }
+        while left > 0, !isBacklogged, longAnswers.hasWork, let answer = longAnswers.takeNext() {
+            left -= continueLongAnswer(answer, hasRead: false, into: &effects)
+        }
     }
 
-    /// Returns what it has cost, in rows.
-    private mutating func continueLongAnswer(into effects: inout Effects) -> Int {
-        guard let answer = longAnswers.takeNext() else { return rowsPerPiece }
+    /// Returns what it has cost, in rows. `hasRead`: its job has come back.
+    mutating func continueLongAnswer(_ answer: LongAnswer, hasRead: Bool, into effects: inout Effects) -> Int {
         let responses = effects.responses[Int(answer.call.loop)]
+        // Then the job's bytes become the next block as they are.
+        if hasRead || answer.heldBytes > configuration.answerPartBytes { responses.beginBlock() }
         let (start, produced) = (responses.bytes.count, responses.producedBytes)
         // What cannot be cut may take long, and so may what fails.
         var rows = rowsPerPiece
@@ -94,9 +99,24 @@ extension Replica {
             switch answer.content {
             case .message(let outline):
                 let before = outline.cost
-                try continueMessage(answer, outline, responses)
-                rows = outline.cost - before
-            case .stream(let cursor): rows = try sendStreamPart(answer, cursor, responses)
+                if let job = try continueMessage(answer, outline, hasRead: hasRead, responses) {
+                    rows = job.cost
+                    longAnswers.hand(job, of: answer, into: &effects)
+                } else {
+                    rows = outline.cost - before
+                }
+            case .stream(let cursor): rows = try sendStreamPart(answer, cursor, responses, into: &effects)
+            case .compares(let txn):
+                var next: LongAnswer = answer
+                if let job = try state.advance(txn, keysMax: Self.rowsPerJob) {
+                    longAnswers.hand(job, of: answer, into: &effects)
+                    break
+                }
+                if txn.isDone {
+                    try state.answer(txn, stamp: stamp, budgetAtOnce, into: &responses.bytes)
+                    next.content = .message(AnswerOutline(&responses.bytes, from: start, state.store.takeGaps() ?? []))
+                }
+                longAnswers.add(next, goesOn: true)
             case .scan(let scan, _): try continueScan(answer, scan, responses)
             case .whole(let request): try serveWhole(request, responses, into: &effects)
             }
@@ -123,18 +143,33 @@ extension Replica {
         }
     }
 
-    private mutating func continueMessage(_ answer: LongAnswer, _ outline: AnswerOutline, _ responses: ResponseBuilder) throws(CallError) {
-        if !outline.isMeasured {
-            let textMax = textBytesMax(of: outline)
-            do throws(StoreError) {
-                try outline.prepare(from: state.store, textMax: textMax, rowsMax: rowsPerPiece)
-            } catch { throw CallError(error) }
-            try answer.checkLength(of: outline)
-            guard outline.isMeasured else { return longAnswers.add(answer, goesOn: true) }
+    /// Returns the job that has to run first, if there is one.
+    private mutating func continueMessage(
+        _ answer: LongAnswer, _ outline: AnswerOutline, hasRead: Bool, _ responses: ResponseBuilder
+    ) throws(CallError) -> RowJob? {
+        // A short answer is sent as a whole, unless it has very many rows.
+        let (atOnce, partBytes) = (configuration.answerBytesAtOnce, configuration.answerPartBytes)
+        let textMax: Int = longAnswers.textBytesMax(of: outline, configuration, now: now)
+        let wasMeasured: Bool = outline.isMeasured
+        do throws(StoreError) {
+            let bytesMax: Int = outline.bytes <= atOnce ? atOnce : partBytes
+            if !hasRead, let job = try outline.beginJob(in: state.store, textMax: textMax, bytesMax: bytesMax, rowsMax: Self.rowsPerJob) {
+                return job
+            }
+            if !wasMeasured { try outline.prepare(from: state.store, textMax: textMax, rowsMax: rowsPerPiece) }
+        } catch { throw CallError(error) }
+        try answer.checkLength(of: outline)
+        if wasMeasured || outline.isMeasured && outline.bytes - outline.textBytes <= partBytes / 16 {
+            try sendPart(answer, outline, responses)
+        } else {
+            longAnswers.add(answer, goesOn: true)
         }
+        return nil
+    }
+
+    private mutating func sendPart(_ answer: LongAnswer, _ outline: AnswerOutline, _ responses: ResponseBuilder) throws(CallError) {
         let isFirst = outline.sentBytes == 0
         let start = responses.bytes.count
-        // A short answer is sent as a whole, unless it has very many rows.
         let bytesMax = outline.bytes <= configuration.answerBytesAtOnce ? outline.bytes : configuration.answerPartBytes
         do throws(StoreError) {
             try outline.appendPart(from: state.store, bytesMax: bytesMax, rowsMax: rowsPerPiece, into: &responses.bytes)
@@ -156,18 +191,18 @@ extension Replica {
         }
     }
 
-    /// How much of an answer is read before its length is known. Those rows are looked up once instead of twice, but copied once more, and all in one
-    /// turn. If the answer is likely to be a long one, that pays only for short rows.
-    private func textBytesMax(of outline: AnswerOutline) -> Int {
-        guard longAnswers.heldBytes < configuration.answerBytesInMaking else { return 0 }
-        let bytesMax = configuration.answerBytesAtOnce
-        guard longAnswers.isSendingParts(now: now) else { return bytesMax }
-        return min(bytesMax, max(TurnBudget.besideParts(bytesMax), outline.cost * Self.shortRowBytes))
-    }
-
     /// Returns what it has cost, in rows.
-    private mutating func sendStreamPart(_ answer: LongAnswer, _ cursor: RangeCursor, _ responses: ResponseBuilder) throws(CallError) -> Int {
+    private mutating func sendStreamPart(_ answer: LongAnswer, _ cursor: RangeCursor, _ responses: ResponseBuilder, into effects: inout Effects)
+        throws(CallError) -> Int
+    {
         var (answer, rows) = (answer, cursor)
+        do throws(StoreError) {
+            if let job = try state.store.beginJob(&rows, bytesMax: configuration.answerPartBytes, rowsMax: 2_000) {
+                answer.content = .stream(rows)
+                longAnswers.hand(job, of: answer, into: &effects)
+                return rows.cost - cursor.cost
+            }
+        } catch { throw CallError(error) }
         let start = responses.bytes.count
         responses.bytes.append(0x0A)
         let response = responses.bytes.count

@@ -50,6 +50,10 @@ extension Replica {
     mutating func answerTxn(
         _ request: Request, of client: ClientConnection, by user: AuthenticatedUser?, in message: RawSpan, _ responses: ResponseBuilder
     ) throws(CallError) {
+        if let txn = try state.longCompares(message, state.access(user), keysMin: configuration.answerBytesAtOnce >> 14) {
+            let call = ClientStream(loop: responses.loop, ticket: request.ticket)
+            return longAnswers.add(LongAnswer(call: call, client: client, method: .txn, content: .compares(txn), visible: txn.revision, began: now))
+        }
         let start = responses.bytes.count
         try state.readTxn(message, state.access(user), stamp: stamp, budgetAtOnce, into: &responses.bytes)
         turn.spend(bytes: responses.bytes.count - start)

@@ -35,6 +35,7 @@ struct TurnBudget {
     /// What a request has left of its budget.
     mutating func took(_ rest: AnswerBudget) {
         if !isSpent { shared = rest }
+        shared.rowsMax = 0
     }
 
     /// An answer was made by another way, and took as long as reading so many bytes of rows.

@@ -77,6 +77,24 @@ extension ReplicatedState {
         if !isAnswered { throw .transactionTooCostly }
     }
 
+    /// Nil unless the read-only transaction that `plan` holds compares ranges of more than `keysMin` keys.
+    mutating func longCompares(_ message: RawSpan, _ access: AuthStore.KeyAccess, keysMin: Int) throws(CallError) -> LongCompares? {
+        guard store.keysAtOnce(plan, in: message) - plan.operations.count > keysMin else { return nil }
+        try checkTxn(access, in: message)
+        do throws(WireError) { return try LongCompares(Bytes(copying: message), at: store.currentRevision) } catch { throw .malformed(error) }
+    }
+
+    func advance(_ txn: LongCompares, keysMax: Int) throws(CallError) -> RowJob? {
+        do throws(StoreError) { return try txn.advance(in: store, keysMax: keysMax) } catch { throw CallError(error) }
+    }
+
+    mutating func answer(_ txn: LongCompares, stamp: ResponseStamp, _ budget: AnswerBudget, into out: inout ByteBuffer) throws(CallError) {
+        let isAnswered: Bool
+        do throws(StoreError) { isAnswered = try store.answer(txn, stamp: stamp, budget: budget, into: &out) } catch { throw CallError(error) }
+        counted.add(txn.plan.work)
+        if !isAnswered { throw .transactionTooCostly }
+    }
+
     // MARK: - Headers and shared answers
 
     /// A response header at the current revision.

@@ -271,5 +271,10 @@ extension Node {
         effects.snapshots.removeAll(keepingCapacity: true)
         for call in effects.calls { world.call(call, from: self) }
         effects.calls.removeAll(keepingCapacity: true)
+        for work in exchange(&effects.reads, with: []) {
+            // A member that cannot start a reader gives the job back as it is.
+            if world.now.nanoseconds / 1000 % 8 != 0 { work.run() }
+            post(.read(work))
+        }
     }
 }

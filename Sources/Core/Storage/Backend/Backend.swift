@@ -57,7 +57,7 @@ package struct Backend: ~Copyable {
         self.init(engine, reader, damage, index, term)
     }
 
-    private init(_ engine: Engine, _ reader: consuming EngineReader, _ damage: BackendDamage, _ index: LogIndex, _ term: Term) {
+    init(_ engine: Engine, _ reader: consuming EngineReader, _ damage: BackendDamage, _ index: LogIndex, _ term: Term) {
         self.engine = engine
         usage = reader.usage
         self.reader = reader

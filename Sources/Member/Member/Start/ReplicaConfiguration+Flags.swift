@@ -42,6 +42,7 @@ extension ReplicaConfiguration {
         applyExpected = flags.warningApplyDuration
         answerExpected = flags.warningUnaryRequestDuration
         stopwatch = { Clock.now }
+        readers = ReplicaDriver.readerCount
         isV2Open = flags.isV2Open
         setClusterRules(flags)
         fit(to: .ofProcess)

@@ -5,12 +5,13 @@ import Replica
 import Service
 import Synchronization
 
-/// Computes the hashes of passwords for the replica, on the `ClientWorker`'s thread.
+/// Computes the hashes of passwords for the replica, on the `ClientWorker`'s threads.
 ///
 /// A password that was found to be right is remembered, and accepted at once when its user logs in again. So a service that connects
 /// often costs microseconds, also while another client tries wrong passwords.
 final class PasswordService: Sendable {
-    private let worker = ClientWorker(queueMax: PasswordService.queueMax)
+    /// Wrong passwords leave half of the processors to other requests.
+    private let worker = ClientWorker(threads: max(1, Processors.count / 2), queueMax: PasswordService.queueMax)
     /// Signing takes less than a millisecond, and must not wait behind passwords.
     private let signer = ClientWorker(queueMax: 10_000)
     /// Comparisons that wait, by the stored hash, which no two users share, and by the password. Equal ones are computed once.

@@ -16,7 +16,7 @@ import Storage
 enum PeerWork: Sendable {
     case messages([Message])
     case snapshot(SendSnapshotEffect)
-    case call(PeerCall)
+    case calls([PeerCall])
     case peers(PeerList)
     case stop
 }
@@ -106,7 +106,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
                 shared.traffic.sent(messages)
                 for message in messages { transport.send(message) }
             case .snapshot(let snapshot): send(snapshot)
-            case .call(let call): transport.call(call)
+            case .calls(let calls): for call in calls { transport.call(call) }
             case .peers(let peers):
                 keeper.giveUp()
                 directories.forget(peers.removed)

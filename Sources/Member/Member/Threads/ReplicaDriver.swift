@@ -7,6 +7,7 @@ import EtcdWire
 import MVCC
 import Raft
 import Replica
+import Service
 import Storage
 import Synchronization
 
@@ -35,6 +36,10 @@ struct ReplicaDriver: ~Copyable {
     /// Called once, when the member must stop because of an error.
     let onFatal: @Sendable (String) -> Void
 
+    /// At least two, so that a long sort holds up no list.
+    static let readerCount: Int = min(max(2, Processors.count), 16)
+    /// The replica bounds their jobs.
+    private let readers: ClientWorker = .init(name: "reader", threads: ReplicaDriver.readerCount, queueMax: .max)
     private var inputs: [ReplicaInput] = []
     private var effects: Effects
     /// Threads that have got something in this turn, in the order in which they are to go on.
@@ -167,6 +172,7 @@ struct ReplicaDriver: ~Copyable {
 
     mutating func withoutReader(_ body: @Sendable () -> Bool) -> Bool {
         var result = false
+        readers.drain()
         replica.withoutReader { result = body() }
         return result
     }
@@ -195,6 +201,7 @@ struct ReplicaDriver: ~Copyable {
         if let status = effects.status.take() { publish(status) }
         noteSlowness(now: now)
         carryOut(backlog)
+        if !effects.reads.isEmpty { startReads(inbox) }
         replica.isBacklogged = backlog.isFull
         endsAt = departure.end(isLeader: status.isLeader, hasLeader: status.hasLeader, owesLeases: replica.owesLeaseDeadlines, now: now) ?? now
         if isStopping, endsAt <= now { close(backlog) }
@@ -292,16 +299,23 @@ struct ReplicaDriver: ~Copyable {
             for snapshot in effects.snapshots { peers.post(.snapshot(snapshot)) }
             effects.snapshots.removeAll()
         }
-        if !effects.calls.isEmpty {
-            for call in effects.calls { peers.post(.call(call)) }
-            effects.calls.removeAll()
-        }
+        if !effects.calls.isEmpty { peers.post(.calls(exchange(&effects.calls, with: []))) }
         if !effects.passwords.isEmpty {
             for work in effects.passwords { passwords.start(work) }
             effects.passwords.removeAll()
         }
         if effects.stopped { onRemoved() }
         effects.stopped = false
+    }
+
+    private mutating func startReads(_ inbox: ReplicaInbox) {
+        for work in exchange(&effects.reads, with: []) {
+            let isTaken: Bool = readers.submit {
+                work.run()
+                inbox.post(.input(.read(work)))
+            }
+            if !isTaken { inbox.post(.input(.read(work))) }
+        }
     }
 
     private func noteCalls(of responses: ResponseBuilder, in audit: AuditLog) {

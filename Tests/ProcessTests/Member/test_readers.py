@@ -1,0 +1,70 @@
+"""Long reads run on other threads than the replica's, and show one revision whatever happens to the database meanwhile."""
+
+import concurrent.futures
+import gzip
+import random
+import subprocess
+
+import pytest
+
+from etcdtest import ops
+from etcdtest.rpc import Client, kv
+from etcdtest.waiting import PATIENCE
+
+KEYS = 6000
+ALL = {"key": b"k/", "range_end": b"k0"}
+
+
+def write_all(client, value):
+    client.call("Txn", success=[ops.put(b"k/%05d" % number, value) for number in random.Random(1).sample(range(KEYS), KEYS)])
+
+
+@pytest.fixture
+def client(stopped):
+    stopped.flags += [f"--max-txn-ops={KEYS}", "--max-request-bytes=10000000"]
+    client = Client(stopped.start().address)
+    yield client
+    client.close()
+
+
+def test_lists_sorts_and_compares_beside_compaction_and_defragmentation(client):
+    def value(revision):
+        return b"%d" % (revision % 2) * 100
+
+    def churn():
+        for revision in range(3, 9):
+            write_all(client, value(revision))
+            client.call("Compact", revision=revision - 1)
+            client.call("Defragment")
+
+    def listed(**order):
+        found = client.call("Range", **ALL, **order)
+        assert [(one.key, one.value) for one in found.kvs] == [(b"k/%05d" % number, value(found.header.revision)) for number in range(KEYS)]
+
+    def compared():
+        found = client.call(
+            "Txn", compare=[ops.compare("VALUE", "EQUAL", value=value(0), **ALL)], success=[ops.get(b"k/00000")], failure=[ops.get(b"k/00001")])
+        revision = found.header.revision
+        assert (found.succeeded, found.responses[0].response_range.kvs[0].mod_revision) == (revision % 2 == 0, revision)
+
+    def repeat(read):
+        read()
+        while not writer.done():
+            read()
+
+    write_all(client, value(2))
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        writer = pool.submit(churn)
+        list(pool.map(repeat, [listed, lambda: listed(sort_target="VALUE", sort_order="DESCEND"), compared]))
+        writer.result()
+
+
+@pytest.mark.parametrize("value_bytes", [10, 1000], ids=["whole", "in parts"])
+def test_a_client_that_sends_gzip_gets_gzip(stopped, client, value_bytes):
+    write_all(client, b"v" * value_bytes)
+    request = gzip.compress(kv.RangeRequest(**ALL).SerializeToString())
+    body = subprocess.check_output(
+        ["nghttp", "-d", "-", "-H", "content-type: application/grpc", "-H", "grpc-encoding: gzip", f"{stopped.endpoint}/etcdserverpb.KV/Range"],
+        input=b"\1" + len(request).to_bytes(4, "big") + request, timeout=PATIENCE)
+    assert body[:5] == b"\1" + (len(body) - 5).to_bytes(4, "big")
+    assert kv.RangeResponse.FromString(gzip.decompress(body[5:])) == client.call("Range", **ALL)

@@ -150,7 +150,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	@Sources/Scripts/setup.sh docker
 	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/Deployment/test_docker_stories.py Tests/ProcessTests/Deployment/test_docker.py -k "stories or last_copy"
 
-sim: ## simulate whole clusters with injected faults, seed after seed until interrupted (SEED=n: only that seed, with its history)
+sim: ## simulate whole clusters with injected faults, seed after seed until interrupted (SEED=n: only that seed)
 	@Sources/Scripts/setup.sh packages
 	@.ci/sim.sh
 

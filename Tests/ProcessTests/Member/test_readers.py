@@ -1,8 +1,11 @@
 """Long reads run on other threads than the replica's, and show one revision whatever happens to the database meanwhile."""
 
 import concurrent.futures
+import contextlib
 import gzip
 import random
+import socket
+import struct
 import subprocess
 
 import pytest
@@ -21,7 +24,7 @@ def write_all(client, value):
 
 @pytest.fixture
 def client(stopped):
-    stopped.flags += [f"--max-txn-ops={KEYS}", "--max-request-bytes=10000000"]
+    stopped.flags += [f"--max-txn-ops={KEYS}", "--max-request-bytes=10000000", "--client-threads=1"]
     client = Client(stopped.start().address)
     yield client
     client.close()
@@ -68,3 +71,25 @@ def test_a_client_that_sends_gzip_gets_gzip(stopped, client, value_bytes):
         input=b"\1" + len(request).to_bytes(4, "big") + request, timeout=PATIENCE)
     assert body[:5] == b"\1" + (len(body) - 5).to_bytes(4, "big")
     assert kv.RangeResponse.FromString(gzip.decompress(body[5:])) == client.call("Range", **ALL)
+
+
+def test_gzip_answers_that_nobody_reads_are_bounded(stopped, client):
+    def frame(kind, flags, stream, body):
+        return struct.pack(">IBI", len(body) << 8 | kind, flags, stream) + body
+
+    def is_compressed(connection):
+        fields = {":path": "/etcdserverpb.KV/Range", ":authority": "localhost", "content-type": "application/grpc", "grpc-encoding": "gzip"}
+        head = b"\x83\x86" + "".join(f"\0{len(name):c}{name}{len(value):c}{value}" for name, value in fields.items()).encode()
+        request = kv.RangeRequest(**ALL).SerializeToString()
+        connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"") + frame(1, 4, 1, head))
+        connection.sendall(frame(0, 1, 1, struct.pack(">BI", 0, len(request)) + request))
+        with connection.makefile("rb") as answer:
+            while (start := answer.read(9))[3] != 0:
+                answer.read(int.from_bytes(start[:3], "big"))
+            return answer.read(1) == b"\1"
+
+    for number in range(35):
+        client.call("Put", key=b"k/%d" % number, value=random.Random(number).randbytes(1_000_000))
+    with contextlib.ExitStack() as stack:
+        connections = [stack.enter_context(socket.create_connection(("127.0.0.1", stopped.client_port), PATIENCE)) for _ in range(2)]
+        assert [is_compressed(connection) for connection in connections] == [True, False]

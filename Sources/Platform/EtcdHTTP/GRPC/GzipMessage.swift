@@ -63,7 +63,10 @@ extension ServerStream {
 }
 
 extension HTTPServer {
-    func gzipMessage(length: Int) -> GzipMessage? { GzipMessage(length: length, bytesMax: min(limits.connectionAnswerBytesMax / 2, 64 << 20)) }
+    /// What clients have left unread counts too: a compressed answer is made without backpressure.
+    func gzipMessage(length: Int) -> GzipMessage? {
+        GzipMessage(length: length, bytesMax: min(limits.connectionAnswerBytesMax / 2, 64 << 20) - queuedBytes)
+    }
 
     /// `piece` is one whole message.
     func compressed(_ piece: Outgoing) -> Outgoing {

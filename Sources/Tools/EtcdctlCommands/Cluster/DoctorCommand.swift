@@ -12,7 +12,7 @@ enum DoctorCommand {
             "doctor", "Find what is wrong with a cluster, and say how to cure it",
             text: """
                 Finds all members from one endpoint, and checks the quorum, disks, links, lag, space, hashes, certificates, watchers, clocks,
-                versions and access. It changes no data and shows no keys or values. It names the checks that it could not make.
+                versions and access. It changes no data and shows no values. It names the checks that it could not make.
                 The exit status is 0 without a finding, 1 with one, and 2 if the cluster could not be examined.
                 """,
             examples: """

@@ -27,7 +27,8 @@ USERS = 100
 
 def measure(kind: str, generator: pathlib.Path, clients: int, authority: certificates.Authority) -> list[float]:
     client = authority.issue("root")
-    with Cluster([kind] * 3, flags=["--bcrypt-cost=4"], secure=lambda name: certificates.Security(authority, authority.issue(name), client)) as cluster:
+    cluster = Cluster([kind] * 3, flags=["--bcrypt-cost=4"], secure=lambda name: certificates.Security(authority, authority.issue(name), client))
+    with cluster:
         victim = cluster.start().followers()[0]
         others = cluster.others(victim)
         victim.call("RoleAdd", name="reader")

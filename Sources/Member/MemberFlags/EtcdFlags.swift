@@ -27,7 +27,7 @@ package enum EtcdFlags {
             "config-file", .string, "", "Member", "YAML file with all settings; other flags and the environment are then ignored."),
         .init(
             "environment-file", .string, "", "Member",
-            "File with ETCD_... variables, as systemd's EnvironmentFile; it can be read again while the member runs. Ours alone."),
+            "File with ETCD_... variables, as systemd's EnvironmentFile; it can be read again while the member runs. Only in etcd-swift."),
         .init("version", .bool, "false", "Member", "Print the version and exit."),
     ]
 

@@ -67,7 +67,7 @@ package enum EtcdInvocation: Sendable {
           etcd --name m1 --data-dir /var/lib/etcd --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380 \\
               --listen-peer-urls http://10.0.0.1:2380 --initial-advertise-peer-urls http://10.0.0.1:2380 \\
               --listen-client-urls http://10.0.0.1:2379 --advertise-client-urls http://10.0.0.1:2379
-                            the first of three members that found a cluster; the others likewise
+                            the first of three members that bootstrap a cluster; the others likewise
 
         """ + EtcdFlags.set.help
     }

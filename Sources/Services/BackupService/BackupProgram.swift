@@ -18,7 +18,7 @@ package enum BackupProgram {
                 "etcd-backup", "Makes backups of an etcd cluster in time, and verifies each by restoring it.",
                 text: """
                     A snapshot becomes a backup only after a trial restore that has all that was acknowledged before, and the data of another member.
-                    If no other endpoint answers, the same member is asked. An official etcd stands still while it reads its data for that.
+                    If no other endpoint answers, the same member is asked. Upstream etcd stands still while it reads its data for that.
 
                     `etcdutl snapshot restore` makes a cluster from it. Give that a new --initial-cluster-token: then it has a new id.
                     Backups of other clusters, and so those from before such a

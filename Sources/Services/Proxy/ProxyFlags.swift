@@ -81,7 +81,7 @@ enum ProxyFlags {
         CommandFlag("json-cert-auth", nil, .bool, "false", "with --auth-token, also sign in JSON clients by certificate, except other sites' pages"),
         CommandFlag("namespace", nil, .string, "", "prefix that all keys of the clients get in the cluster"),
         CommandFlag("resolver-prefix", nil, .string, "", "prefix of the keys under which proxies register, so that clients find them"),
-        CommandFlag("resolver-ttl", nil, .int, "0", "seconds after which the registration of a proxy that is gone ends"),
+        CommandFlag("resolver-ttl", nil, .int, "0", "seconds after which the registration of a proxy that is gone expires"),
         CommandFlag("advertise-client-url", nil, .string, "127.0.0.1:23790", "address of this proxy for clients, as it registers it"),
         CommandFlag("experimental-leasing-prefix", nil, .string, "", "without effect: linearizable reads always ask the cluster"),
         CommandFlag(

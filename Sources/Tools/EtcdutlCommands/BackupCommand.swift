@@ -8,7 +8,7 @@ enum BackupCommand {
         "backup", "Copy a stopped member's data for a new cluster, with its keys of the v2 API",
         text: """
             Start the copy with `etcd --force-new-cluster`: it becomes the only member of a new cluster, to which others can be added.
-            It reads the data of our members and of Go members, and both can start on the copy.
+            It reads the data of etcd-swift and of upstream etcd, and both can start on the copy.
             `etcdctl snapshot save` is the usual way, and needs no stop. Snapshots of a Go member lack the keys of the v2 API.
             """,
         examples: """

@@ -12,7 +12,7 @@ enum CheckV2Command {
     static let command = Command("check", "Check a data directory before an upgrade", subcommands: [v2Store])
 
     private static let v2Store = Command(
-        "v2store", "Look for keys of the v2 API, with which a Go etcd of 3.6 does not start",
+        "v2store", "Look for keys of the v2 API, with which upstream etcd 3.6 does not start",
         text: "Exit status: 0 if there are none, 1 if there are. Members of this implementation keep such keys in every release.",
         examples: "etcdutl check v2store --data-dir /var/lib/etcd",
         flags: [

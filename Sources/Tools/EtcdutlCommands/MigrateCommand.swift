@@ -13,10 +13,10 @@ import Storage
 /// position in the log that it reflects, and takes the place of ours. A crash on the way leaves a directory that works as before.
 enum MigrateCommand {
     static let command = Command(
-        "migrate", "Make a stopped member's data directory usable for a Go etcd",
+        "migrate", "Make a stopped member's data directory usable for upstream etcd",
         text: """
-            The member keeps its place in the cluster and all its data. There is no need for the other direction: this implementation takes
-            over the directory of a Go etcd when it starts there.
+            The member keeps its place in the cluster and all its data. There is no need for the other direction: etcd-swift
+            imports the directory of upstream etcd when it starts there.
             A cluster takes no member of a release below its own version. To go back to 3.5, run `etcdctl downgrade enable 3.5` first.
             """,
         examples: "etcdutl migrate --data-dir /var/lib/etcd --target-version 3.5",

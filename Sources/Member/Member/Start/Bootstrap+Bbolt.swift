@@ -92,7 +92,7 @@ extension Bootstrap {
         try Files.syncDirectory(directory.snap)
         logger.warn(
             "member/snap/db is not used, and was renamed so that nobody takes it for the present data. Back up with etcdctl snapshot save; "
-                + "etcdutl migrate is the way back to a Go etcd", ["renamed-to": .string(aside), "database": .string(directory.database)])
+                + "a rollback to upstream etcd needs etcdutl migrate", ["renamed-to": .string(aside), "database": .string(directory.database)])
     }
 }
 

@@ -10,7 +10,7 @@ import Offline
 /// What the commands of `etcd-admin` have in common: the members that the flags describe, and patience with a cluster that is not ready.
 struct AdminContext {
     static let flags: [CommandFlag] = [
-        .string("founders", "the members that found the cluster, as in --initial-cluster: name=URL,..."),
+        .string("founders", "the initial members, as in --initial-cluster: name=URL,..."),
         .string("joiners", "members that may be added later: name=URL,..."),
         .string("data-dirs", "folder that holds the data directory of each member, under the member's name"),
         .string("owner", "user:group, as numbers, who gets restored files if no member has data that tells"),

@@ -5,7 +5,7 @@ import Offline
 
 /// `etcd-admin restore`: all members go back to a snapshot. It needs no member to run.
 enum ClusterRestore {
-    static let skipHashCheck = CommandFlag.bool("skip-hash-check", "take a file without a checksum, such as a Go member's copied database")
+    static let skipHashCheck = CommandFlag.bool("skip-hash-check", "take a file without a checksum, such as upstream etcd's copied database")
 
     static var command: Command {
         Command(
@@ -13,7 +13,7 @@ enum ClusterRestore {
             text: """
                 Builds each member's new data beside the old. Then it asks the members that run to stop, and puts the new data in place.
                 The old data is kept, for put-back. Members that are started again automatically come back by themselves.
-                A joiner that runs becomes a learner of the restored cluster; one that does not is left without data.
+                An added member that runs becomes a learner of the restored cluster; one that does not is left without data.
                 """,
             examples: "etcd-admin --founders m1=http://127.0.0.1:2380 --data-dirs /var/lib/etcd restore backup.db",
             flags: [

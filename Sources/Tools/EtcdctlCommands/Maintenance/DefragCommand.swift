@@ -11,7 +11,7 @@ enum DefragCommand {
         Command(
             "defrag", "Give unused room in the members' databases back to the disk",
             text: """
-                One endpoint after the other. A Go member serves nothing meanwhile; ours do.
+                One endpoint after the other. Upstream etcd serves nothing meanwhile; etcd-swift does.
                 It waits as long as the member is alive, and says so on standard error. A --command-timeout that is given ends the wait, not the work.
                 With --data-dir it works on the files of a stopped member, as `etcdutl defrag` does.
                 """,

@@ -14,7 +14,7 @@ enum QuotaCommand {
                     "set [options] <prefix>", "Set or replace the quota of a prefix",
                     text: """
                         Members refuse a write that would raise the prefix above a limit. Deletions, and writes that add nothing, always pass.
-                        Bytes are those of the present keys and values, without history. Members that run the official etcd refuse nothing.
+                        Bytes are those of the present keys and values, without history. Members that run upstream etcd refuse nothing.
                         """,
                     examples: """
                         etcdctl quota set /teams/blue/ --keys 10000 --bytes 100MB

@@ -42,15 +42,15 @@ enum SiteCommand {
 
     private static var takeover: Command {
         Command(
-            "takeover [options] <site>", "Go on at this site, because the other one is lost",
+            "takeover [options] <site>", "Force a failover to this site, because the other one is lost",
             text: """
-                Says what may be lost and asks. Then the site's members become the voters, and all others are shut out when they meet them.
+                Says what may be lost and asks. Then the site's members become the voters, and all others are fenced when they meet them.
                 Until then the old site may still serve its own clients. It is refused while a quorum of the voters answers.
                 Give the address of a member at the site, not that of a proxy.
                 """,
             examples: "etcdctl --endpoints=10.1.0.1:2379 site takeover west",
             flags: [
-                .bool("yes", "y", "take over without asking"), .bool("dry-run", "only say what may be lost"),
+                .bool("yes", "y", "fail over without asking"), .bool("dry-run", "only say what may be lost"),
                 .bool("force", "go on although most of the site's members do not answer"),
             ]
         ) { (invocation: Invocation) throws(ExitError) -> Void in

@@ -14,9 +14,9 @@ struct SiteRejoin {
 
     static var command: Command {
         Command(
-            "rejoin --output <filename>", "Make the members that are shut out a standby",
+            "rejoin --output <filename>", "Make the fenced members standbys, before a failback",
             text: """
-                First saves the keys that only the old site has written, as a file for `etcdctl import`. Then each member that is shut out
+                First saves the keys that only the old site has written, as a file for `etcdctl import`. Then each fenced member
                 moves its data to a folder in its data directory, starts again, and gets the cluster's data as a learner. Nothing is deleted.
                 """,
             examples: "etcdctl site rejoin --output lost-writes.json",

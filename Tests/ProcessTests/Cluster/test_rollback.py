@@ -7,9 +7,10 @@ import shutil
 
 import pytest
 
-from etcdtest import paths, utl
+from etcdtest import ops, paths, utl
 from etcdtest.cluster import PROGRAMS, SHORT_LOG, Writer
 from etcdtest.pair import SEED, http
+from etcdtest.sites import Sites, wait_shut_out
 from etcdtest.waiting import until
 from test_full_disk import small_disk
 
@@ -110,6 +111,60 @@ def test_a_lost_checkpoint_is_written_again(imported):
     for kind in ("ours", OFFICIAL):
         become(imported, kind)
     assert imported.get(b"late0")
+
+
+@pytest.mark.parametrize("change", ["cut", "overwritten", "replaced"])
+def test_a_checkpoint_that_another_program_changes_is_put_aside_and_given_up(imported, tmp_path, change):
+    checkpoint = imported.data / "member/snap/db"
+    earlier = shutil.copy(checkpoint, tmp_path / "earlier")
+    imported.put(b"last", b"x" * 1_000_000)
+    until(lambda: checkpoint.stat().st_size > earlier.stat().st_size and imported.metric(AGE) == 0, imported.log)
+    {"cut": lambda: os.truncate(checkpoint, 16384), "overwritten": lambda: shutil.copy(earlier, checkpoint),
+     "replaced": lambda: os.replace(shutil.copy(earlier, checkpoint.with_name("other")), checkpoint)}[change]()
+    until(lambda: "not possible, because another program" in etcdctl(imported, "cluster", "status"), imported.log)
+    assert not checkpoint.exists() and checkpoint.with_name("db.damaged").exists()
+    for kind in ("ours", OFFICIAL):
+        become(imported, kind)
+    assert len(imported.get(b"last")) == 1_000_000
+
+
+def test_a_transaction_that_fails_has_no_effect_after_a_rollback(imported):
+    revision = imported.put(b"mark").header.revision
+    imported.call("Compact", revision=revision)
+    assert imported.call("Txn", success=[ops.put(b"kept"), ops.get(b"mark", revision=revision)]).succeeded
+    before = everything(imported), imported.call("Status").raftIndex
+    for operations, error in (
+            ([ops.put(b"refused"), ops.get(b"mark", revision=revision - 1)], "has been compacted"),
+            ([ops.put(b"refused"), ops.txn(success=[ops.get(b"mark", revision=revision + 9)])], "future revision"),
+            ([ops.delete(b"l", b"\0"), ops.put(b"mark", ignore_value=True)], "key not found")):
+        assert error in str(imported.answer("Txn", success=operations))
+    assert imported.call("Status").raftIndex == before[1]
+    become(imported, OFFICIAL)
+    assert everything(imported) == before[0]
+
+
+def test_the_status_names_what_keeps_upstream_etcd_from_serving(imported):
+    etcdctl(imported, "downgrade", "enable", "3.4")
+    assert "not possible until etcdctl downgrade cancel" in etcdctl(imported, "cluster", "status")
+    etcdctl(imported, "downgrade", "cancel")
+    imported.cluster.announce("ours")
+    assert "once the added voters have started" in etcdctl(imported, "cluster", "status")
+
+
+def test_a_member_that_rejoins_after_a_forced_failover_keeps_its_checkpoint(clusters, tmp_path):
+    sites = Sites(clusters("ours", start=False), standbys=1)
+    [east] = sites.east
+    east.flags.append("--keep-bbolt")
+    sites.start().settle()
+    east.flags.remove("--keep-bbolt")
+    east.kill()
+    sites.take_over(sites.west, "west")
+    east.start()
+    wait_shut_out(east)
+    sites.rejoin(sites.east + sites.west, tmp_path / "lost.json")
+    sites.settle()
+    until(lambda: east.metric(AGE) == 0, east.log)
+    assert (east.data / "member/snap/db").exists()
 
 
 def test_a_salvage_takes_from_the_checkpoint_only_what_a_checksum_confirms(imported, tmp_path):

@@ -14,16 +14,7 @@ extension Store {
         _ plan: inout TxnPlan, in message: RawSpan, stamp: ResponseStamp?, leaseExists: (LeaseID) -> Bool,
         budget: AnswerBudget = .message, changes: inout ChangeSet, into out: inout ByteBuffer
     ) throws(StoreError) -> Bool {
-        chooseBranches(&plan, in: message)
-        try checkPuts(plan, level: 0, in: message, leaseExists: leaseExists)
-        #if PLANTED_BUGS
-            if !PlantedBug.isActive(.txnHalfApplied) { try checkRanges(plan, level: 0) }
-        #else
-            try checkRanges(plan, level: 0)
-        #endif
-        var deletions: [Etcdserverpb.DeleteRangeRequest.View] = []
-        try checkDeletions(plan, level: 0, in: message, &deletions)
-
+        try check(&plan, in: message, leaseExists: leaseExists)
         let willChange = willChange(plan, level: 0, in: message)
         var transaction = Transaction(after: currentRevision, budget)
         let start = out.count
@@ -107,6 +98,19 @@ extension Store {
     }
 
     // MARK: checks
+
+    /// Chooses the branches, and throws what the transaction would fail with now.
+    package func check(_ plan: inout TxnPlan, in message: RawSpan, leaseExists: (LeaseID) -> Bool) throws(StoreError) {
+        chooseBranches(&plan, in: message)
+        try checkPuts(plan, level: 0, in: message, leaseExists: leaseExists)
+        #if PLANTED_BUGS
+            if !PlantedBug.isActive(.txnHalfApplied) { try checkRanges(plan, level: 0) }
+        #else
+            try checkRanges(plan, level: 0)
+        #endif
+        var deletions: [Etcdserverpb.DeleteRangeRequest.View] = []
+        try checkDeletions(plan, level: 0, in: message, &deletions)
+    }
 
     private func checkPuts(
         _ plan: borrowing TxnPlan, level: Int, in message: RawSpan, leaseExists: (LeaseID) -> Bool

@@ -15,8 +15,11 @@ package enum BboltState: Sendable, Equatable {
         case .ended(let reason): return "not possible, because \(reason)"
         case .kept:
             if membership.learners.contains(where: { !$0.site.isEmpty }) { return "not possible, because the cluster has standbys" }
+            if membership.downgradeTarget ?? Version(3, 5) < Version(3, 5) { return "not possible until etcdctl downgrade cancel" }
             let version: Version = max(membership.version ?? Version(3, 5), Version(3, 5))
-            return "possible, to etcd \(version.major).\(version.minor)"
+            // Upstream etcd counts a voter from the moment at which it is added.
+            let isQuorum: Bool = membership.voters.count(where: \.isStarted) * 2 > membership.voters.count
+            return "possible, to etcd \(version.major).\(version.minor)" + (isQuorum ? "" : ", once the added voters have started")
         }
     }
 }

@@ -97,6 +97,8 @@ package struct RequestBatch: Sendable {
     package var queuedBytes: Int
     /// The requests have waited behind a read barrier until their tokens must be known here.
     var hasWaited = false
+    /// They come from that barrier just now, so the state is recent enough for a linearizable answer.
+    var isAtBarrier: Bool = false
     /// The requests have waited until it was their clients' turn.
     var isItsTurn = false
 

@@ -195,6 +195,11 @@ extension Replica {
             countRead(WaitingRequest(request, of: batch), answerBytes: responses.producedBytes - produced)
             return
         }
+        if configuration.bbolt.isKept, !isLeaderless, try mayRunTxn(request, batch, message), let failure = state.foreseeFailure(in: message) {
+            // Behind a read barrier the failure is a linearizable answer, and needs no entry that a rollback would replay.
+            guard batch.isAtBarrier else { return postpone(request, batch) }
+            throw failure
+        }
         if try checkQuotaOrProposeClaim(request, batch) { return }
         if quotas.concerns(state.plan, in: message) { return try proposeWithinQuotas(txn: request, batch) }
         try propose(message, field: RequestField.txn, request, batch)

@@ -139,7 +139,9 @@ extension Replica {
     private mutating func serve(_ read: WaitingRequest, askedAt: Instant, into effects: inout Effects) {
         let responses = effects.responses[Int(read.loop)]
         guard !read.isPostponed else {
-            return admit(read.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes), into: &effects)
+            var batch: RequestBatch = read.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes)
+            batch.isAtBarrier = true
+            return admit(batch, into: &effects)
         }
         do throws(CallError) {
             switch read.request.method {

@@ -114,6 +114,32 @@ extension ReplicatedState {
         if !isAnswered { throw .answerTooLarge }
     }
 
+    /// Those that the puts in `plan` name, and that do not exist.
+    private var unknownLeases: Set<LeaseID> {
+        var unknown: Set<LeaseID> = []
+        for operation in plan.operations {
+            guard case .put(let put) = operation, put.lease != 0 else { continue }
+            if !lessor.contains(LeaseID(put.lease)) { unknown.insert(LeaseID(put.lease)) }
+        }
+        return unknown
+    }
+
+    /// The error of the transaction in `plan` if it were applied now. Only for one that upstream etcd may replay differently: that skips its ranges,
+    /// and so applies its puts (etcd #18667), and panics if a put keeps the value or lease of a key that it has just deleted.
+    mutating func foreseeFailure(in message: RawSpan) -> CallError? {
+        let isAtRisk: Bool = plan.operations.contains { operation in
+            switch operation {
+            case .range(let range): range.revision != 0
+            case .put(let put): put.ignoreValue || put.ignoreLease
+            case .none, .deleteRange, .txn: false
+            }
+        }
+        guard isAtRisk else { return nil }
+        let unknown: Set<LeaseID> = unknownLeases
+        do throws(StoreError) { try store.check(&plan, in: message) { !unknown.contains($0) } } catch { return CallError(error) }
+        return nil
+    }
+
     private mutating func txn(
         _ body: RawSpan, _ access: AuthStore.KeyAccess, _ stamp: ResponseStamp, _ budget: AnswerBudget, _ out: inout ByteBuffer
     ) throws(CallError) {
@@ -122,11 +148,7 @@ extension ReplicatedState {
         let cost = Quota.cost(of: plan)
         if cost > 0 { try checkSpace(cost: cost) }
         if notices.contains(.exceededQuota), Quota.isCompactionClaim(plan, in: body) { notices.remove(.exceededQuota) }
-        var unknown: Set<LeaseID> = []
-        for operation in plan.operations {
-            guard case .put(let put) = operation, put.lease != 0 else { continue }
-            if !lessor.contains(LeaseID(put.lease)) { unknown.insert(LeaseID(put.lease)) }
-        }
+        let unknown: Set<LeaseID> = unknownLeases
         let isAnswered: Bool
         do throws(StoreError) {
             isAnswered = try store.txn(

@@ -15,12 +15,21 @@ package final class BoltCheckpoint {
     private final class Output: BoltOutput {
         var file: NewFile
         private var length: Int
+        /// etcd enlarges its file ahead of its pages.
+        private var initialBytes: Int = 0
+
+        var expectedBytes: Int { max(initialBytes, length) }
+        var storedBytes: Int? {
+            let end: Int = lseek(file.descriptor, 0, SEEK_END)
+            return end < 0 ? nil : end
+        }
 
         init(_ path: String, from page: UInt64, keepsContent: Bool) throws(BackendError) {
             length = Int(page) * BoltFormat.pageBytes
             file = try NewFile(path, keepsContent: keepsContent)
             // Keeps etcd's own writers out, and lets readers in.
             guard flock(file.descriptor, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK else { throw .locked(path: path) }
+            initialBytes = storedBytes ?? 0
         }
 
         func write(_ bytes: RawSpan) throws(BackendError) {
@@ -75,7 +84,10 @@ package final class BoltCheckpoint {
 
     package var byteCount: Int64 { Int64(pages.nextPage) * Int64(BoltFormat.pageBytes) }
 
-    package func place(at path: String) -> FilePlace { FilePlace(of: output.file.descriptor, path: path) }
+    /// Whether another program has removed, replaced, cut or overwritten the file. Each commit appends, so an earlier copy has another length.
+    package func wasChanged(at path: String) -> Bool {
+        [.missing, .replaced].contains(FilePlace(of: output.file.descriptor, path: path)) || output.storedBytes.map { $0 != output.expectedBytes } == true
+    }
 
     /// Writes about `bytesMax` of the rows that the file lacks. They count from the next `commit` on.
     @discardableResult

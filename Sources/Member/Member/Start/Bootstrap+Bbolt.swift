@@ -12,15 +12,21 @@ extension Bootstrap {
     /// In `keepBboltFile`: `--max-cluster-version` is set.
     private static var heldByFlag: String { "until the version is released\n" }
 
+    /// Without the flag, `--keep-bbolt` stays as it was, and an import turns it on.
+    func decidingOnBbolt(_ directory: DataDirectory, isFirstImport: Bool = false) -> Bootstrap {
+        // Whoever has held the version for a migration finishes that by removing the setting.
+        let isFinished: Bool = flags.maxClusterVersion == nil && (try? Files.read(directory.keepBboltFile))?.string == Self.heldByFlag
+        let wasOn: Bool = directory.checkpointMark != nil || Files.stamp(directory.keepBboltFile) != nil
+        var decided: Bootstrap = self
+        decided.flags.keepsBbolt = flags.keepsBbolt ?? (isFirstImport || wasOn && !isFinished)
+        return decided
+    }
+
     /// Runs `start` with `--keep-bbolt` decided, and without our database if the bbolt file has the data. After a refusal that database is back.
     func withCurrentDatabase(_ directory: DataDirectory, _ start: (Bootstrap) throws -> Bootstrapped) throws -> Bootstrapped {
         let imports: Bool = DatabaseChoice.current(in: directory.snap, log: directory.log) == directory.goDatabase
         let (stored, outdated): (UInt64?, String) = (directory.checkpointMark, directory.database + ".outdated")
-        // Whoever has held the version for a migration finishes that by removing the setting.
-        let isFinished: Bool = flags.maxClusterVersion == nil && (try? Files.read(directory.keepBboltFile))?.string == Self.heldByFlag
-        let wasOn: Bool = stored != nil || Files.stamp(directory.keepBboltFile) != nil
-        var decided: Bootstrap = self
-        decided.flags.keepsBbolt = flags.keepsBbolt ?? (imports && stored == nil || wasOn && !isFinished)
+        let decided: Bootstrap = decidingOnBbolt(directory, isFirstImport: imports && stored == nil)
         if imports, Files.stamp(directory.database) != nil {
             // Upstream etcd does not keep it, and its files may have been put back over ours.
             if stored == nil { try SyncedEnd.remove(in: directory.log) }

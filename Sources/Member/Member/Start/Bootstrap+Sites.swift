@@ -57,6 +57,6 @@ extension Bootstrap {
             walDirectory, metadata: WALMetadata(memberID: log.memberID, clusterID: log.clusterID), unsafeNoSync: flags.unsafeNoFsync)
         let engine: Engine = try openEngine(directory)
         try directory.write(memory.rejoined)
-        return try assemble(directory, walDirectory, log, wal, engine, try storedOrigin(directory), now: now)
+        return try decidingOnBbolt(directory).assemble(directory, walDirectory, log, wal, engine, try storedOrigin(directory), now: now)
     }
 }

@@ -1,3 +1,4 @@
+import DataFiles
 import EtcdBase
 import EtcdPlatform
 import Storage
@@ -41,6 +42,7 @@ final class KeptBbolt {
         guard store.file != nil else { return }
         try attempt {
             dropSuccessor()
+            checkpoint = nil
             try check(store)
             checkpoint = try BoltCheckpoint.open(path, of: store)
             if checkpoint == nil {
@@ -117,7 +119,7 @@ final class KeptBbolt {
     private enum Obstacle: String, Error, CustomStringConvertible {
         case noRoom = "the disk has no room for member/snap/db"
         case v2Keys = "the v2 API was written to, which upstream etcd lacks from 3.6 on"
-        case removed = "member/snap/db was removed"
+        case changed = "another program has removed or changed member/snap/db"
 
         var description: String { rawValue }
     }
@@ -125,7 +127,10 @@ final class KeptBbolt {
     private func check(_ store: BackendWriter) throws {
         if spareBytes < 0 { throw Obstacle.noRoom }
         if try store.hasV2KeysWithoutPlace() { throw Obstacle.v2Keys }
-        if checkpoint?.place(at: path) == .missing { throw Obstacle.removed }
+        guard checkpoint?.wasChanged(at: path) == true else { return }
+        // It may be somebody's only copy of a backup.
+        if let aside = try LostDatabaseFiles.putAside(path) { logger.warn("the changed file is kept", ["path": .string(aside)]) }
+        throw Obstacle.changed
     }
 
     /// A checkpoint that cannot follow is removed, so that nobody takes it for the present data. If that fails too, the member has to exit.

@@ -57,6 +57,11 @@ package struct KnownHistories: Sendable {
         set { told[endpoint] = newValue }
     }
 
+    /// For an endpoint that does not answer at present. Once there are several histories, one that has never told its own may have any of them.
+    package func mayBeOutdated(_ endpoint: String) -> Bool {
+        told[endpoint] == nil ? told.values.contains { $0.lineage.map { $0.takeoverRevision != 0 || $0.beganAt != 0 } == true } : isOutdated(endpoint)
+    }
+
     /// A restored or forced history counts once it has two members, and no fewer than the earlier one. Before that it may be one member's mistake.
     package func isOutdated(_ endpoint: String) -> Bool {
         guard let own = told[endpoint] else { return false }

@@ -24,7 +24,7 @@ import Testing
             state: WALHardState(term: Term(3), vote: MemberID(1), commit: LogIndex(4)))
         #expect(forced.added.map(\.index.rawValue) == [6, 7] && forced.added.allSatisfy { $0.term == Term(3) })
         #expect(try changes(forced.added) == [.init(.removeMember, MemberID(1)), .init(.removeMember, MemberID(3))])
-        #expect(forced.state.commit == LogIndex(7) && forced.state.vote == MemberID(1))
+        #expect(forced.state == WALHardState(term: Term(1003), vote: .zero, commit: LogIndex(7)))
     }
 
     @Test func `a member that is no voter becomes one first`() throws {

@@ -271,8 +271,10 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
 
     /// Whether a member gets calls only when there is no other, because it has no leader or does not answer. `isBarred`: not even then.
     package func leaveOut(_ endpoint: Endpoint, _ isLeftOut: Bool, isBarred: Bool = false) {
-        for link in links where link.endpoint == endpoint { (link.isLeftOut, link.isBarred) = (isLeftOut, isBarred) }
-        onLeftOut?()
+        for link in links where link.endpoint == endpoint && (link.isLeftOut, link.isBarred) != (isLeftOut, isBarred) {
+            (link.isLeftOut, link.isBarred) = (isLeftOut, isBarred)
+            onLeftOut?()
+        }
     }
 
     /// Whether a long call should move: its member is left out, or no longer listed, and another can take it.

@@ -132,7 +132,7 @@ package struct Disputes: Sendable {
         for (peer, record) in rivals.sorted(by: { $0.key < $1.key }) {
             guard case .younger(let theirs) = record.encounter.finding, theirs.leader != 0, !theirs.blank || own.blank else { continue }
             if theirs.prevails(overOlder: own) {
-                return .fenced("the cluster was bootstrapped, restored or forced anew at the address of member \(peer.hex), and goes on there")
+                return .fenced("the cluster was restored or forced at the address of member \(peer.hex), and goes on there")
             }
             if !strangers.contains(peer) { replaced.append(peer) }
         }
@@ -154,7 +154,8 @@ package struct Disputes: Sendable {
             let place: String = "member \(peer.hex)" + (theirs.listed.first { $0.id == theirs.id }?.peerURLs.first.map { " at \($0)" } ?? "")
             if contact == .current, isLongLed(record) || theirs.hasQuorum(of: { rivals[MemberID($0.id)]?.supported.contains(theirs.id) == true }) {
                 return .fenced(
-                    "it was bootstrapped empty, restored or forced, but a majority of its cluster runs and counts it as a member, says \(place)",
+                    "it was bootstrapped empty, restored, forced or started on an old copy of its data, but a majority of its cluster runs and counts "
+                        + "it as a member, says \(place)",
                     with: own.listed.filter { !theirs.counts($0) }.map(\.id))
             }
             // A leader's word does not prove a majority yet, but a single voter has nobody to set against it.

@@ -10,7 +10,7 @@ package struct Encounter: Sendable, Equatable {
         case removed(spare: MemberID?)
         /// This member's data directory or log does not fit that of the peer. The text says how, and what to do.
         case otherData(String)
-        /// It has known this member's address before this history began there, and still dials it.
+        /// Its history lists this member's address, and is not the one that runs there: that began later, or from an old copy of the directory.
         case older(Sitepb.MemberState)
         /// It was bootstrapped, restored or forced at the address of a member of this history.
         case younger(Sitepb.MemberState)
@@ -47,12 +47,12 @@ extension Sitepb.MemberState {
         listed.count { !$0.isLearner && isCounted($0) } * 2 > listed.count { !$0.isLearner }
     }
 
-    /// Both sides decide by this which of two working histories goes on. The younger one does if it continues a takeover from the older one, or needs none
-    /// of that one's members. Otherwise those members yield, which leaves it without a quorum.
+    /// Both sides decide by this which of two working histories goes on. The younger one does if it continues a takeover from the older one, or was restored
+    /// or forced and needs none of that one's members. Otherwise it yields to a running majority. An empty start is no operator's decision.
     func prevails(overOlder older: Self) -> Bool {
         let known: Int64 = older.takeovers.last?.revision ?? 0
         return takeovers.contains { $0.confirmed && $0.revision > known && $0.shutOut.contains(older.id) }
-            || !blank && hasQuorum { !older.counts($0) }
+            || rewoundAt != 0 && !blank && hasQuorum { !older.counts($0) }
     }
 
     /// An upstream member, of which only the member list is known.

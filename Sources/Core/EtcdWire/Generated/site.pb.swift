@@ -273,6 +273,7 @@ extension Sitepb {
         package var blank: Bool = false
         package var lacksRoom: Bool = false
         package var fenced: Bool = false
+        package var rewoundAt: Int64 = 0
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -302,6 +303,7 @@ extension Sitepb {
                 case 22: self.blank = try cursor.bool(span, tag)
                 case 23: self.lacksRoom = try cursor.bool(span, tag)
                 case 24: self.fenced = try cursor.bool(span, tag)
+                case 25: self.rewoundAt = try cursor.int64(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -332,6 +334,7 @@ extension Sitepb {
             size &+= FieldSize.of(0xb0, bool: self.blank)
             size &+= FieldSize.of(0xb8, bool: self.lacksRoom)
             size &+= FieldSize.of(0xc0, bool: self.fenced)
+            size &+= FieldSize.of(0xc8, int64: self.rewoundAt)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -359,8 +362,9 @@ extension Sitepb {
             buffer.field(0xb0, bool: self.blank)
             buffer.field(0xb8, bool: self.lacksRoom)
             buffer.field(0xc0, bool: self.fenced)
+            buffer.field(0xc8, int64: self.rewoundAt)
         }
-        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced" }
+        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced,rewound_at|rewoundAt" }
         package func writeJSON(_ json: inout JSONWriter) {
             json.open()
             json.field("ID", uint64: self.id)
@@ -387,6 +391,7 @@ extension Sitepb {
             json.field("blank", bool: self.blank)
             json.field("lacks_room", bool: self.lacksRoom)
             json.field("fenced", bool: self.fenced)
+            json.field("rewound_at", int64: self.rewoundAt)
             json.close()
         }
         package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
@@ -418,6 +423,7 @@ extension Sitepb {
                 case 21: if let value = try json.bool() { self.blank = value }
                 case 22: if let value = try json.bool() { self.lacksRoom = value }
                 case 23: if let value = try json.bool() { self.fenced = value }
+                case 24: if let value = try json.int64() { self.rewoundAt = value }
                 default: break
                 }
             }

@@ -45,7 +45,7 @@ extension Replica {
         own.listed = (state.membership.sorted + published.joined.filter { state.membership[$0.id] == nil }).map(\.message)
         own.lacksData = isWithoutDatabase || isInstalling || state.membership[configuration.memberID] == nil
         own.blank = own.revision <= 1 && !state.v2.isStored && !state.auth.isEnabled && state.applied >= committedAtStart && !own.lacksData
-        own.lacksRoom = raft.report.isDiskLow || !state.fitsQuota(0)
+        (own.lacksRoom, own.rewoundAt) = (raft.report.isDiskLow || !state.fitsQuota(0), history.disputes.origin?.rewoundAt ?? 0)
         return sites.completed(own)
     }
 

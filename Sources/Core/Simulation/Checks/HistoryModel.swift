@@ -9,8 +9,10 @@ import Exploration
 package struct HistoryModel: ExplorableModel, ExplorableScenario {
     package enum Step {
         case startOrStop(UInt64)
-        /// The younger history takes its first write, or was restored or forced.
+        /// The younger history takes its first write.
         case write
+        /// It was restored or forced, and not bootstrapped.
+        case restore
         /// It adds a voter at a new address.
         case grow
         /// The answer or the question back may be lost, so each side learns in a step of its own.
@@ -28,6 +30,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         fileprivate var fencedWith: Set<UInt64> = []
         fileprivate var younger: [UInt64]
         fileprivate var isBlank: Bool = true
+        fileprivate var rewoundAt: Int64 = 0
         fileprivate var disputes: [UInt64: Disputes] = [:]
         /// Stands for `disputes` in the fingerprint: by listener and speaker, all that a record is made of.
         fileprivate var told: [UInt64: [UInt64]] = [:]
@@ -56,7 +59,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
 
     package func explore(statesMax: Int) -> SearchResult<String> { search(statesMax: statesMax).described { $0.map { "\($0)" } } }
 
-    package func steps(from state: State) -> [Step] { older.map(Step.startOrStop) + [.write, .grow, .passOn, .wait] + meetings }
+    package func steps(from state: State) -> [Step] { older.map(Step.startOrStop) + [.write, .restore, .grow, .passOn, .wait] + meetings }
 
     private func isLed(younger isYounger: Bool, _ state: State) -> Bool {
         state.running.subtracting(state.ended).intersection(isYounger ? state.younger : kept).count * 2 > (isYounger ? state.younger : older).count
@@ -68,6 +71,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         (own.id, own.members, own.lastTerm) = (id, isYounger ? state.younger : older, 2)
         own.listed = own.members.map { member in .with { ($0.id, $0.peerURLs, $0.clientURLs) = (member, ["\(member)"], ["\(member)"]) } }
         (own.blank, own.lacksData) = (isYounger && state.isBlank, state.ended.contains(id))
+        own.rewoundAt = isYounger ? state.rewoundAt : 0
         if isLed(younger: isYounger, state) { own.leader = isYounger ? older[0] : kept[0] }
         return own
     }
@@ -79,6 +83,9 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
             next.running.formSymmetricDifference([id])
             (next.disputes[id], next.told) = (nil, state.told.filter { $0.key >> 8 != id })
         case .write: next.isBlank = false
+        case .restore:
+            guard state.isBlank, state.told.isEmpty, state.younger.count == anew else { return nil }
+            (next.isBlank, next.rewoundAt) = (false, 1)
         case .grow:
             guard isLed(younger: true, state), state.younger.count < anew + additionsMax else { return nil }
             next.younger.append(UInt64(100 + state.younger.count))
@@ -104,7 +111,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
 
     package func fingerprint(of state: State) -> UInt64 {
         var hasher: StateHasher = StateHasher()
-        for numbers in [state.running.sorted(), state.ended.sorted(), state.fencedWith.sorted(), state.younger, [state.isBlank ? 1 : 0]] {
+        for numbers in [state.running.sorted(), state.ended.sorted(), state.fencedWith.sorted(), state.younger, [state.isBlank ? 2 : UInt64(state.rewoundAt)]] {
             hasher.add(numbers)
         }
         for (pair, numbers) in state.told.sorted(by: { $0.key < $1.key }) { hasher.add([pair] + numbers) }
@@ -112,8 +119,8 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
     }
 
     package func violation(in state: State) -> String? {
-        let needsOlderMembers: Bool = state.younger.count <= 2 * anew
-        if kept.count * 2 > older.count, needsOlderMembers, !state.ended.isDisjoint(with: kept) { return "the majority has lost a member" }
+        let mustYield: Bool = state.younger.count <= 2 * anew || state.rewoundAt == 0
+        if kept.count * 2 > older.count, mustYield, !state.ended.isDisjoint(with: kept) { return "the majority has lost a member" }
         if state.isBlank, !state.ended.isDisjoint(with: kept) { return "an empty history has ended a member with data" }
         // What was said before is replaced by then, so it is enough to look at the states without any.
         guard state.told.isEmpty else { return nil }

@@ -70,7 +70,8 @@ struct ForcedCluster: Equatable {
             WALEntry(
                 term: term, index: LogIndex(last.rawValue + UInt64(position) + 1), kind: .configurationChange, data: change.encodedV1())
         }
-        self.state = WALHardState(term: term, vote: state.vote, commit: added.last?.index ?? last)
+        // The lost members may have held further elections, and clients such as Patroni refuse a term that falls under one cluster id.
+        self.state = WALHardState(term: Term(term.rawValue + 1000), vote: .zero, commit: added.last?.index ?? last)
     }
 
     private static func promotion(of id: MemberID) -> Bytes { Bytes("{\"id\":\(id.rawValue),\"peerURLs\":null,\"isPromote\":true}") }

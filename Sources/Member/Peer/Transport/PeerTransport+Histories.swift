@@ -16,8 +16,8 @@ extension PeerTransport {
         let number: UInt64? = PeerHeaders.incarnation(request.header(PeerHeaders.incarnationName.lowercased()))
         let known: UInt64? = delegate.incarnation(of: id)
         // A cluster of one adds its members itself, so whoever else dials it belongs to another history.
-        var isOlder: Bool =
-            peers.isEmpty && !isJoining && !removed.contains(id) && (relation == .beganEarlier || theirs.origin == 0 && own.origin != 0)
+        let isStranger: Bool = peers.isEmpty && !isJoining && !removed.contains(id)
+        var isOlder: Bool = isStranger && (relation == .beganEarlier || theirs.origin == 0 && own.origin != 0)
         guard isOlder || number != nil && known ?? number == number else { return }
         // It has accepted a member at this address before. A directory of etcd has no origin, and a forced start has removed its member.
         if !isOlder, let expected = PeerHeaders.incarnation(request.header(PeerHeaders.expectedName.lowercased())) {
@@ -25,9 +25,14 @@ extension PeerTransport {
                 relation == .beganEarlier
                 || known == nil && (expected != identity.incarnation || removed.contains(id) && own.isRewound(since: theirs))
         }
-        guard isOlder || relation == .supersedes else { return }
-        let urls: [TransportURL] = PeerHeaders.urls(request.header("x-peerurls") ?? "")
-        askState(of: id, at: urls, number: number, theirs) { [isOlder] in isOlder ? .older($0) : .successor($0) }
+        guard isOlder || relation == .supersedes || isStranger && relation == .same else { return }
+        askState(of: id, at: PeerHeaders.urls(request.header("x-peerurls") ?? ""), number: number, theirs) { [isOlder, identity] state in
+            if isOlder { return .older(state) }
+            if relation == .supersedes { return .successor(state) }
+            // The lineage is the same also while this member replays its log, and while a copy of its cluster does.
+            let listsAddress: Bool = state.listed.contains { $0.peerURLs.contains(where: identity.peerURLs.contains) }
+            return listsAddress && state.leader != 0 && state.leader != identity.memberID.rawValue ? .older(state) : nil
+        }
     }
 
     /// For an answer from the address of that member, whoever has given it. Returns whether a younger history is there.
@@ -50,7 +55,7 @@ extension PeerTransport {
     /// The answer counts if it comes from the data directory with that `number` and origin; an upstream member has neither. Anybody can cause such questions,
     /// so their rate is limited.
     private func askState(
-        of id: MemberID, at urls: [TransportURL], number: UInt64?, _ lineage: Lineage, _ finding: @escaping (Sitepb.MemberState) -> Encounter.Finding
+        of id: MemberID, at urls: [TransportURL], number: UInt64?, _ lineage: Lineage, _ finding: @escaping (Sitepb.MemberState) -> Encounter.Finding?
     ) {
         stateQuestions = stateQuestions.filter { $0.value > loop.now }
         guard stateQuestions[id] == nil, stateQuestions.count < limits.remotesMax || peers[id] != nil else { return }
@@ -68,7 +73,7 @@ extension PeerTransport {
                 if number == nil { try? Sitepb.MemberState(of: id, listing: [ClusterMember](membersJSON: response.body.span)) } else {
                     try? Sitepb.MemberState(decoding: response.body.span)
                 }
-            if let state { delegate.met(Encounter(with: id, finding(state))) }
+            if let found = state.flatMap(finding) { delegate.met(Encounter(with: id, found)) }
         }
     }
 }

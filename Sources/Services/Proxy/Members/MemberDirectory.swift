@@ -132,12 +132,17 @@ final class MemberDirectory: TimerHandler {
     func inOrderOfUse() -> [Endpoint] {
         guard !members.isEmpty else { return [] }
         let first = members.firstIndex { $0.endpoint == preferred } ?? Int(Entropy.number() % UInt64(members.count))
-        let rotated = members[first...] + members[..<first]
+        let rotated = (members[first...] + members[..<first]).filter { !isBarred($0.endpoint, $0.state) }
         let able: [Endpoint] = rotated.filter(\.state.takesCalls).map(\.endpoint)
-        let unable: [Endpoint] = rotated.filter { !$0.state.takesCalls && $0.state != .stranger }.map(\.endpoint)
+        let unable: [Endpoint] = rotated.filter { !$0.state.takesCalls }.map(\.endpoint)
         let ordered: [Endpoint] = able.filter { !reserves.contains($0) } + able.filter(reserves.contains) + unable
         preferred = ordered.first
         return ordered
+    }
+
+    /// It gets no calls even if no other member can take them. Calls that wait would reach a member before its first answer shows its history.
+    func isBarred(_ endpoint: Endpoint, _ state: State) -> Bool {
+        state == .stranger || (state == .unknown || state == .away) && sides.histories.mayBeOutdated(endpoint.text)
     }
 
     /// No member has taken calls for so long that waiting for one is no use.
@@ -161,6 +166,7 @@ final class MemberDirectory: TimerHandler {
         if let callIndex = answer.callIndex { channel.note(callIndex: callIndex, of: endpoint) }
         let isThere: Bool = answer.state != .away && answer.state != .unknown && members.contains { $0.endpoint == endpoint }
         if let history = answer.history { sides.histories[endpoint.text] = history }
+        if let index = answer.callIndex { sides.note(index: index, of: endpoint, leads: answer.state == .leads, among: members.map(\.endpoint)) }
         if isThere { sides.note(answer.side, of: endpoint) } else { sides.forget(endpoint) }
         for stranger in sides.strangers { set(.stranger, of: stranger) }
         guard answer.state.takesCalls, answer.state != .unknown, !answer.isOurs else { return answered(endpoint, answer.state) }
@@ -191,7 +197,7 @@ final class MemberDirectory: TimerHandler {
         members[index].state = state
         // The list of the v2 API shows a learner as a voter.
         if state == .learner { omitted.remove(endpoint) }
-        count(changed: [endpoint])
+        count()
         // The first list has waited for a fit member.
         if source.followsIfAdvertised, ofCluster.isEmpty, state.isFit, !earlier.isFit, !isRefreshing { refresh(Clock.now) }
         if state == .stranger { logger.warn("an endpoint gets no calls", ["endpoint": .string(endpoint.text), "reason": .string(state.rawValue)]) }
@@ -205,14 +211,14 @@ final class MemberDirectory: TimerHandler {
         adoptListed()
     }
 
-    /// Decides on the reserves, and tells the channel and the metrics who gets calls. `changed`: the members that have a new state.
-    private func count(changed: Set<Endpoint> = []) {
+    /// Decides on the reserves, and tells the channel and the metrics who gets calls.
+    private func count() {
         let able: Set<Endpoint> = Set(members.filter(\.state.takesCalls).map(\.endpoint))
         let earlier: Set<Endpoint> = reserves
         reserves = !omitted.isEmpty && able.contains(where: isGiven) ? able.filter { !isGiven($0) } : []
         if !earlier.isSubset(of: reserves) { generation += 1 }
-        for (endpoint, state) in standings where changed.contains(endpoint) || reserves.contains(endpoint) != earlier.contains(endpoint) {
-            channel.leaveOut(endpoint, !state.takesCalls, isBarred: state == .stranger)
+        for (endpoint, state) in standings {
+            channel.leaveOut(endpoint, !state.takesCalls || isBarred(endpoint, state), isBarred: isBarred(endpoint, state))
         }
         let count: Int = able.count - reserves.count
         known.set(Double(members.count))
@@ -311,6 +317,7 @@ final class MemberDirectory: TimerHandler {
     private func use(ofCluster found: [Endpoint]) {
         guard !found.isEmpty else { return }
         ofCluster = found
+        sides.leftBehind = sides.leftBehind.filter { one in !found.contains { isSame($0, one) } }
         combine()
     }
 
@@ -349,7 +356,7 @@ final class MemberDirectory: TimerHandler {
         // The list may be a stranger's, which only the answers of the others can show.
         let isPending: Bool = members.contains { !listed.contains($0.endpoint) && $0.state == .unknown }
         let isReached = !isPending && members.contains { listed.contains($0.endpoint) && $0.state.isFit }
-        let earlier = isReached ? [] : members.map(\.endpoint).filter { !listed.contains($0) }
+        let earlier = members.map(\.endpoint).filter { !listed.contains($0) && (!isReached || sides.mayReturn($0)) }
         let endpoints = listed + earlier
         guard Set(endpoints) != Set(members.map(\.endpoint)) else { return }
         logger.info(

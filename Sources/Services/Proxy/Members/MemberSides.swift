@@ -22,6 +22,19 @@ struct MemberSides {
     private var confirmed: Set<Endpoint> = []
     /// Its owner tells it each answer before `note` or `forget`.
     var histories: KnownHistories = KnownHistories()
+    /// The members at the time when a leader had lost its log. Its lists lack them, although nobody has removed them. The owner takes out those that
+    /// a later list has.
+    var leftBehind: Set<Endpoint> = []
+    /// The log index that each endpoint has told last.
+    private var indexes: [Endpoint: UInt64] = [:]
+
+    mutating func note(index: UInt64, of endpoint: Endpoint, leads: Bool, among members: [Endpoint]) {
+        guard index != 0, leads || index > indexes[endpoint] ?? 0 else { return }
+        if let earlier = indexes.updateValue(index, forKey: endpoint), index < earlier { leftBehind.formUnion(members) }
+    }
+
+    /// Whether an endpoint that the cluster's list lacks has to be asked further, because it may have the cluster's data.
+    func mayReturn(_ endpoint: Endpoint) -> Bool { leftBehind.contains(endpoint) && !histories.isOutdated(endpoint.text) }
 
     mutating func note(_ side: Side?, of endpoint: Endpoint) {
         sides[endpoint] = .some(side)

@@ -101,7 +101,9 @@ final class TunnelMembers: TimerHandler {
         guard let found, let last = given.max(by: { $0.priority < $1.priority }) else { return }
         onChange?(
             found.directory.standings.compactMap { member in
-                guard member.state != .stranger, case .tcp(let host, let port) = member.endpoint.place else { return nil }
+                guard !found.directory.isBarred(member.endpoint, member.state), case .tcp(let host, let port) = member.endpoint.place else {
+                    return nil
+                }
                 let new: ServiceRecord = ServiceRecord(target: host, port: port, priority: last.priority, weight: last.weight)
                 return (given.first { $0.description == new.description } ?? new, member.state)
             })

@@ -133,6 +133,31 @@ extension V2Store {
         isStored = true
     }
 
+    /// For the intact rows of a damaged store: the nodes whose directory is lost, with their names, and the store's own row if that is lost.
+    package static func repairs(of rows: [(key: [UInt8], value: [UInt8])]) throws(WireError) -> (
+        orphans: [(key: [UInt8], name: [UInt8])], head: [(key: [UInt8], value: [UInt8])]
+    ) {
+        var children: [UInt64: [(slot: UInt64, key: [UInt8], name: [UInt8])]] = [:]
+        var (index, slots): (UInt64, UInt64) = (0, 1)
+        for (key, value) in rows where key.count == 5 && key[0] == RowKind.node {
+            var (cursor, fields): (FieldCursor, [UInt64]) = (try FieldCursor(value.rawSpan), [])
+            for _ in 0..<6 { fields.append(try cursor.varint(value.rawSpan)) }
+            let slot: UInt64 = key.dropFirst().reduce(0) { $0 << 8 | UInt64($1) }
+            children[fields[0], default: []].append((slot, key, Array(value[cursor.position...].prefix(Int(clamping: fields[5])))))
+            (index, slots) = (max(index, fields[3]), max(slots, slot + 1))
+        }
+        var reached: [UInt64] = [UInt64(V2Tree.root)]
+        while let slot = reached.popLast() { reached += children.removeValue(forKey: slot)?.map(\.slot) ?? [] }
+        var head: ByteBuffer = ByteBuffer()
+        head.append(varint: index)
+        V2Statistics().encode(into: &head)
+        head.append(varint: slots)
+        return (
+            children.values.joined().sorted { $0.slot < $1.slot }.map { ($0.key, $0.name) },
+            rows.isEmpty || rows.last?.key == [RowKind.store] ? [] : [([RowKind.store], head.span.array)]
+        )
+    }
+
     /// Every node has to be found by its path.
     private func checkTree() throws(DamagedRow) {
         for slot in 1..<UInt32(tree.slotCount) where tree.isUsed(slot) {

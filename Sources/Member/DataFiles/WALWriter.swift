@@ -174,6 +174,13 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
         return buffer.span.array
     }
 
+    /// Returns up to so much of the space that is reserved behind the log's end to the file system. A MiB stays.
+    package mutating func giveBack(_ bytes: Int) throws(FileError) {
+        let size: Int = try segments[segments.count - 1].file.size()
+        let kept: Int = max(size - bytes, max(offset, zerosEnd) + 1 << 20)
+        if kept < size { try segments[segments.count - 1].file.truncate(to: kept) }
+    }
+
     /// Releases the segments that hold only entries up to `index`, so that the purge may remove them.
     package mutating func releaseLocks(before index: LogIndex) {
         let firstNeeded = segments.lastIndex { $0.name.index < index } ?? 0

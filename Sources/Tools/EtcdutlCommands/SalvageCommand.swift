@@ -56,11 +56,11 @@ enum SalvageCommand {
         if try Files.kind(path) != nil { throw ToolError("\(path) exists; name another file") }
         let part = try PartFile(for: path)
         let snap: String = member.path + "/member/snap"
-        guard let (source, report) = try LostDatabaseFiles.salvage(in: snap, to: part.path) else {
+        guard case (let source, var report)? = try LostDatabaseFiles.salvage(in: snap, to: part.path) else {
             throw ToolError("nothing was saved: no change in \(snap)/lmdb has a checksum that fits; builds before the first release wrote none")
         }
         if source != snap + "/lmdb" { StandardStreams.errorLine("Note: the data is from \(source), which the member has put aside") }
-        let findings: LogFindings = try member.complete(part.path, report)
+        let findings: LogFindings = try member.complete(part.path, &report)
         findings.tell()
         if findings.applied > 0, report.intactFrom == nil {
             StandardStreams.errorLine(
@@ -123,6 +123,7 @@ enum SalvageCommand {
                 : "changes of revisions \(range.lowerBound) to \(range.upperBound) are missing"
         }
         lines += report.incomplete.map { "bucket \($0.bucket) had \($0.expected) rows, and \($0.found) are intact" }
+        lines += report.repairs
         if !report.knowsFreePages {
             lines.append("the list of free pages is damaged too: keys may be there again that were deleted, and users or settings be older ones")
         }

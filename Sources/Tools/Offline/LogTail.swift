@@ -38,7 +38,7 @@ struct LogTail {
     }
 
     private mutating func survey() throws(ToolError) {
-        let log = try LogSurvey(directory, from: start)
+        let log = try LogSurvey(directory, from: start, needlessThrough: start)
         if log.snapshotIndex > start, let snapshots {
             let path = "\(snapshots.directory)/\(GoText.hex(log.snapshotIndex.rawValue, width: 16)).snap.db"
             if Files.stamp(path) != nil { (received, start) = (path, log.snapshotIndex) }
@@ -106,7 +106,7 @@ struct LogTail {
         let names = ((try? snapshots?.names()) ?? []).filter { $0.index <= start }
         var base = names.reversed().lazy.compactMap { try? snapshots?.load($0).get() }.first
         let after = base?.index ?? .zero
-        let log = try LogSurvey(directory, from: after)
+        let log = try LogSurvey(directory, from: after, needlessThrough: start)
         var entries: [WALEntry] = []
         try log.forEach { entry, fate in
             guard fate != .replaced, entry.index > after else { return true }
@@ -114,7 +114,8 @@ struct LogTail {
             entries.append(entry)
             return true
         }
-        if after < start, entries.first?.index != after.next {
+        // The entries before a restore's snapshot do not lead to its database.
+        if after < start, entries.first?.index != after.next || log.snapshotIndex == start && backend.appliedTerm == Term(1) {
             let term = log.term(at: start)
             base = try RaftSnapshot(at: start, term: term == .zero ? backend.appliedTerm : term, describing: backend)
             entries.removeAll { $0.index <= start }
@@ -147,32 +148,6 @@ struct LogTail {
         }
         if let loss { lacks.append("acknowledged writes may be missing from \(files.path): \(loss)") }
         findings.lack = lacks.isEmpty ? nil : lacks.joined(separator: ". Also, ")
-    }
-}
-
-extension StoredFiles {
-    /// Applies the log to the salvaged bbolt file at `path`.
-    package func complete(_ path: String, _ report: SalvageReport) throws -> LogFindings {
-        guard let log else { return LogFindings(lack: missingLog) }
-        // With a wrong position, writes would be applied twice.
-        guard report.knowsFreePages, let index = try? StoredDatabase(path, timeout: .zero).position().index, index > .zero || report.changes == 0
-        else {
-            return LogFindings(
-                lack:
-                    "the database's position in the log is lost, so the member's log may have later writes, which are not saved; `etcdutl log \(log)` lists them"
-            )
-        }
-        var tail: LogTail = LogTail(of: self, in: log, after: index)
-        let folder: String = Files.directory(of: path)
-        guard tail.isNeeded, let replayed = try tail.apply(to: path, isLMDB: false, in: folder, workingIn: folder) else { return tail.findings }
-        let file: FileDescriptor = try FileDescriptor(path, [.write, .truncate])
-        var buffer: ByteBuffer = ByteBuffer(capacity: 1 << 20)
-        for offset in stride(from: 0, to: try replayed.file.size(), by: 1 << 20) {
-            buffer.removeAll()
-            try replayed.file.read(1 << 20, at: offset, into: &buffer)
-            try file.write(buffer.span, at: offset)
-        }
-        return tail.findings
     }
 }
 

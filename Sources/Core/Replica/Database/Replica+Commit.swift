@@ -79,10 +79,12 @@ extension Replica {
     }
 
     private mutating func startSnapshotIfDue(into effects: inout Effects) {
+        // Only a snapshot lets old segments go, which a nearly full disk needs.
+        let bytesMax: Int = raft.report.isDiskLow ? min(1 << 20, configuration.snapshotBytes) : configuration.snapshotBytes
         // etcd's rule: strictly more than the count.
         guard state.applied > state.consistentIndex,
             state.applied.rawValue - snapshots.own.index.rawValue > configuration.snapshotCount
-                || raft.logBytes - snapshots.own.logBytes > min(configuration.logBytesMax, configuration.snapshotBytes)
+                || raft.logBytes - snapshots.own.logBytes > min(configuration.logBytesMax, bytesMax)
                 || configuration.bbolt.isKept && hasNewMembers,
             snapshots.own.underWay == nil, !snapshots.receiving.hasArrived
         else { return }

@@ -30,6 +30,10 @@ package struct SalvageReport: Sendable {
     package var knowsFreePages: Bool
     /// From this byte on nothing could be read from the disk.
     package var unreadableFrom: Int?
+    /// The keys of rows in the file that only stand for damaged changes. They have to go once the log is replayed.
+    package var standIns: [[UInt8]] = []
+    /// What was written in place of other rows, for the operator.
+    package var repairs: [String] = []
     /// `incomplete` has every bucket that lacks rows.
     var knowsAllCounts: Bool = false
 
@@ -45,5 +49,21 @@ package struct SalvageReport: Sendable {
     /// `checkpoints`: bbolt files that may have the damaged rows.
     package static func salvage(_ path: String, to output: String, with checkpoints: [String]) throws(BackendError) -> SalvageReport {
         try LMDBFile(path).salvage(to: output, with: checkpoints)
+    }
+
+    /// Copies a salvaged file. In one bucket the rows with the keys `without` are left out, and those of `last` follow the others.
+    package static func copy(
+        _ path: String, to output: String, changing changed: Bucket, without: Set<[UInt8]>, last: [(key: [UInt8], value: [UInt8])] = []
+    ) throws {
+        let reader: BoltReader = try BoltReader(path)
+        try BoltBuilder.write(to: try BoltFile(output)) { builder in
+            for bucket in try reader.buckets() {
+                var cursor: BoltCursor = reader.cursor(over: bucket)
+                let isChanged: Bool = bucket.text == changed.name
+                while try cursor.next() { if !isChanged || !without.contains(cursor.key.array) { try builder.add(cursor.key, cursor.value) } }
+                for (key, value) in isChanged ? last : [] { try builder.add(key.rawSpan, value.rawSpan) }
+                try builder.endBucket(named: Array(bucket.text.utf8))
+            }
+        }
     }
 }

@@ -157,8 +157,7 @@ struct LMDBFile: ~Copyable {
         defer { mapped?.end() }
         var salvage = LMDBSalvage(unsafe RawSpan(_unsafeStart: map, byteCount: byteCount), path: path)
         for checkpoint in checkpoints { try? salvage.repair(from: checkpoint) }
-        try salvage.write(to: output)
-        var report = salvage.report
+        var report = try salvage.write(to: output)
         report.unreadableFrom = mapped?.unreadable
         return report
     }

@@ -170,21 +170,34 @@ struct LMDBSalvage: ~Escapable {
 
 extension LMDBSalvage {
     /// Writes the rows as the file of a snapshot, without its digest.
-    func write(to path: String) throws(BackendError) {
-        try BoltFile.write(path) { output throws(BackendError) in try addTrees(to: &output) }
+    func write(to path: String) throws(BackendError) -> SalvageReport {
+        var report: SalvageReport = report
+        let (standIns, replacements) = (standIns(), replacements(in: report.incomplete.map(\.bucket)))
+        (report.standIns, report.repairs) = (standIns.map(\.key), replacements.map(\.note))
+        let all: [Setting] = (settings + replacements.map { Setting(bucket: $0.bucket, key: $0.key, value: $0.value, page: 0) })
+            .sorted { $0.key.lexicographicallyPrecedes($1.key) }
+        try BoltFile.write(path) { output throws(BackendError) in try addTrees(standIns, all, to: &output) }
+        return report
     }
 
     /// Returns the number of the root's page.
-    private func addTrees(to output: inout BoltPageWriter) throws(BackendError) -> UInt64 {
+    private func addTrees(_ standIns: [(key: [UInt8], value: [UInt8])], _ settings: [Setting], to output: inout BoltPageWriter)
+        throws(BackendError) -> UInt64
+    {
         var root = BoltTreeWriter()
         for bucket in Bucket.allCases {
             var tree = BoltTreeWriter()
             // Without the list of free pages, the place of a row before a change may still be there.
             var last: [UInt8] = []
             if bucket == .key {
+                var waiting: ArraySlice<(key: [UInt8], value: [UInt8])> = standIns[...]
                 for row in rows {
                     let key = RevisionKey(row.revision, tombstone: row.isTombstone).array
                     guard key != last else { continue }
+                    while let first = waiting.first, first.key.lexicographicallyPrecedes(key) {
+                        try tree.add(first.key.rawSpan, first.value.rawSpan, to: &output)
+                        waiting.removeFirst()
+                    }
                     last = key
                     if let value = repaired[key] {
                         try tree.add(key.rawSpan, value.rawSpan, to: &output)
@@ -193,8 +206,16 @@ extension LMDBSalvage {
                     try tree.add(key.rawSpan, file._extracting(unchecked: row.value.place, count: row.value.count), to: &output)
                 }
                 // The writes in the log must get the revisions that clients have seen. etcd's restore raises the revision by such a row too.
-                let next: [UInt8] = RevisionKey(Revision(main: (rows.last?.revision.main ?? 1) + 1, sub: 0)).array
-                if damaged.contains(where: { $0.key.starts(with: next) }) { try tree.add(next.rawSpan, RawSpan(), to: &output) }
+                var next: Revision = Revision(main: (rows.last?.revision.main ?? 1) + 1, sub: 0)
+                let isNextLost: Bool = damaged.contains { $0.key.starts(with: RevisionKey(next).array) }
+                for (key, value) in waiting {
+                    try tree.add(key.rawSpan, value.rawSpan, to: &output)
+                    if let last = RevisionKey.decode(key.rawSpan)?.revision, last >= next { next = Revision(main: last.main, sub: last.sub &+ 1) }
+                }
+                if isNextLost {
+                    let key: [UInt8] = RevisionKey(next).array
+                    try tree.add(key.rawSpan, RawSpan(), to: &output)
+                }
             }
             for setting in settings where setting.bucket == bucket && setting.key != last {
                 last = setting.key
@@ -225,14 +246,18 @@ extension LMDBSalvage {
         return report
     }
 
-    /// After a compaction every revision has its rows, numbered from 0.
-    private var missingRevisions: [ClosedRange<Int64>] {
+    var compactedRevision: Int64 {
         let compactions = [MetaKey.scheduledCompactRevision, .finishedCompactRevision].map(\.bytes)
         // The first change of a cluster has revision 2.
-        let compacted = settings.reduce(Int64(1)) { last, setting in
+        return settings.reduce(Int64(1)) { last, setting in
             guard setting.bucket == .meta, compactions.contains(setting.key) else { return last }
             return max(last, RevisionKey.decode(setting.value.rawSpan)?.revision.main ?? 0)
         }
+    }
+
+    /// After a compaction every revision has its rows, numbered from 0.
+    private var missingRevisions: [ClosedRange<Int64>] {
+        let compacted: Int64 = compactedRevision
         var missing: [ClosedRange<Int64>] = []
         var last = Revision(main: compacted, sub: 0)
         for row in rows where row.revision.main > compacted {

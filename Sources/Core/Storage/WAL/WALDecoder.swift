@@ -61,6 +61,12 @@ package struct WALDecoder: Sendable {
         return try record(field, in: window, at: at, length: length, pad: pad, left: left)
     }
 
+    /// Goes on behind the record for which `next` has just thrown `checksum`. Each record holds the running checksum, so the later ones are still verified.
+    package mutating func skipRecord(withSum stored: UInt32, in window: RawSpan, startingAt windowStart: Int) {
+        let length: Int = Int(window.loadLittleEndian64(at: offset - windowStart) & 0x00FF_FFFF_FFFF_FFFF)
+        (sum, offset) = (stored, min(fileSize, offset + 8 + ((length + 7) & ~7)))
+    }
+
     @inline(__always)
     private mutating func record(
         _ field: UInt64, in window: RawSpan, at: Int, length: Int, pad: Int, left: Int

@@ -18,10 +18,14 @@ extension Bootstrap {
         let engine = try upToDate(openEngine(directory), directory, found)
         do {
             let database = try Backend(engine)
-            try found.checkBelongs(database, .init(database: directory.snap, log: walDirectory))
-            let origin = try origin(of: database, found, directory, walDirectory)
             // With a log from index 0, members that join would get the entries alone.
-            guard found.base.index > .zero || hasAllChanges || origin?.isEmpty != false else {
+            let lacksSnapshot: Bool = found.base.index == .zero && !hasAllChanges
+            // Such a log does not explain the restored keys.
+            if !lacksSnapshot || database.entryMark != nil || (try? storedOrigin(directory))?.isEmpty != false {
+                try found.checkBelongs(database, .init(database: directory.snap, log: walDirectory))
+            }
+            let origin = try origin(of: database, found, directory, walDirectory)
+            guard !lacksSnapshot || origin?.isEmpty != false else {
                 throw StartError(
                     "this member was restored from a snapshot, and the .snap file of that restore is missing in \(directory.snap) or damaged. Put it "
                         + "back. Without it, etcdutl snapshot restore --skip-hash-check makes a new cluster of \(directory.database). "

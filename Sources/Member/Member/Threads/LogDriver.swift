@@ -258,6 +258,8 @@ struct LogDriver: ~Copyable {
         let change = space.look(for: needed)
         // Nor may it be a snapshot that a client reads slowly.
         if space.isDataLow { SnapshotTransfer.Content.giveUpSlowest() }
+        // Another program has taken the reserve, without which the database can commit neither a deletion nor a compaction.
+        if space.isReserveGone { try? wal.giveBack(Int(SpaceGuard.reserveBytes) / 2) }
         guard let isLow = change else { return }
         hand(.input(.diskSpace(isLow: isLow)))
         if isLow {

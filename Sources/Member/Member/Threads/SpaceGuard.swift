@@ -22,6 +22,9 @@ struct SpaceGuard {
     /// Databases and snapshots that are removed would make room.
     var isDataLow: Bool { lowDirectory == data ?? directory }
 
+    /// On the file system that log and database share.
+    var isReserveGone: Bool { isLow && data == nil && (try? Files.freeBytes(directory)) ?? .max < Self.reserveBytes / 8 }
+
     /// `data`: the directory of the databases and snapshots, if it is another one.
     init(_ directory: String, data: String? = nil) {
         self.directory = directory

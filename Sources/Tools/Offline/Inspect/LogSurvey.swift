@@ -33,8 +33,8 @@ package struct LogSurvey {
     private var cuts: [(before: Int, index: LogIndex)] = []
     private var unconfirmed: WALSnapshot?
 
-    /// Leaves out the segments that end before the index `from`.
-    package init(_ directory: String, from: LogIndex = .zero) throws(ToolError) {
+    /// Leaves out the segments that end before the index `from`, and passes over records with a wrong checksum before the entry `needlessThrough`.
+    package init(_ directory: String, from: LogIndex = .zero, needlessThrough: LogIndex = .zero) throws(ToolError) {
         let names: [WALSegmentName]
         do { names = try Files.list(directory).compactMap { WALSegmentName(fileName: $0) }.sorted() } catch { throw ToolError("\(error)") }
         self.directory = directory
@@ -43,7 +43,7 @@ package struct LogSurvey {
         let syncedEnd = SyncedEnd.read(in: directory)
         var records = LogRecords(directory, segments)
         do throws(ToolError) {
-            while let (type, data) = try records.next() {
+            while let (type, data) = try records.next(skipsDamage: member != .zero && lastIndex < needlessThrough) {
                 guard note(type, data) else { throw records.failure(WALError.Damage.badContent(type).description) }
             }
         } catch { damage = error.description }
@@ -74,7 +74,7 @@ package struct LogSurvey {
     package func forEach(applied: LogIndex = .zero, _ body: (WALEntry, Fate) throws(ToolError) -> Bool) throws(ToolError) {
         var records = LogRecords(directory, segments)
         var (number, cut) = (0, 0)
-        while number < entryCount, let (type, data) = try records.next() {
+        while number < entryCount, let (type, data) = try records.next(skipsDamage: true) {
             guard type == .entry, let entry = WALEntry(decoding: data) else { continue }
             while cut < cuts.count, cuts[cut].before <= number { cut += 1 }
             let isReplaced = cut < cuts.count && cuts[cut].index <= entry.index
@@ -149,12 +149,16 @@ private struct LogRecords: ~Copyable {
 
     func failure(_ reason: String) -> ToolError { ToolError("\(directory)/\(segment?.description ?? ""), offset \(recordOffset): \(reason)") }
 
-    mutating func next() throws(ToolError) -> (WALRecordType, Bytes)? {
+    mutating func next(skipsDamage: Bool) throws(ToolError) -> (WALRecordType, Bytes)? {
         while true {
             recordOffset = decoder.offset
             let step: WALDecoder.Step
             let (start, bytes) = window
-            do { step = try decoder.next(in: bytes.span, startingAt: start) } catch { throw failure(error.description) }
+            do { step = try decoder.next(in: bytes.span, startingAt: start) } catch {
+                guard skipsDamage, case .checksum(let stored, _) = error else { throw failure(error.description) }
+                decoder.skipRecord(withSum: stored, in: bytes.span, startingAt: start)
+                continue
+            }
             switch step {
             case .record(let type, let data): return (type, bytes.slice(Int(data.offset), count: data.count))
             case .needs(let count): try read(count)

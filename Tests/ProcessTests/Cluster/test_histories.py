@@ -86,7 +86,38 @@ def test_an_empty_member_serves_nothing_while_one_with_the_data_dials_it(grown):
     assert second.get(b"k", serializable=True) == b"v"
 
 
-def test_an_empty_member_passes_its_fence_on_to_the_voters_that_it_has_added(grown):
+def test_a_copy_from_when_a_member_was_the_only_voter_yields_to_the_majority(clusters, tmp_path):
+    cluster = clusters("ours", flags=["--strict-reconfig-check=false"])
+    [first] = cluster.members
+    first.put(b"k", b"old")
+    first.stop()
+    image = shutil.copytree(first.data, tmp_path / "image")
+    first.start()
+    others = grow(cluster)
+    first.kill()
+    until(lambda: others[0].put(b"k", b"new"), cluster.tails)
+    first.forget()
+    shutil.move(image, first.data)
+    first.spawn()
+    wait_fenced(first)
+    assert others[0].get(b"k") == b"new"
+
+
+def test_a_removed_member_that_began_anew_yields_when_its_address_is_added_again(grown):
+    first, *others = grown.members
+    former = first.id
+    first.kill()
+    first.forget()
+    until(lambda: others[0].call("MemberRemove", ID=former), grown.tails)
+    first.start()
+    until(lambda: first.put(b"own"), first.log)
+    until(lambda: others[0].call("MemberAdd", peerURLs=[first.peer_url], isLearner=True), grown.tails)
+    wait_fenced(first)
+    assert others[0].get(b"k") == b"v"
+
+
+@pytest.mark.parametrize("has_written", [False, True])
+def test_an_empty_member_passes_its_fence_on_to_the_voters_that_it_has_added(grown, has_written):
     first, *old = grown.members
     for member in grown.members:
         member.kill()
@@ -94,6 +125,7 @@ def test_an_empty_member_passes_its_fence_on_to_the_voters_that_it_has_added(gro
     try:
         first.forget()
         first.start()
+        assert not has_written or until(lambda: first.put(b"own"), first.log)
         new = grow(grown)
     finally:
         grown.members += old
@@ -179,6 +211,20 @@ def test_the_term_does_not_fall_with_a_restore(clusters, tmp_path):
         member.kill()
         restore(member, snapshot, *flags)
         assert restart() >= least
+
+
+def test_the_term_does_not_fall_when_a_member_is_forced_that_has_missed_elections(three):
+    survivor, *others = three.members
+    survivor.kill()
+    for member in others * 2:
+        until(lambda member=member: member.put(b"k"), three.tails)
+        three.move_leader(member)
+    term = until(lambda: others[0].put(b"k"), three.tails).header.raft_term
+    for member in others:
+        member.kill()
+    survivor.flags.append(FORCE)
+    survivor.start()
+    assert until(lambda: survivor.put(b"k"), survivor.log).header.raft_term > term
 
 
 def test_a_forced_member_yields_to_a_majority_of_official_members(clusters):

@@ -55,6 +55,8 @@ package final class RowJob: @unchecked Sendable {
             try sorter.sort(from: backend)
             rest = []
         case .compare(let compare, let message):
+            // Any order gives the same result, and that of the database is the cheapest.
+            rest.sort()
             while let revision = rest.first, try compare.holds(at: revision, of: backend, in: message.span) { rest.removeFirst() }
         }
         source = nil

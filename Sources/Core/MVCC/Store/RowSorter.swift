@@ -82,16 +82,16 @@ final class RowSorter {
 
     /// No value is copied: they stay in their places for as long as the backend is borrowed.
     private func sortedByValue(_ backend: borrowing Backend, isDescending: Bool) throws(StoreError) -> [Revision] {
-        var values: [Value] = unsafe []
-        unsafe values.reserveCapacity(items.count)
-        for item in items {
+        var values: [Value] = unsafe Array(repeating: Value(revision: .least, head: 0, bytes: .init(start: nil, count: 0)), count: items.count)
+        // In the order of the database, where the next row is mostly on the same page.
+        for (position, item) in items.enumerated().sorted(by: { $0.element.revision < $1.element.revision }) {
             guard let row = backend.row(at: item.revision), let view = try? Mvccpb.KeyValue.View(decoding: row) else {
                 throw backend.damaged(item.revision)
             }
             let value: RawSpan = row.subscripted(view.value)
             var head: UInt64 = 0
             for place in 0..<min(8, value.byteCount) { head |= UInt64(value.byte(at: place)) << (56 - 8 * place) }
-            unsafe value.withUnsafeBytes { unsafe values.append(Value(revision: item.revision, head: head, bytes: $0)) }
+            unsafe value.withUnsafeBytes { unsafe values[position] = Value(revision: item.revision, head: head, bytes: $0) }
         }
         unsafe values.keepFirst(limit) { a, b in
             guard unsafe a.head == b.head else { return unsafe (a.head > b.head) == isDescending }

@@ -1,0 +1,35 @@
+"""A full disk is cured by deleting and compacting, without a restart."""
+
+import contextlib
+import os
+import shutil
+
+import pytest
+
+from etcdtest.waiting import until
+from test_full_disk import small_disk
+
+
+def fill(path, leaving: int = 0) -> None:
+    with open(path, "wb") as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(path.parent).free - leaving)
+
+
+@pytest.mark.parametrize("way", ["another program takes the last byte", "the log has just begun a segment"])
+def test_writes_return_after_a_deletion_and_a_compaction(clusters, way):
+    cluster = clusters("ours", start=False)
+    [member] = cluster.members
+    with small_disk(member.data, 300), contextlib.closing(member):
+        cluster.start()
+        is_rotated = way == "the log has just begun a segment"
+        for number in range(66 if is_rotated else 30):
+            # With one key, only the log has space to give.
+            revision = member.put(b"k/" if is_rotated else b"k/%d" % number, b"x" * 1_000_000).header.revision
+            if is_rotated:
+                member.call("Compact", revision=revision, physical=True)
+        member.call("HashKV")
+        assert len(list(member.data.glob("member/wal/*.wal"))) == 1 + is_rotated
+        fill(member.data / "other", leaving=4 << 20 if is_rotated else 0)
+        until(lambda: member.answer("Put", key=b"probe").code == "RESOURCE_EXHAUSTED", member.log)
+        member.call("Compact", revision=member.call("DeleteRange", key=b"k/", range_end=b"k0").header.revision)
+        until(lambda: member.put(b"after"), member.log)

@@ -2,10 +2,13 @@
 
 import contextlib
 
+from etcdtest.metrics import scrape, values
+from etcdtest.pair import answer
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import Client
 from etcdtest.server import free_port
 from etcdtest.waiting import until
+from test_histories import grow
 
 LISTS = 'grpc_server_started_total{grpc_method="MemberList",grpc_service="etcdserverpb.Cluster",grpc_type="unary"}'
 
@@ -17,18 +20,17 @@ def through_proxy(members):
             yield proxy, client
 
 
-def grow(cluster) -> list:
-    for _ in range(2):
-        cluster.join("ours")
-        cluster.wait_health()
-    return cluster.members[-2:]
+def counts(proxy) -> list[float]:
+    """The members that it knows, and those that get calls."""
+    text = scrape(proxy)
+    return [sum(values(text, "etcd_swift_proxy_members" + ending).values()) for ending in ("", "_serving")]
 
 
 def test_a_call_that_waits_does_not_reach_the_members_that_a_forced_cluster_has_outgrown(clusters):
     cluster = clusters("ours", "ours", "ours", flags=["--strict-reconfig-check=false"])
     first, *old = cluster.members
     with through_proxy(cluster.members) as (proxy, client):
-        until(lambda: proxy.metric("etcd_swift_proxy_members_serving") == 3 and "following the cluster's list" in proxy.log(), proxy.log)
+        until(lambda: counts(proxy) == [3, 3] and "following the cluster's list" in proxy.log(), proxy.log)
         for member in cluster.members:
             member.kill()
         cluster.members = [first]
@@ -38,7 +40,7 @@ def test_a_call_that_waits_does_not_reach_the_members_that_a_forced_cluster_has_
             forced = [first, *grow(cluster)]
         finally:
             cluster.members += old
-        until(lambda: proxy.metric("etcd_swift_proxy_members_serving") == proxy.metric("etcd_swift_proxy_members") == 3, proxy.log)
+        until(lambda: counts(proxy) == [3, 3], proxy.log)
         for member in forced:
             member.kill()
         for member in old:
@@ -46,7 +48,7 @@ def test_a_call_that_waits_does_not_reach_the_members_that_a_forced_cluster_has_
         cluster.wait_health(old)
         answers = []
         while proxy.log().count("an endpoint gets no calls") < 2:
-            answers.append(client.answer("Put", key=b"order", timeout=5).code)
+            answers.append(answer(lambda: client.call("Put", key=b"order", timeout=5)).code)
         assert "OK" not in answers and old[0].get(b"order") is None
 
 
@@ -56,7 +58,7 @@ def test_the_proxy_returns_from_a_wiped_first_member_to_those_with_the_data(clus
     for number in range(20):
         first.put(b"k", b"%d" % number)
     with through_proxy(cluster.members) as (proxy, client):
-        until(lambda: proxy.metric("etcd_swift_proxy_members_serving") == 3 and "following the cluster's list" in proxy.log(), proxy.log)
+        until(lambda: counts(proxy) == [3, 3] and "following the cluster's list" in proxy.log(), proxy.log)
         for member in cluster.members:
             member.kill()
         first.forget()

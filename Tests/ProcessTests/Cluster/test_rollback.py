@@ -117,15 +117,15 @@ def test_a_lost_checkpoint_is_written_again(imported):
 def test_a_checkpoint_that_another_program_changes_is_put_aside_and_given_up(imported, tmp_path, change):
     checkpoint = imported.data / "member/snap/db"
     earlier = shutil.copy(checkpoint, tmp_path / "earlier")
-    imported.put(b"last", b"x" * 1_000_000)
-    until(lambda: checkpoint.stat().st_size > earlier.stat().st_size and imported.metric(AGE) == 0, imported.log)
+    imported.put(b"last", b"x" * 100_000)
+    until(lambda: checkpoint.read_bytes()[:8192] != earlier.read_bytes()[:8192], imported.log)
     {"cut": lambda: os.truncate(checkpoint, 16384), "overwritten": lambda: shutil.copy(earlier, checkpoint),
      "replaced": lambda: os.replace(shutil.copy(earlier, checkpoint.with_name("other")), checkpoint)}[change]()
     until(lambda: "not possible, because another program" in etcdctl(imported, "cluster", "status"), imported.log)
     assert not checkpoint.exists() and checkpoint.with_name("db.damaged").exists()
     for kind in ("ours", OFFICIAL):
         become(imported, kind)
-    assert len(imported.get(b"last")) == 1_000_000
+    assert len(imported.get(b"last")) == 100_000
 
 
 def test_a_transaction_that_fails_has_no_effect_after_a_rollback(imported):
@@ -159,7 +159,7 @@ def test_a_member_that_rejoins_after_a_forced_failover_keeps_its_checkpoint(clus
     east.flags.remove("--keep-bbolt")
     east.kill()
     sites.take_over(sites.west, "west")
-    east.start()
+    east.spawn()
     wait_shut_out(east)
     sites.rejoin(sites.east + sites.west, tmp_path / "lost.json")
     sites.settle()

@@ -30,7 +30,7 @@ def test_a_call_that_waits_does_not_reach_the_members_that_a_forced_cluster_has_
     cluster = clusters("ours", "ours", "ours", flags=["--strict-reconfig-check=false"])
     first, *old = cluster.members
     with through_proxy(cluster.members) as (proxy, client):
-        until(lambda: counts(proxy) == [3, 3] and "following the cluster's list" in proxy.log(), proxy.log)
+        until(lambda: counts(proxy) == [3, 3], proxy.log)
         for member in cluster.members:
             member.kill()
         cluster.members = [first]
@@ -58,7 +58,7 @@ def test_the_proxy_returns_from_a_wiped_first_member_to_those_with_the_data(clus
     for number in range(20):
         first.put(b"k", b"%d" % number)
     with through_proxy(cluster.members) as (proxy, client):
-        until(lambda: counts(proxy) == [3, 3] and "following the cluster's list" in proxy.log(), proxy.log)
+        until(lambda: counts(proxy) == [3, 3], proxy.log)
         for member in cluster.members:
             member.kill()
         first.forget()

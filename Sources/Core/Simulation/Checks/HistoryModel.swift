@@ -111,7 +111,9 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
 
     package func fingerprint(of state: State) -> UInt64 {
         var hasher: StateHasher = StateHasher()
-        for numbers in [state.running.sorted(), state.ended.sorted(), state.fencedWith.sorted(), state.younger, [state.isBlank ? 2 : UInt64(state.rewoundAt)]] {
+        for numbers in [
+            state.running.sorted(), state.ended.sorted(), state.fencedWith.sorted(), state.younger, [state.isBlank ? 2 : UInt64(state.rewoundAt)],
+        ] {
             hasher.add(numbers)
         }
         for (pair, numbers) in state.told.sorted(by: { $0.key < $1.key }) { hasher.add([pair] + numbers) }

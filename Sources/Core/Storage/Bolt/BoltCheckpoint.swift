@@ -15,13 +15,13 @@ package final class BoltCheckpoint {
     private final class Output: BoltOutput {
         var file: NewFile
         private var length: Int
-        /// etcd enlarges its file ahead of its pages.
-        private var initialBytes: Int = 0
 
-        var expectedBytes: Int { max(initialBytes, length) }
-        var storedBytes: Int? {
-            let end: Int = lseek(file.descriptor, 0, SEEK_END)
-            return end < 0 ? nil : end
+        var isCut: Bool { (0..<length).contains(lseek(file.descriptor, 0, SEEK_END)) }
+
+        /// Nil if it cannot be read.
+        func word(at offset: Int) -> UInt64? {
+            var word: UInt64 = 0
+            return unsafe pread(file.descriptor, &word, 8, offset) == 8 ? UInt64(littleEndian: word) : nil
         }
 
         init(_ path: String, from page: UInt64, keepsContent: Bool) throws(BackendError) {
@@ -29,7 +29,6 @@ package final class BoltCheckpoint {
             file = try NewFile(path, keepsContent: keepsContent)
             // Keeps etcd's own writers out, and lets readers in.
             guard flock(file.descriptor, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK else { throw .locked(path: path) }
-            initialBytes = storedBytes ?? 0
         }
 
         func write(_ bytes: RawSpan) throws(BackendError) {
@@ -84,9 +83,12 @@ package final class BoltCheckpoint {
 
     package var byteCount: Int64 { Int64(pages.nextPage) * Int64(BoltFormat.pageBytes) }
 
-    /// Whether another program has removed, replaced, cut or overwritten the file. Each commit appends, so an earlier copy has another length.
+    /// Whether another program has removed, replaced, cut or overwritten the file.
     package func wasChanged(at path: String) -> Bool {
-        [.missing, .replaced].contains(FilePlace(of: output.file.descriptor, path: path)) || output.storedBytes.map { $0 != output.expectedBytes } == true
+        if [.missing, .replaced].contains(FilePlace(of: output.file.descriptor, path: path)) || output.isCut { return true }
+        // The number of the transaction stands 64 bytes into one of the two meta pages.
+        guard let transaction else { return false }
+        return [0, BoltFormat.pageBytes].allSatisfy { output.word(at: $0 + 64) ?? transaction != transaction }
     }
 
     /// Writes about `bytesMax` of the rows that the file lacks. They count from the next `commit` on.

@@ -25,7 +25,8 @@ extension LMDBSalvage {
         var (found, served): ([(key: [UInt8], value: [UInt8])], Set<[UInt8]>) = ([], [])
         for (key, change) in lost.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             guard let (revision, isTombstone) = RevisionKey.decode(key.rawSpan), !taken.contains(revision), !change.key.isEmpty,
-                revision.main <= (rows.last?.revision.main ?? 1) + Int64(damaged.count), latest[change.key].map({ $0.row.revision < revision }) != false
+                revision.main <= (rows.last?.revision.main ?? 1) + Int64(damaged.count),
+                latest[change.key].map({ $0.row.revision < revision }) != false
             else { continue }
             let before: Change? = latest[change.key].flatMap { $0.row.isTombstone ? nil : $0.change }
             var pair: Mvccpb.KeyValue = .with { $0.key = change.key }
@@ -58,7 +59,8 @@ extension LMDBSalvage {
             let key: [UInt8] = (0..<8).map { UInt8(truncatingIfNeeded: id >> (56 - 8 * $0)) }
             guard !known.contains(key) else { continue }
             let lease: Leasepb.Lease = .with { ($0.id, $0.ttl) = (id, Self.leaseSeconds) }
-            found.append((.lease, key, lease.encoded().array, "the time to live of lease \(String(id, radix: 16)) is lost, and is \(lease.ttl) s now"))
+            found.append(
+                (.lease, key, lease.encoded().array, "the time to live of lease \(String(id, radix: 16)) is lost, and is \(lease.ttl) s now"))
         }
         return found
     }

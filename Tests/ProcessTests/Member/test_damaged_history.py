@@ -93,7 +93,10 @@ def test_the_replay_behind_a_damaged_row_makes_the_revisions_that_clients_have_s
     if not is_last:
         restored.put(b"neighbour")
     commit(restored)
-    {"deleted": lambda: restored.call("DeleteRange", key=b"victim"), "updated": lambda: update(b"victim", revision), "untouched": lambda: None}[later]()
+    if later == "deleted":
+        restored.call("DeleteRange", key=b"victim")
+    elif later == "updated":
+        update(b"victim", revision)
     update(b"other", restored.put(b"other").header.revision)
     expected = [one for one in restored.call("Range", key=b"\0", range_end=b"\0").kvs if one.value != MARK]
     salvage(restored, MARK, MARK.lower())

@@ -2,7 +2,7 @@
 
 import contextlib
 
-from etcdtest.metrics import scrape, values
+from etcdtest.metrics import values
 from etcdtest.pair import answer
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import Client
@@ -10,19 +10,26 @@ from etcdtest.server import free_port
 from etcdtest.waiting import until
 from test_histories import grow
 
-LISTS = 'grpc_server_started_total{grpc_method="MemberList",grpc_service="etcdserverpb.Cluster",grpc_type="unary"}'
+STATUSES = 'grpc_server_started_total{grpc_method="Status",grpc_service="etcdserverpb.Maintenance",grpc_type="unary"}'
+
+
+def wait_asked(proxy, members) -> None:
+    """Until the proxy has had an answer of each member: it asks for the next status only then."""
+    before = [member.metric(STATUSES) for member in members]
+    until(lambda: all(member.metric(STATUSES) > count + 1 for member, count in zip(members, before, strict=True)), proxy.log)
 
 
 @contextlib.contextmanager
 def through_proxy(members):
     with Proxy("grpc", [member.endpoint for member in members], "--endpoints-auto-sync-interval=100ms").start() as proxy:
+        wait_asked(proxy, members)
         with contextlib.closing(Client(proxy.address)) as client:
             yield proxy, client
 
 
 def counts(proxy) -> list[float]:
     """The members that it knows, and those that get calls."""
-    text = scrape(proxy)
+    text = proxy.get("/proxy/metrics")[2]
     return [sum(values(text, "etcd_swift_proxy_members" + ending).values()) for ending in ("", "_serving")]
 
 
@@ -30,7 +37,6 @@ def test_a_call_that_waits_does_not_reach_the_members_that_a_forced_cluster_has_
     cluster = clusters("ours", "ours", "ours", flags=["--strict-reconfig-check=false"])
     first, *old = cluster.members
     with through_proxy(cluster.members) as (proxy, client):
-        until(lambda: counts(proxy) == [3, 3], proxy.log)
         for member in cluster.members:
             member.kill()
         cluster.members = [first]
@@ -40,6 +46,7 @@ def test_a_call_that_waits_does_not_reach_the_members_that_a_forced_cluster_has_
             forced = [first, *grow(cluster)]
         finally:
             cluster.members += old
+        wait_asked(proxy, forced)
         until(lambda: counts(proxy) == [3, 3], proxy.log)
         for member in forced:
             member.kill()
@@ -58,7 +65,6 @@ def test_the_proxy_returns_from_a_wiped_first_member_to_those_with_the_data(clus
     for number in range(20):
         first.put(b"k", b"%d" % number)
     with through_proxy(cluster.members) as (proxy, client):
-        until(lambda: counts(proxy) == [3, 3], proxy.log)
         for member in cluster.members:
             member.kill()
         first.forget()
@@ -66,8 +72,7 @@ def test_the_proxy_returns_from_a_wiped_first_member_to_those_with_the_data(clus
         first.flags += ["--listen-peer-urls", f"http://127.0.0.1:{free_port()}"]
         first.start()
         until(lambda: len(client.call("MemberList", linearizable=True).members) == 1, proxy.log)
-        asked = first.metric(LISTS)
-        until(lambda: first.metric(LISTS) > asked + 3, proxy.log)
+        wait_asked(proxy, [first])
         for member in others:
             member.spawn()
         until(lambda: client.call("Range", key=b"k").count == 1, proxy.log)

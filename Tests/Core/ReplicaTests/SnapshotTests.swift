@@ -47,6 +47,23 @@ extension TestCluster {
         return (cluster, leader, laggard)
     }
 
+    @Test func `a long read of the present revision may be repeated when the leader's database has compacted it`() throws {
+        let cluster = try TestCluster(3, shortLog())
+        let (leader, laggard) = (cluster.elect(), cluster.followers[0])
+        for number in 0..<300 { _ = try cluster.call(leader, .put, put("key\(number)", "old"), Etcdserverpb.PutResponse.self) }
+        #expect(try cluster.value("key299", at: laggard) == "old")
+        (cluster.cutOff, laggard.doesReads) = ([laggard.id], false)
+        let all = Etcdserverpb.RangeRequest.with { ($0.key, $0.rangeEnd, $0.serializable, $0.sortTarget) = ([0], [0], true, .value) }
+        let ticket = cluster.send(laggard, .range, all)
+        try cluster.write(60, through: leader, key: "key0")
+        _ = try cluster.call(leader, .compact, Etcdserverpb.CompactionRequest.with { $0.revision = 360 }, Etcdserverpb.CompactionResponse.self)
+        cluster.cutOff = []
+        #expect(try cluster.value("key0", at: laggard) == "59")
+        laggard.doesReads = true
+        let hasFailed = cluster.wait { laggard.failure(ticket) != nil }
+        #expect(hasFailed && laggard.failure(ticket)?.text == Etcdserverpb.StatusResponse.notCaughtUp)
+    }
+
     @Test func `a member that needs entries which the log no longer has gets the leader's database`() throws {
         let (cluster, leader, laggard) = try clusterWithLaggard()
         cluster.cutOff = []

@@ -32,6 +32,7 @@ final class TestMember {
     private(set) var fatal: String?
     /// Whether background jobs are done at once. Otherwise they wait for `doJobs`.
     var doesJobs = true
+    var doesReads = true
     private var jobs: [BackgroundWork] = []
     /// Changes the hashes of this member's data, so that it seems to be damaged.
     var hashing: (UInt32) -> UInt32 = { $0 }
@@ -178,7 +179,7 @@ final class TestMember {
         effects.snapshots = []
         calls += effects.calls
         effects.calls = []
-        for work in exchange(&effects.reads, with: []) {
+        for work in doesReads ? exchange(&effects.reads, with: []) : [] {
             work.run()
             replica?.step(.read(work), now: now, into: &effects)
         }

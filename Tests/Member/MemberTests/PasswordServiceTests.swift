@@ -53,10 +53,10 @@ import Testing
         guard case .hashed(let attacked) = try result(service, .hash(password: Array("secret".utf8))),
             case .hashed(let other) = try result(service, .hash(password: Array("secret".utf8)))
         else { throw Unexpected() }
-        for id in 100..<300 { service.start(PasswordWork(id: UInt64(id), task: .compare(password: Array("wrong\(id)".utf8), hash: attacked))) }
+        for id in 100..<2100 { service.start(PasswordWork(id: UInt64(id), task: .compare(password: Array("wrong\(id)".utf8), hash: attacked))) }
         service.start(PasswordWork(id: 7, task: .compare(password: Array("secret".utf8), hash: other)))
         var (answers, inputs): ([UInt64: PasswordResult], [ReplicaInput]) = ([:], [])
-        while answers.count < 201 {
+        while answers.count < 2001 {
             replica.inbox.wait()
             replica.inbox.drain(into: &inputs)
             for case .input(.passwordDone(let id, let result)) in inputs.map(\.kind) { answers[id] = result }
@@ -64,6 +64,24 @@ import Testing
         }
         guard case .matches = answers[7] else { throw Unexpected() }
         #expect(answers.values.contains { if case .refused = $0 { true } else { false } })
+    }
+
+    @Test func `right passwords wait behind wrong ones of the same user, and none is refused`() throws {
+        let service = service()
+        guard case .hashed(let hash) = try result(service, .hash(password: Array("secret".utf8))) else { throw Unexpected() }
+        for id in 0..<140 {
+            service.start(PasswordWork(id: UInt64(id), task: .compare(password: Array((id < 120 ? "wrong\(id)" : "secret").utf8), hash: hash)))
+        }
+        var (right, wrong, count, inputs): (Int, Int, Int, [ReplicaInput]) = (0, 0, 0, [])
+        while count < 140 {
+            replica.inbox.wait()
+            replica.inbox.drain(into: &inputs)
+            for case .input(.passwordDone(_, .matches)) in inputs.map(\.kind) { right += 1 }
+            for case .input(.passwordDone(_, .differs)) in inputs.map(\.kind) { wrong += 1 }
+            count += inputs.count
+            inputs.removeAll()
+        }
+        #expect(right == 20 && wrong == 120)
     }
 
     @Test func `equal logins at one moment all get a token of their own`() throws {

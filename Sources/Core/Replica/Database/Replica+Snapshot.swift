@@ -87,6 +87,8 @@ struct SnapshotReceivingState {
     private(set) var (hasOffered, hasArrived) = (false, false)
     /// The background thread is importing it.
     var installing: (job: UInt64, snapshot: RaftSnapshot)?
+    /// When the last one has replaced this member's.
+    var installedAt: Instant = Instant(nanoseconds: .min)
     /// Set while this member has no state, because its database is lost.
     var replacesLost: LostDatabaseReminder?
     /// Requests for the background thread, which wait until it has the new database.
@@ -293,7 +295,7 @@ extension Replica {
         case .compacted, .hash, .snapshot, .defragmented:
             preconditionFailure("an installation ended with \(result)")
         }
-        snapshots.receiving.installing = nil
+        (snapshots.receiving.installing, snapshots.receiving.installedAt) = (nil, now)
         snapshots.receiving.replacesLost = nil
         raft.snapshotApplied(snapshot.index)
         // A compaction that the leader had not finished is completed here, and answered then.

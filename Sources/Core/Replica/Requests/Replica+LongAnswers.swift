@@ -125,7 +125,9 @@ extension Replica {
             // With the error alone the client would believe that nothing was written.
             let hidesChanges = answer.isApplied && error != .answerTooLarge
             let failure = hidesChanges ? CallError.other("etcdserver: the changes were made, but the answer is lost: \(error.text)") : error
-            responses.fail(answer.call.ticket, answer.method, failure)
+            // The leader's database may lack the revision that was the present one. Clients repeat a read after this error, and not after that.
+            let isOvertaken: Bool = failure == CallError(StoreError.compacted) && answer.began <= snapshots.receiving.installedAt
+            responses.fail(answer.call.ticket, answer.method, isOvertaken ? .notCaughtUp : failure)
         }
         let bytes = responses.producedBytes - produced
         if let source = answer.source, bytes > 0 { usage.count(readBytes: bytes, to: source) }

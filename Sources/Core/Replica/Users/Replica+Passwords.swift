@@ -62,7 +62,9 @@ extension Replica {
     }
 
     mutating func passwordDone(_ id: UInt64, _ result: PasswordResult, into effects: inout Effects) {
-        guard let job = passwords.finish(id) else { return }
+        guard var job = passwords.finish(id) else { return }
+        // The wait in a herd counts only against the client's own deadline.
+        job.deadline = now + configuration.requestTimeout
         let responses = effects.responses[Int(job.request.loop)]
         do throws(CallError) {
             if job.request.request.method.isV2 { return try continueV2(job, result, into: &effects) }

@@ -14,8 +14,9 @@ final class PasswordService: Sendable {
     private let worker = ClientWorker(threads: max(1, Processors.count / 2), queueMax: PasswordService.queueMax)
     /// Signing takes less than a millisecond, and must not wait behind passwords.
     private let signer = ClientWorker(queueMax: 10_000)
-    /// Comparisons that wait, by the stored hash, which no two users share, and by the password. Equal ones are computed once.
-    private let comparing: Mutex<[[UInt8]: [[UInt8]: [PasswordWork]]]> = Mutex([:])
+    /// Comparisons that wait, by the stored hash, which no two users share, in the order of their arrival. Equal ones are computed once. Each user has one
+    /// job at the worker, so users take turns, and wrong passwords for one delay the others by one comparison.
+    private let comparing: Mutex<[[UInt8]: [(password: [UInt8], logins: [PasswordWork])]]> = Mutex([:])
     private let verified = Mutex(VerifiedPasswords())
     private let cost: Int
     private let lengthMin: Int
@@ -26,10 +27,9 @@ final class PasswordService: Sendable {
     private let signedTokens: SignedTokens?
     private let replica: ReplicaInbox
 
-    /// At 60 ms each, they take 15 s.
-    private static let queueMax = 256
-    /// So that wrong passwords for one user do not shut out the others.
-    private static let queueMaxOfUser = 20
+    /// At 60 ms each, they take a minute on one thread.
+    private static let queueMax = 1024
+    private static let queueMaxOfUser = 256
     private static let equalLoginsMax: Int = 10_000
     /// A comparison at this cost takes about four seconds.
     private static let costMax = 16
@@ -56,27 +56,35 @@ final class PasswordService: Sendable {
         case .sign: isAccepted = signer.submit { [self] in answer(work, result(of: work.task)) }
         case .compare(let password, let hash):
             isAccepted = comparing.withLock { waiting in
-                if let count = waiting[hash]?[password]?.count {
-                    guard count < Self.equalLoginsMax else { return false }
-                } else {
-                    guard waiting[hash]?.count ?? 0 < Self.queueMaxOfUser, worker.submit({ [self] in compare(password, hash) }) else { return false }
+                if let place = waiting[hash]?.firstIndex(where: { $0.password == password }) {
+                    guard waiting[hash]?[place].logins.count ?? 0 < Self.equalLoginsMax else { return false }
+                    waiting[hash]?[place].logins.append(work)
+                    return true
                 }
-                waiting[hash, default: [:]][password, default: []].append(work)
+                guard waiting[hash].map({ $0.count < Self.queueMaxOfUser }) ?? takeTurn(hash) else { return false }
+                waiting[hash, default: []].append((password, [work]))
                 return true
             }
         }
         if !isAccepted { answer(work, .refused) }
     }
 
-    private func compare(_ password: [UInt8], _ hash: [UInt8]) {
+    private func takeTurn(_ hash: [UInt8]) -> Bool { worker.submit { [self] in while compareNext(hash), !takeTurn(hash) {} } }
+
+    /// Compares the password that the most logins have, which in a herd is the right one. True: the user has more.
+    private func compareNext(_ hash: [UInt8]) -> Bool {
+        let password: [UInt8] = comparing.withLock { $0[hash]?.min { $0.logins.count > $1.logins.count }?.password ?? [] }
         let outcome: PasswordResult = result(of: .compare(password: password, hash: hash))
-        let logins: [PasswordWork] = comparing.withLock { waiting in
-            defer { if waiting[hash]?.isEmpty == true { waiting[hash] = nil } }
-            return waiting[hash]?.removeValue(forKey: password) ?? []
+        let (logins, hasMore): ([PasswordWork], Bool) = comparing.withLock { waiting in
+            let logins: [PasswordWork] = waiting[hash]?.first { $0.password == password }?.logins ?? []
+            waiting[hash]?.removeAll { $0.password == password }
+            if waiting[hash]?.isEmpty == true { waiting[hash] = nil }
+            return (logins, waiting[hash] != nil)
         }
         for login in logins {
             if case .matches = outcome { answer(login, .matches(tokenPrefix: tokenPrefix())) } else { answer(login, outcome) }
         }
+        return hasMore
     }
 
     private func answer(_ work: PasswordWork, _ result: PasswordResult) { replica.post(.input(.passwordDone(work.id, result))) }

@@ -57,11 +57,12 @@ extension TestCluster {
         let ticket = cluster.send(laggard, .range, all)
         try cluster.write(60, through: leader, key: "key0")
         _ = try cluster.call(leader, .compact, Etcdserverpb.CompactionRequest.with { $0.revision = 360 }, Etcdserverpb.CompactionResponse.self)
+        cluster.advance(.seconds(1))
         cluster.cutOff = []
         #expect(try cluster.value("key0", at: laggard) == "59")
         laggard.doesReads = true
         let hasFailed = cluster.wait { laggard.failure(ticket) != nil }
-        #expect(hasFailed && laggard.failure(ticket)?.text == Etcdserverpb.StatusResponse.notCaughtUp)
+        #expect(hasFailed && laggard.failure(ticket)?.text == Etcdserverpb.StatusResponse.notCaughtUp, "\(laggard.answers.map(\.kind))")
     }
 
     @Test func `a member that needs entries which the log no longer has gets the leader's database`() throws {

@@ -33,3 +33,17 @@ def test_writes_return_after_a_deletion_and_a_compaction(clusters, way):
         until(lambda: member.answer("Put", key=b"probe").code == "RESOURCE_EXHAUSTED", member.log)
         member.call("Compact", revision=member.call("DeleteRange", key=b"k/", range_end=b"k0").header.revision)
         until(lambda: member.put(b"after"), member.log)
+
+
+def test_the_next_segment_does_not_take_all_of_the_freed_space(clusters):
+    cluster = clusters("ours", start=False)
+    [member] = cluster.members
+    with small_disk(member.data, 300), contextlib.closing(member):
+        cluster.start()
+        # The disk is full when the first segment is, and a second one only just fits once the database is empty.
+        fill(member.data / "other", leaving=75 << 20)
+        assert any(member.answer("Put", key=b"k/%d" % number, value=b"x" * 100_000).code == "RESOURCE_EXHAUSTED" for number in range(800))
+        member.call("Compact", revision=member.call("DeleteRange", key=b"k/", range_end=b"k0").header.revision)
+        until(lambda: member.answer("Put", key=b"after") and list(member.data.glob("member/wal/*1-*.wal")), member.log)
+        for _ in range(20):
+            until(lambda: member.put(b"after", b"x" * 100_000), member.log)

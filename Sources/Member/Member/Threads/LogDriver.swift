@@ -107,7 +107,11 @@ struct LogDriver: ~Copyable {
         if space.isLow { watchSpace([]) }
         if isShort, !wal.needsPreparation { swap(&receivers, &self.receivers) } else { wakeReceivers() }
         guard !hasEnded else { return nil }
-        if exchange(&purgedAtSegment, with: wal.sequence) != wal.sequence { purge() }
+        if exchange(&purgedAtSegment, with: wal.sequence) != wal.sequence {
+            purge()
+            // What is reserved for the new segment must not be what stops writes: only later entries let the old one go.
+            if !space.hasRoom(for: 0) { try? wal.giveBack(WALLimits().segmentBytes / 2) }
+        }
         if wal.needsPreparation, space.hasRoom(for: WALLimits().segmentBytes) { prepare() }
         let now = Clock.now
         if hasWritten { (looksAt, writesBackAt) = (now + lookInterval, writesBackAt ?? now + lookInterval) }

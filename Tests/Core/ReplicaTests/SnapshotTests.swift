@@ -53,8 +53,11 @@ extension TestCluster {
         for number in 0..<300 { _ = try cluster.call(leader, .put, put("key\(number)", "old"), Etcdserverpb.PutResponse.self) }
         #expect(try cluster.value("key299", at: laggard) == "old")
         (cluster.cutOff, laggard.doesReads) = ([laggard.id], false)
-        let all = Etcdserverpb.RangeRequest.with { ($0.key, $0.rangeEnd, $0.serializable, $0.sortTarget) = ([0], [0], true, .value) }
-        let ticket = cluster.send(laggard, .range, all)
+        let compare = Etcdserverpb.TxnRequest.with {
+            $0.compare = [.with { ($0.key, $0.rangeEnd, $0.target, $0.targetUnion) = ([0], [0], .value, .value(Array("old".utf8))) }]
+            $0.success = [.with { $0.request = .requestRange(range("key0", serializable: true)) }]
+        }
+        let ticket = cluster.send(laggard, .txn, compare)
         try cluster.write(60, through: leader, key: "key0")
         _ = try cluster.call(leader, .compact, Etcdserverpb.CompactionRequest.with { $0.revision = 360 }, Etcdserverpb.CompactionResponse.self)
         cluster.advance(.seconds(1))
@@ -62,7 +65,7 @@ extension TestCluster {
         #expect(try cluster.value("key0", at: laggard) == "59")
         laggard.doesReads = true
         let hasFailed = cluster.wait { laggard.failure(ticket) != nil }
-        #expect(hasFailed && laggard.failure(ticket)?.text == Etcdserverpb.StatusResponse.notCaughtUp, "\(laggard.answers.map(\.kind))")
+        #expect(hasFailed && laggard.failure(ticket)?.text == Etcdserverpb.StatusResponse.notCaughtUp)
     }
 
     @Test func `a member that needs entries which the log no longer has gets the leader's database`() throws {

@@ -33,6 +33,7 @@ final class TestMember {
     /// Whether background jobs are done at once. Otherwise they wait for `doJobs`.
     var doesJobs = true
     var doesReads = true
+    private var reads: [ReadWork] = []
     private var jobs: [BackgroundWork] = []
     /// Changes the hashes of this member's data, so that it seems to be damaged.
     var hashing: (UInt32) -> UInt32 = { $0 }
@@ -179,7 +180,8 @@ final class TestMember {
         effects.snapshots = []
         calls += effects.calls
         effects.calls = []
-        for work in doesReads ? exchange(&effects.reads, with: []) : [] {
+        reads += exchange(&effects.reads, with: [])
+        for work in doesReads ? exchange(&reads, with: []) : [] {
             work.run()
             replica?.step(.read(work), now: now, into: &effects)
         }

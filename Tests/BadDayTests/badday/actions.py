@@ -269,6 +269,8 @@ class SpareStepsIn(Operation):
         if not world.verdict.eventually(Rule.SERVING, "the spare steps in", lambda _: self.waits(spare)):
             return
         self.end()
+        if self.machine in world.voters:
+            return self.note("the spare has replaced a voter that was down before")
         if world.verdict.eventually(Rule.HONEST, "a replaced member ends", lambda _: self.machine.is_healthy and self.machine.log_tail(2)):
             serving.check_exits(world)
             # The cluster takes no member while a voter is missing, and none joins from behind a firewall.

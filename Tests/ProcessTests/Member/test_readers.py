@@ -91,5 +91,6 @@ def test_gzip_answers_that_nobody_reads_are_bounded(stopped, client):
     for number in range(35):
         client.call("Put", key=b"k/%d" % number, value=random.Random(number).randbytes(1_000_000))
     with contextlib.ExitStack() as stack:
-        connections = [stack.enter_context(socket.create_connection(("127.0.0.1", stopped.client_port), PATIENCE)) for _ in range(2)]
+        # Each connects when its turn has come, since the member closes a connection that sends nothing.
+        connections = (stack.enter_context(socket.create_connection(("127.0.0.1", stopped.client_port), PATIENCE)) for _ in range(2))
         assert [is_compressed(connection) for connection in connections] == [True, False]

@@ -2,7 +2,6 @@
 
 import json
 import pathlib
-import re
 import subprocess
 import tempfile
 
@@ -108,8 +107,7 @@ def test_the_old_site_is_shut_out_and_comes_back_with_its_writes_saved(apart, tm
     watching = Watching(old)
     sites.cut()
     assert "a quorum of the voters answers" in sites.ctl(sites.cluster.members, "site", "takeover", "west", "--yes", code=1).stderr
-    # It waits only for a majority of the old site.
-    assert re.search(r"This command reaches (m[123], ){2,3}which have a leader", sites.take_over(sites.west, "west"))
+    assert "This command reaches m1, m2, m3" in sites.take_over(sites.west, "west")
     # No program can prevent this.
     old.put(b"only-east", b"1")
     old.put(b"both", b"east")

@@ -13,10 +13,12 @@ package enum Base64 {
 
     private static let noDigit: UInt8 = 255
 
-    package static func encode(_ bytes: [UInt8], into out: inout ByteBuffer) {
+    package static func encode(_ bytes: [UInt8], into out: inout ByteBuffer) { encode(bytes.rawSpan, into: &out) }
+
+    package static func encode(_ bytes: RawSpan, into out: inout ByteBuffer) {
         let digits = unsafe alphabet.utf8Start
-        unsafe out.appendUninitialized((bytes.count + 2) / 3 * 4) { room in
-            unsafe bytes.withUnsafeBufferPointer { bytes in
+        unsafe out.appendUninitialized((bytes.byteCount + 2) / 3 * 4) { room in
+            unsafe bytes.withUnsafeBytes { bytes in
                 var written = 0
                 var index = 0
                 while index &+ 2 < bytes.count {

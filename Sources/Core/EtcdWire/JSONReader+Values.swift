@@ -76,61 +76,31 @@ extension JSONReader {
     }
 
     /// A name or a number. Nil for null and for an unknown name: the gateway leaves the field unset.
-    package mutating func enumeration<E: OpenEnum>() throws(JSONError) -> E? {
+    mutating func enumeration(_ names: NameTable) throws(JSONError) -> Int32? {
         switch try peek() {
         case UInt8(ascii: "n"):
             try literal("null")
             return nil
-        case UInt8(ascii: "\""): return E(name: String(decoding: try rawString(), as: UTF8.self))
+        case UInt8(ascii: "\""): return names.value(of: String(decoding: try rawString(), as: UTF8.self))
         case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"):
             guard let number = try integer("an enumeration value"), let magnitude = Int64(exactly: number.magnitude),
                 let value = Int32(exactly: number.isNegative ? -magnitude : magnitude)
             else { throw outOfRange("an enumeration value") }
-            return E(rawValue: value)
+            return value
         default: throw mismatch("an enumeration value")
         }
     }
 
-    package mutating func message<M: WireMessage>() throws(JSONError) -> M? {
-        if try null() { return nil }
-        guard try peek() == UInt8(ascii: "{") else { throw mismatch("an object") }
-        var message = M()
-        try message.readJSON(&self)
-        return message
-    }
-
-    package mutating func read(list: inout [UInt64]) throws(JSONError) {
-        guard try beginList() else { return }
-        while try nextElement() { list.append(try required(try uint64())) }
-    }
-
     package mutating func read(list: inout [String]) throws(JSONError) {
         guard try beginList() else { return }
-        while try nextElement() { list.append(try required(try string())) }
-    }
-
-    package mutating func read(list: inout [[UInt8]]) throws(JSONError) {
-        guard try beginList() else { return }
-        while try nextElement() { list.append(try required(try bytes())) }
-    }
-
-    package mutating func read<E: OpenEnum>(list: inout [E]) throws(JSONError) {
-        guard try beginList() else { return }
         while try nextElement() {
-            guard try peek() != UInt8(ascii: "n") else { throw mismatch("an enumeration value") }
-            if let value: E = try enumeration() { list.append(value) }
+            guard let text = try string() else { throw missingElement() }
+            list.append(text)
         }
     }
 
-    package mutating func read<M: WireMessage>(list: inout [M]) throws(JSONError) {
-        guard try beginList() else { return }
-        while try nextElement() { list.append(try required(try message())) }
-    }
-
-    private func required<T>(_ value: T?) throws(JSONError) -> T {
-        guard let value else { throw badValue("a value, not null", at: position - 4) }
-        return value
-    }
+    /// The error for the null that was just read.
+    func missingElement() -> JSONError { badValue("a value, not null", at: position - 4) }
 
     /// The error for the number that was just read.
     private func outOfRange(_ expected: String) -> JSONError { badValue(expected, at: numberStart) }

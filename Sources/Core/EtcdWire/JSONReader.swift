@@ -41,22 +41,20 @@ package struct JSONReader: ~Copyable {
         fieldName = Name()
     }
 
-    /// Reads the next message.
-    mutating func value<M: WireMessage>(into message: inout M) throws(JSONError) {
-        guard try peek() == UInt8(ascii: "{") else { throw mismatch("an object") }
-        try message.readJSON(&self)
+    mutating func message<Message: WireMessage>() throws(JSONError) -> Message {
+        var encoded: ByteBuffer = .init()
+        try message(Message.self, into: &encoded)
+        do throws(WireError) { return try Message(decoding: encoded.span) } catch { throw .tooLong }
     }
 
-    /// Reads the whole text as one message.
-    mutating func document<M: WireMessage>(into message: inout M) throws(JSONError) {
-        try value(into: &message)
+    mutating func endOfDocument() throws(JSONError) {
         skipBlanks()
         if position < text.count { throw .syntax(found: text[position], expected: "after top-level value", at: position) }
     }
 
     // Objects and lists
 
-    /// Opens an object. Nested objects of a message are read by the message's own `readJSON`.
+    /// Opens an object.
     package mutating func open() throws(JSONError) {
         try begin(UInt8(ascii: "{"), "an object")
     }
@@ -78,12 +76,7 @@ package struct JSONReader: ~Copyable {
         }
     }
 
-    /// Throws if another field of the same oneof was set before.
-    package func oneof(isSet: Bool) throws(JSONError) {
-        if isSet { throw duplicate() }
-    }
-
-    private func duplicate() -> JSONError {
+    func duplicate() -> JSONError {
         .duplicateField(name: string(fieldName), at: position)
     }
 

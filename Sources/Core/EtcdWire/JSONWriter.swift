@@ -34,6 +34,15 @@ package struct JSONWriter: ~Copyable {
     /// Returns what was written since the last part. The text goes on.
     package mutating func takePart() -> Bytes { Bytes(out.freeze()) }
 
+    typealias Mark = (count: Int, needsComma: Bool, isCutOff: Bool)
+
+    var mark: Mark { (out.count, needsComma, isCutOff) }
+
+    mutating func rewind(to mark: Mark) {
+        out.truncate(to: mark.count)
+        (needsComma, isCutOff) = (mark.needsComma, mark.isCutOff)
+    }
+
     package mutating func open() { begin(UInt8(ascii: "{")) }
     package mutating func close() { end(UInt8(ascii: "}")) }
 
@@ -72,8 +81,8 @@ package struct JSONWriter: ~Copyable {
     package mutating func value(_ value: UInt32) { literal(String(value)) }
     package mutating func value(_ value: Bool) { literal(value ? "true" : "false") }
 
-    package mutating func value<E: OpenEnum>(_ value: E) {
-        if value.isKnown, style != .go { quoted(value.description) } else { literal(String(value.rawValue)) }
+    mutating func value(_ value: Int32, of names: NameTable) {
+        if style != .go, let name = names.name(of: value) { quoted(name) } else { literal(String(value)) }
     }
 
     package mutating func value(_ value: String) {
@@ -81,24 +90,24 @@ package struct JSONWriter: ~Copyable {
         out.append(jsonString: value, style == .go ? .html : .shortForms)
     }
 
-    package mutating func value(_ value: [UInt8]) {
+    package mutating func value(_ value: [UInt8]) { self.value(value.rawSpan) }
+
+    mutating func value(_ value: RawSpan) {
         guard out.count <= bytesMax else { return isCutOff = true }
         guard style == .gatewayText else { return base64(value) }
-        if let text = String(validating: value, as: UTF8.self) { return self.value(text) }
+        if let text = String(validating: value.array, as: UTF8.self) { return self.value(text) }
         open()
         name("base64")
         base64(value)
         close()
     }
 
-    private mutating func base64(_ value: [UInt8]) {
+    private mutating func base64(_ value: RawSpan) {
         separate()
         out.append(UInt8(ascii: "\""))
         Base64.encode(value, into: &out)
         out.append(UInt8(ascii: "\""))
     }
-
-    package mutating func value<M: WireMessage>(_ message: M) { message.writeJSON(&self) }
 
     /// A literal such as a number, written as it is.
     package mutating func literal(_ text: String) {
@@ -130,7 +139,7 @@ package struct JSONWriter: ~Copyable {
     // Lists that are not fields of messages
 
     package mutating func openList() { begin(UInt8(ascii: "[")) }
-    package mutating func closeList() { endList() }
+    package mutating func closeList() { end(UInt8(ascii: "]")) }
 
     /// An object for each row.
     package mutating func list<Row>(_ rows: [Row], _ fields: (Row, inout JSONWriter) -> Void) {
@@ -165,10 +174,6 @@ package struct JSONWriter: ~Copyable {
     package mutating func field(_ name: String, string value: String) { if !value.isEmpty { field(name, always: value) } }
     package mutating func field(_ name: String, bytes value: [UInt8]) { if !value.isEmpty { field(name, always: value) } }
 
-    package mutating func field<E: OpenEnum>(_ name: String, enumeration value: E) {
-        if value.rawValue != 0 { field(name, always: value) }
-    }
-
     package mutating func field<M: WireMessage>(_ name: String, message: M?) {
         if let message { field(name, always: message) }
     }
@@ -179,27 +184,7 @@ package struct JSONWriter: ~Copyable {
     package mutating func field(_ name: String, always value: Bool) { self.name(name); self.value(value) }
     package mutating func field(_ name: String, always value: String) { self.name(name); self.value(value) }
     package mutating func field(_ name: String, always value: [UInt8]) { self.name(name); self.value(value) }
-    package mutating func field<E: OpenEnum>(_ name: String, always value: E) { self.name(name); self.value(value) }
     package mutating func field<M: WireMessage>(_ name: String, always message: M) { self.name(name); value(message) }
 
-    package mutating func field(_ name: String, list: [UInt64]) { if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() } }
-    package mutating func field(_ name: String, list: [String]) { if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() } }
-    package mutating func field(_ name: String, list: [[UInt8]]) { if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() } }
-
-    package mutating func field<E: OpenEnum>(_ name: String, list: [E]) {
-        if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() }
-    }
-
-    package mutating func field<M: WireMessage>(_ name: String, list: [M]) {
-        if beginList(name, list.isEmpty) { for e in list { value(e) }; endList() }
-    }
-
-    private mutating func beginList(_ name: String, _ isEmpty: Bool) -> Bool {
-        guard !isEmpty else { return false }
-        self.name(name)
-        begin(UInt8(ascii: "["))
-        return true
-    }
-
-    private mutating func endList() { end(UInt8(ascii: "]")) }
+    package mutating func field(_ name: String, list: [String]) { if !list.isEmpty { self.list(name, texts: list) } }
 }

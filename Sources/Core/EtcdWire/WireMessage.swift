@@ -16,10 +16,7 @@ package protocol WireMessage: Sendable, Equatable {
     /// Appends the encoded message. After `reserve(encodedSize)` this allocates nothing.
     func encode(into buffer: inout ByteBuffer)
 
-    /// The fields' names in JSON; see `JSONReader.next`.
-    static var jsonNames: StaticString { get }
-    func writeJSON(_ json: inout JSONWriter)
-    mutating func readJSON(_ json: inout JSONReader) throws(JSONError)
+    static var schema: MessageSchema { get }
 }
 
 extension WireMessage {
@@ -53,24 +50,15 @@ extension WireMessage {
     /// The message as protobuf JSON in the form of etcd's gateway: proto names, no fields with zero values, no white space.
     package func json() -> [UInt8] {
         var writer = JSONWriter()
-        writeJSON(&writer)
+        writer.value(self)
         return writer.text
     }
 
     /// Reads protobuf JSON: one object, surrounded only by white space.
     package init(json text: RawSpan) throws(JSONError) {
-        self.init()
         var reader = try JSONReader(text)
-        try reader.document(into: &self)
-    }
-
-    /// Reads the object that begins at `position`, after white space, and sets `position` to its end. For bodies of several
-    /// objects, and where the text after the first does not matter. Throws `JSONError.endOfText` when there is no object.
-    package init(json text: RawSpan, at position: inout Int, bytesAreText: Bool = false) throws(JSONError) {
-        self.init()
-        var reader = try JSONReader(text, from: position, bytesAreText: bytesAreText)
-        try reader.value(into: &self)
-        position = reader.position
+        self = try reader.message()
+        try reader.endOfDocument()
     }
 
     package init(json text: [UInt8]) throws(JSONError) { try unsafe self.init(json: text.span.bytes) }
@@ -92,6 +80,4 @@ extension OpenEnum {
         guard let value = NameTable(Self.names).value(of: name) else { return nil }
         self.init(rawValue: value)
     }
-
-    package var isKnown: Bool { NameTable(Self.names).name(of: rawValue) != nil }
 }

@@ -63,6 +63,19 @@ struct Field {
         descriptor.jsonName == descriptor.name ? descriptor.name : descriptor.name + "|" + descriptor.jsonName
     }
 
+    /// Its `MessageSchema.Field`.
+    var schema: String {
+        let detail: String = kind == .message ? "(\(elementType).self)" : kind == .enumeration ? "(names: \(elementType).names)" : ""
+        let rule: String =
+            switch presence {
+            case .implicit: ""
+            case .always, .optional: ", .explicit"
+            case .repeated: isPacked && (kind == .uint64 || kind == .enumeration) ? ", .packed" : ", .repeated"
+            case .oneof: ", .oneof"
+            }
+        return "MessageSchema.Field(\(descriptor.number), .\(implicitLabel)\(detail)\(rule))"
+    }
+
     var zero: String {
         switch kind {
         case .int64, .uint64, .uint32: "0"

@@ -12,6 +12,7 @@ struct MessageEmitter {
         self.file = file
         self.packages = packages
         name = parent + "." + Names.type(message.name)
+        precondition(message.oneofs.count <= 1, "\(name) has several oneofs, which MessageSchema cannot tell apart")
         fields = message.fields.map { Field($0, of: message, in: file, packages: packages) }
     }
 
@@ -26,7 +27,8 @@ struct MessageEmitter {
                 emitMerge(into: &out)
                 emitSize(into: &out)
                 emitEncode(into: &out)
-                JSONEmitter(fields: fields).emit(into: &out)
+                let names: String = fields.map(\.jsonNames).joined(separator: ",")
+                out.line("package static let schema = MessageSchema(\"\(names)\", [\(fields.map(\.schema).joined(separator: ", "))])")
             }
         }
         for declared in message.enums { EnumEmitter(declared, inside: name).emit(into: &out) }

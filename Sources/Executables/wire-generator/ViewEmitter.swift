@@ -3,8 +3,7 @@ struct ViewEmitter {
     /// The messages that are decoded often enough to have a view.
     static let messages: Set<String> = [
         "Etcdserverpb.RangeRequest", "Etcdserverpb.PutRequest", "Etcdserverpb.DeleteRangeRequest", "Etcdserverpb.CompactionRequest",
-        "Etcdserverpb.LeaseGrantRequest", "Etcdserverpb.RequestHeader", "Etcdserverpb.InternalRaftRequest", "Mvccpb.KeyValue",
-        "Raftpb.Entry", "Walpb.Record",
+        "Etcdserverpb.RequestHeader", "Etcdserverpb.InternalRaftRequest", "Mvccpb.KeyValue",
     ]
 
     let name: String

@@ -37,7 +37,9 @@ final class JSONCall {
             return
         }
         do throws(JSONError) {
-            try route.codec.readRequest(text, bytesAreText, &message)
+            // What follows the object is ignored, as in etcd.
+            var reader: JSONReader = try JSONReader(text, bytesAreText: bytesAreText)
+            try reader.message(route.messages.request, into: &message)
         } catch {
             throw GRPCStatus(code: GRPCCode.invalidArgument, message: "\(error)")
         }
@@ -65,9 +67,7 @@ final class JSONCall {
     }
 
     /// For one long answer of a unary call. Nil: it can only be translated at once.
-    func longAnswer() -> LongAnswerText? { Self.longAnswers[route.method].map { LongAnswerText($0, writer()) } }
-
-    private static let longAnswers: [GRPCMethod: LongAnswerText.Kind] = [.range: .range, .deleteRange: .deletion, .txn: .transaction]
+    func longAnswer() -> LongAnswerText? { [.range, .deleteRange, .txn].contains(route.method) ? LongAnswerText(route.method, writer()) : nil }
 
     /// One message of a stream, in one or two parts.
     func part(_ message: Bytes, rest: Bytes?) throws(GRPCStatus) -> Bytes {
@@ -84,11 +84,11 @@ final class JSONCall {
 
     private func write(_ message: Bytes, _ rest: Bytes?, _ json: inout JSONWriter) throws(GRPCStatus) {
         do throws(WireError) {
-            guard let rest else { return try route.codec.writeResponse(message.span, &json) }
+            guard let rest else { return try json.value(encoded: message.span, as: route.messages.response) }
             var whole = ByteBuffer(capacity: message.count + rest.count)
             whole.append(message.span)
             whole.append(rest.span)
-            try route.codec.writeResponse(whole.span, &json)
+            try json.value(encoded: whole.span, as: route.messages.response)
         } catch {
             throw GRPCStatus(code: GRPCCode.internal, message: "\(error)")
         }

@@ -4,12 +4,6 @@ import EtcdWire
 
 /// A path of the gateway and the gRPC call behind it.
 struct Route {
-    /// Between a call's JSON and its messages.
-    struct Codec {
-        let readRequest: (RawSpan, _ bytesAreText: Bool, inout ByteBuffer) throws(JSONError) -> Void
-        let writeResponse: (RawSpan, inout JSONWriter) throws(WireError) -> Void
-    }
-
     /// After "/v3/".
     let path: String
     let method: GRPCMethod
@@ -17,29 +11,16 @@ struct Route {
     let call: Bytes
     /// If it is bidirectional, the body is a sequence of JSON objects, each a request.
     let kind: GRPCMethod.Kind
-    let codec: Codec
+    let messages: (request: any WireMessage.Type, response: any WireMessage.Type)
     let fields: ResponseFields
 
     static func all() -> [Route] {
         let fields = ResponseFields([("Content-Type", "application/json"), ("Grpc-Metadata-Content-Type", "application/grpc")])
         return GRPCMethod.allCases.flatMap { method in
-            let (request, response) = method.messages
-            let codec = Codec(request, response)
-            return method.jsonPaths.map { Route(path: $0, method: method, call: Bytes(method.path), kind: method.kind, codec: codec, fields: fields) }
+            method.jsonPaths.map {
+                Route(path: $0, method: method, call: Bytes(method.path), kind: method.kind, messages: method.messages, fields: fields)
+            }
         }
-    }
-}
-
-extension Route.Codec {
-    init<Request: WireMessage, Response: WireMessage>(_ request: Request.Type, _ response: Response.Type) {
-        readRequest = { (text, bytesAreText, message) throws(JSONError) in
-            // What follows the object is ignored, as in etcd.
-            var position = 0
-            let request = try Request(json: text, at: &position, bytesAreText: bytesAreText)
-            message.reserve(request.encodedSize)
-            request.encode(into: &message)
-        }
-        writeResponse = { (message, json) throws(WireError) in try Response(decoding: message).writeJSON(&json) }
     }
 }
 

@@ -101,12 +101,16 @@ import Testing
 
     @Test func `several objects in one text are read one after the other`() throws {
         let text = Bytes(" {\"lease\":1}\n{\"lease\":2} rest")
-        var position = 0
-        #expect(try Etcdserverpb.PutRequest(json: text.span, at: &position).lease == 1)
-        #expect(try Etcdserverpb.PutRequest(json: text.span, at: &position).lease == 2)
-        #expect(throws: JSONError.self) { try Etcdserverpb.PutRequest(json: text.span, at: &position) }
-        position = text.count
-        #expect(throws: JSONError.endOfText) { try Etcdserverpb.PutRequest(json: text.span, at: &position) }
+        var reader = try JSONReader(text.span)
+        func next() throws -> Int64 {
+            var encoded = ByteBuffer()
+            try reader.message(Etcdserverpb.PutRequest.self, into: &encoded)
+            return try Etcdserverpb.PutRequest(decoding: encoded.span).lease
+        }
+        #expect(try [next(), next()] == [1, 2])
+        #expect(throws: JSONError.self) { try next() }
+        reader = try JSONReader(text.span, from: text.count)
+        #expect(throws: JSONError.endOfText) { try next() }
     }
 
     @Test func `truncated and damaged texts never trap`() {
@@ -128,5 +132,16 @@ import Testing
         #expect(text(try Etcdserverpb.TxnResponse(json: Array(recorded.utf8)).json()) == recorded)
         let grant = #"{"ID":"7","TTL":"10"}"#
         #expect(text(try Etcdserverpb.LeaseGrantResponse(json: Array(grant.utf8)).json()) == grant)
+    }
+
+    @Test func `fields that are encoded twice, out of order or as zero give the JSON of the decoded message`() throws {
+        let header = Etcdserverpb.RangeResponse.with { $0.header = .with { $0.revision = 7 } }.encoded().array
+        let row = Etcdserverpb.RangeResponse.with { $0.kvs = [.with { $0.key = [97] }] }.encoded().array
+        for bytes in [row + header + row, header + header, [0x18, 0x00], [0x20, 0x02, 0x20, 0x03], row + [0x78, 0x01] + row] as [[UInt8]] {
+            var json = JSONWriter()
+            try json.value(encoded: Bytes(bytes).span, as: Etcdserverpb.RangeResponse.self)
+            let written = text(json.text)
+            #expect(written == text(try Etcdserverpb.RangeResponse(decoding: bytes).json()))
+        }
     }
 }

@@ -54,11 +54,6 @@ import Testing
                 #expect(input.span.subscripted(view.key).array == owned.key && input.span.subscripted(view.value).array == owned.value)
                 #expect(view.createRevision == owned.createRevision && view.modRevision == owned.modRevision)
                 #expect(view.version == owned.version && view.lease == owned.lease)
-            case "raftpb.Entry":
-                let view = try Raftpb.Entry.View(decoding: input.span)
-                let owned = try Raftpb.Entry(decoding: input)
-                #expect(view.type == owned.type && view.term == owned.term && view.index == owned.index)
-                #expect(input.span.subscripted(view.data).array == owned.data ?? [])
             default: break
             }
         }
@@ -67,8 +62,8 @@ import Testing
     @Test func `views are plain data, so that decoding one allocates nothing`() {
         #expect(_isPOD(Etcdserverpb.PutRequest.View.self) && _isPOD(Etcdserverpb.RangeRequest.View.self))
         #expect(_isPOD(Etcdserverpb.InternalRaftRequest.View.self) && _isPOD(Mvccpb.KeyValue.View.self))
-        #expect(_isPOD(Etcdserverpb.DeleteRangeRequest.View.self) && _isPOD(Etcdserverpb.LeaseGrantRequest.View.self))
-        #expect(_isPOD(Raftpb.Entry.View.self) && _isPOD(Walpb.Record.View.self) && _isPOD(Etcdserverpb.RequestHeader.View.self))
+        #expect(_isPOD(Etcdserverpb.DeleteRangeRequest.View.self))
+        #expect(_isPOD(Etcdserverpb.RequestHeader.View.self))
         #expect(_isPOD(FieldCursor.self) && _isPOD(WireError.self))
     }
 }

@@ -14,16 +14,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -48,22 +39,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -80,16 +56,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -114,22 +81,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -154,22 +106,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
         }
-        package static var jsonNames: StaticString { "name" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name", [MessageSchema.Field(1, .string)])
     }
 }
 
@@ -194,22 +131,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -234,22 +156,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.role)
         }
-        package static var jsonNames: StaticString { "role" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("role", string: self.role)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.role = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("role", [MessageSchema.Field(1, .string)])
     }
 }
 
@@ -274,22 +181,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -314,22 +206,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.role)
         }
-        package static var jsonNames: StaticString { "role" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("role", string: self.role)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.role = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("role", [MessageSchema.Field(1, .string)])
     }
 }
 
@@ -358,24 +235,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.perm { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,perm" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("perm", list: self.perm)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.perm)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,perm", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Authpb.Permission.self), .repeated)])
     }
 }
 
@@ -404,24 +264,7 @@ extension Etcdserverpb {
             buffer.field(0xa, string: self.name)
             buffer.field(0x12, message: self.perm)
         }
-        package static var jsonNames: StaticString { "name,perm" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.field("perm", message: self.perm)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                case 1: if let value: Authpb.Permission = try json.message() { self.perm = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,perm", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .message(Authpb.Permission.self), .explicit)])
     }
 }
 
@@ -446,22 +289,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -478,16 +306,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -516,24 +335,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.roles { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,roles" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("roles", list: self.roles)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.roles)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,roles", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string, .repeated)])
     }
 }
 
@@ -566,26 +368,7 @@ extension Etcdserverpb {
             buffer.field(0x12, bytes: self.key)
             buffer.field(0x1a, bytes: self.rangeEnd)
         }
-        package static var jsonNames: StaticString { "role,key,range_end|rangeEnd" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("role", string: self.role)
-            json.field("key", bytes: self.key)
-            json.field("range_end", bytes: self.rangeEnd)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.role = value }
-                case 1: if let value = try json.bytes() { self.key = value }
-                case 2: if let value = try json.bytes() { self.rangeEnd = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("role,key,range_end|rangeEnd", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .bytes)])
     }
 }
 
@@ -610,22 +393,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -642,16 +410,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -684,26 +443,7 @@ extension Etcdserverpb {
             buffer.field(0x10, bool: self.enabled)
             buffer.field(0x18, uint64: self.authRevision)
         }
-        package static var jsonNames: StaticString { "header,enabled,authRevision" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("enabled", bool: self.enabled)
-            json.field("authRevision", uint64: self.authRevision)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.bool() { self.enabled = value }
-                case 2: if let value = try json.uint64() { self.authRevision = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,enabled,authRevision", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .uint64)])
     }
 }
 
@@ -740,28 +480,7 @@ extension Etcdserverpb {
             buffer.field(0x1a, message: self.options)
             buffer.field(0x22, string: self.hashedPassword)
         }
-        package static var jsonNames: StaticString { "name,password,options,hashedPassword" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.field("password", string: self.password)
-            json.field("options", message: self.options)
-            json.field("hashedPassword", string: self.hashedPassword)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                case 1: if let value = try json.string() { self.password = value }
-                case 2: if let value: Authpb.UserAddOptions = try json.message() { self.options = value }
-                case 3: if let value = try json.string() { self.hashedPassword = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,password,options,hashedPassword", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .message(Authpb.UserAddOptions.self), .explicit), MessageSchema.Field(4, .string)])
     }
 }
 
@@ -786,22 +505,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -834,26 +538,7 @@ extension Etcdserverpb {
             buffer.field(0x12, string: self.password)
             buffer.field(0x1a, string: self.hashedPassword)
         }
-        package static var jsonNames: StaticString { "name,password,hashedPassword" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.field("password", string: self.password)
-            json.field("hashedPassword", string: self.hashedPassword)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                case 1: if let value = try json.string() { self.password = value }
-                case 2: if let value = try json.string() { self.hashedPassword = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,password,hashedPassword", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string)])
     }
 }
 
@@ -878,22 +563,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -918,22 +588,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
         }
-        package static var jsonNames: StaticString { "name" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name", [MessageSchema.Field(1, .string)])
     }
 }
 
@@ -958,22 +613,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -998,22 +638,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
         }
-        package static var jsonNames: StaticString { "name" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name", [MessageSchema.Field(1, .string)])
     }
 }
 
@@ -1042,24 +667,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.roles { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,roles" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("roles", list: self.roles)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.roles)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,roles", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string, .repeated)])
     }
 }
 
@@ -1088,24 +696,7 @@ extension Etcdserverpb {
             buffer.field(0xa, string: self.user)
             buffer.field(0x12, string: self.role)
         }
-        package static var jsonNames: StaticString { "user,role" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("user", string: self.user)
-            json.field("role", string: self.role)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.user = value }
-                case 1: if let value = try json.string() { self.role = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("user,role", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string)])
     }
 }
 
@@ -1130,22 +721,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -1162,16 +738,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -1200,24 +767,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.users { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,users" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("users", list: self.users)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.users)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,users", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string, .repeated)])
     }
 }
 
@@ -1246,24 +796,7 @@ extension Etcdserverpb {
             buffer.field(0xa, string: self.name)
             buffer.field(0x12, string: self.role)
         }
-        package static var jsonNames: StaticString { "name,role" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.field("role", string: self.role)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                case 1: if let value = try json.string() { self.role = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,role", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string)])
     }
 }
 
@@ -1288,22 +821,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -1332,24 +850,7 @@ extension Etcdserverpb {
             buffer.field(0xa, string: self.name)
             buffer.field(0x12, string: self.password)
         }
-        package static var jsonNames: StaticString { "name,password" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.field("password", string: self.password)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                case 1: if let value = try json.string() { self.password = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,password", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string)])
     }
 }
 
@@ -1378,23 +879,6 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, string: self.token)
         }
-        package static var jsonNames: StaticString { "header,token" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("token", string: self.token)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.string() { self.token = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,token", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string)])
     }
 }

@@ -31,26 +31,7 @@ extension Authpb {
             buffer.field(0x12, bytes: self.key)
             buffer.field(0x1a, bytes: self.rangeEnd)
         }
-        package static var jsonNames: StaticString { "permType,key,range_end|rangeEnd" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("permType", enumeration: self.permType)
-            json.field("key", bytes: self.key)
-            json.field("range_end", bytes: self.rangeEnd)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Authpb.Permission.Kind = try json.enumeration() { self.permType = value }
-                case 1: if let value = try json.bytes() { self.key = value }
-                case 2: if let value = try json.bytes() { self.rangeEnd = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("permType,key,range_end|rangeEnd", [MessageSchema.Field(1, .enumeration(names: Authpb.Permission.Kind.names)), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .bytes)])
     }
 }
 
@@ -92,24 +73,7 @@ extension Authpb {
             buffer.field(0xa, bytes: self.name)
             for value in self.keyPermission { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "name,keyPermission" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", bytes: self.name)
-            json.field("keyPermission", list: self.keyPermission)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.name = value }
-                case 1: try json.read(list: &self.keyPermission)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,keyPermission", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .message(Authpb.Permission.self), .repeated)])
     }
 }
 
@@ -146,28 +110,7 @@ extension Authpb {
             for value in self.roles { buffer.field(0x1a, always: value) }
             buffer.field(0x22, message: self.options)
         }
-        package static var jsonNames: StaticString { "name,password,roles,options" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", bytes: self.name)
-            json.field("password", bytes: self.password)
-            json.field("roles", list: self.roles)
-            json.field("options", message: self.options)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.name = value }
-                case 1: if let value = try json.bytes() { self.password = value }
-                case 2: try json.read(list: &self.roles)
-                case 3: if let value: Authpb.UserAddOptions = try json.message() { self.options = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,password,roles,options", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .string, .repeated), MessageSchema.Field(4, .message(Authpb.UserAddOptions.self), .explicit)])
     }
 }
 
@@ -192,21 +135,6 @@ extension Authpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, bool: self.noPassword)
         }
-        package static var jsonNames: StaticString { "no_password|noPassword" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("no_password", bool: self.noPassword)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bool() { self.noPassword = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("no_password|noPassword", [MessageSchema.Field(1, .bool)])
     }
 }

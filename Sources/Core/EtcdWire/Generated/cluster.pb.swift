@@ -46,34 +46,7 @@ extension Etcdserverpb {
             buffer.field(0x1f4a, string: self.site)
             buffer.field(0x1f50, bool: self.neverLeads)
         }
-        package static var jsonNames: StaticString { "ID,name,peerURLs,clientURLs,isLearner,site,neverLeads" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", uint64: self.id)
-            json.field("name", string: self.name)
-            json.field("peerURLs", list: self.peerURLs)
-            json.field("clientURLs", list: self.clientURLs)
-            json.field("isLearner", bool: self.isLearner)
-            json.field("site", string: self.site)
-            json.field("neverLeads", bool: self.neverLeads)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                case 1: if let value = try json.string() { self.name = value }
-                case 2: try json.read(list: &self.peerURLs)
-                case 3: try json.read(list: &self.clientURLs)
-                case 4: if let value = try json.bool() { self.isLearner = value }
-                case 5: if let value = try json.string() { self.site = value }
-                case 6: if let value = try json.bool() { self.neverLeads = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,name,peerURLs,clientURLs,isLearner,site,neverLeads", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string, .repeated), MessageSchema.Field(4, .string, .repeated), MessageSchema.Field(5, .bool), MessageSchema.Field(1001, .string), MessageSchema.Field(1002, .bool)])
     }
 }
 
@@ -102,24 +75,7 @@ extension Etcdserverpb {
             for value in self.peerURLs { buffer.field(0xa, always: value) }
             buffer.field(0x10, bool: self.isLearner)
         }
-        package static var jsonNames: StaticString { "peerURLs,isLearner" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("peerURLs", list: self.peerURLs)
-            json.field("isLearner", bool: self.isLearner)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: try json.read(list: &self.peerURLs)
-                case 1: if let value = try json.bool() { self.isLearner = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("peerURLs,isLearner", [MessageSchema.Field(1, .string, .repeated), MessageSchema.Field(2, .bool)])
     }
 }
 
@@ -152,26 +108,7 @@ extension Etcdserverpb {
             buffer.field(0x12, message: self.member)
             for value in self.members { buffer.field(0x1a, always: value) }
         }
-        package static var jsonNames: StaticString { "header,member,members" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("member", message: self.member)
-            json.field("members", list: self.members)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value: Etcdserverpb.Member = try json.message() { self.member = value }
-                case 2: try json.read(list: &self.members)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,member,members", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Etcdserverpb.Member.self), .explicit), MessageSchema.Field(3, .message(Etcdserverpb.Member.self), .repeated)])
     }
 }
 
@@ -196,22 +133,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, bool: self.linearizable)
         }
-        package static var jsonNames: StaticString { "linearizable" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("linearizable", bool: self.linearizable)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bool() { self.linearizable = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("linearizable", [MessageSchema.Field(1, .bool)])
     }
 }
 
@@ -240,24 +162,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.members { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,members" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("members", list: self.members)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.members)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,members", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Etcdserverpb.Member.self), .repeated)])
     }
 }
 
@@ -282,22 +187,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.id)
         }
-        package static var jsonNames: StaticString { "ID" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", uint64: self.id)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID", [MessageSchema.Field(1, .uint64)])
     }
 }
 
@@ -326,24 +216,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.members { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,members" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("members", list: self.members)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.members)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,members", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Etcdserverpb.Member.self), .repeated)])
     }
 }
 
@@ -368,22 +241,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.id)
         }
-        package static var jsonNames: StaticString { "ID" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", uint64: self.id)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID", [MessageSchema.Field(1, .uint64)])
     }
 }
 
@@ -412,24 +270,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.members { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,members" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("members", list: self.members)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.members)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,members", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Etcdserverpb.Member.self), .repeated)])
     }
 }
 
@@ -458,24 +299,7 @@ extension Etcdserverpb {
             buffer.field(0x8, uint64: self.id)
             for value in self.peerURLs { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "ID,peerURLs" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", uint64: self.id)
-            json.field("peerURLs", list: self.peerURLs)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                case 1: try json.read(list: &self.peerURLs)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,peerURLs", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string, .repeated)])
     }
 }
 
@@ -504,23 +328,6 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.members { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,members" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("members", list: self.members)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.members)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,members", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Etcdserverpb.Member.self), .repeated)])
     }
 }

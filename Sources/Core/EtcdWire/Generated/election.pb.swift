@@ -30,26 +30,7 @@ extension V3electionpb {
             buffer.field(0x10, int64: self.lease)
             buffer.field(0x1a, bytes: self.value)
         }
-        package static var jsonNames: StaticString { "name,lease,value" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", bytes: self.name)
-            json.field("lease", int64: self.lease)
-            json.field("value", bytes: self.value)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.name = value }
-                case 1: if let value = try json.int64() { self.lease = value }
-                case 2: if let value = try json.bytes() { self.value = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,lease,value", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .bytes)])
     }
 }
 
@@ -78,24 +59,7 @@ extension V3electionpb {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, message: self.leader)
         }
-        package static var jsonNames: StaticString { "header,leader" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("leader", message: self.leader)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value: V3electionpb.LeaderKey = try json.message() { self.leader = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,leader", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(V3electionpb.LeaderKey.self), .explicit)])
     }
 }
 
@@ -132,28 +96,7 @@ extension V3electionpb {
             buffer.field(0x18, int64: self.rev)
             buffer.field(0x20, int64: self.lease)
         }
-        package static var jsonNames: StaticString { "name,key,rev,lease" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", bytes: self.name)
-            json.field("key", bytes: self.key)
-            json.field("rev", int64: self.rev)
-            json.field("lease", int64: self.lease)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.name = value }
-                case 1: if let value = try json.bytes() { self.key = value }
-                case 2: if let value = try json.int64() { self.rev = value }
-                case 3: if let value = try json.int64() { self.lease = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,key,rev,lease", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64)])
     }
 }
 
@@ -178,22 +121,7 @@ extension V3electionpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, bytes: self.name)
         }
-        package static var jsonNames: StaticString { "name" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", bytes: self.name)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.name = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name", [MessageSchema.Field(1, .bytes)])
     }
 }
 
@@ -222,24 +150,7 @@ extension V3electionpb {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, message: self.kv)
         }
-        package static var jsonNames: StaticString { "header,kv" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("kv", message: self.kv)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value: Mvccpb.KeyValue = try json.message() { self.kv = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,kv", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Mvccpb.KeyValue.self), .explicit)])
     }
 }
 
@@ -268,24 +179,7 @@ extension V3electionpb {
             buffer.field(0xa, message: self.leader)
             buffer.field(0x12, bytes: self.value)
         }
-        package static var jsonNames: StaticString { "leader,value" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("leader", message: self.leader)
-            json.field("value", bytes: self.value)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: V3electionpb.LeaderKey = try json.message() { self.leader = value }
-                case 1: if let value = try json.bytes() { self.value = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("leader,value", [MessageSchema.Field(1, .message(V3electionpb.LeaderKey.self), .explicit), MessageSchema.Field(2, .bytes)])
     }
 }
 
@@ -310,22 +204,7 @@ extension V3electionpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -350,22 +229,7 @@ extension V3electionpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.leader)
         }
-        package static var jsonNames: StaticString { "leader" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("leader", message: self.leader)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: V3electionpb.LeaderKey = try json.message() { self.leader = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("leader", [MessageSchema.Field(1, .message(V3electionpb.LeaderKey.self), .explicit)])
     }
 }
 
@@ -390,21 +254,6 @@ extension V3electionpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }

@@ -34,28 +34,7 @@ extension Etcdserverpb {
             buffer.field(0x18, int64: self.revision)
             buffer.field(0x20, uint64: self.raftTerm)
         }
-        package static var jsonNames: StaticString { "cluster_id|clusterId,member_id|memberId,revision,raft_term|raftTerm" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("cluster_id", uint64: self.clusterID)
-            json.field("member_id", uint64: self.memberID)
-            json.field("revision", int64: self.revision)
-            json.field("raft_term", uint64: self.raftTerm)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.clusterID = value }
-                case 1: if let value = try json.uint64() { self.memberID = value }
-                case 2: if let value = try json.int64() { self.revision = value }
-                case 3: if let value = try json.uint64() { self.raftTerm = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("cluster_id|clusterId,member_id|memberId,revision,raft_term|raftTerm", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .uint64)])
     }
 }
 
@@ -72,15 +51,6 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }

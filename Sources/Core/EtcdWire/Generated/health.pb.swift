@@ -22,22 +22,7 @@ extension Grpchealth {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.service)
         }
-        package static var jsonNames: StaticString { "service" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("service", string: self.service)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.service = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("service", [MessageSchema.Field(1, .string)])
     }
 }
 
@@ -63,22 +48,7 @@ extension Grpchealth {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, enumeration: self.status)
         }
-        package static var jsonNames: StaticString { "status" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("status", enumeration: self.status)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Grpchealth.HealthCheckResponse.ServingStatus = try json.enumeration() { self.status = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("status", [MessageSchema.Field(1, .enumeration(names: Grpchealth.HealthCheckResponse.ServingStatus.names))])
     }
 }
 
@@ -109,16 +79,7 @@ extension Grpchealth {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -143,22 +104,7 @@ extension Grpchealth {
         package func encode(into buffer: inout ByteBuffer) {
             for value in self.statuses { buffer.field(0xa, always: value) }
         }
-        package static var jsonNames: StaticString { "statuses" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("statuses", list: self.statuses)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: try json.read(list: &self.statuses)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("statuses", [MessageSchema.Field(1, .message(Grpchealth.HealthListResponse.StatusesEntry.self), .repeated)])
     }
 }
 
@@ -187,23 +133,6 @@ extension Grpchealth.HealthListResponse {
             buffer.field(0xa, string: self.key)
             buffer.field(0x12, message: self.value)
         }
-        package static var jsonNames: StaticString { "key,value" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("key", string: self.key)
-            json.field("value", message: self.value)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.key = value }
-                case 1: if let value: Grpchealth.HealthCheckResponse = try json.message() { self.value = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("key,value", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .message(Grpchealth.HealthCheckResponse.self), .explicit)])
     }
 }

@@ -151,86 +151,7 @@ extension Etcdserverpb {
             buffer.field(0x28b2, message: self.downgradeInfoSet)
             buffer.field(0x13562, message: self.downgradeVersionTest)
         }
-        package static var jsonNames: StaticString { "ID,v2,range,put,delete_range|deleteRange,txn,compaction,lease_grant|leaseGrant,lease_revoke|leaseRevoke,alarm,lease_checkpoint|leaseCheckpoint,header,auth_enable|authEnable,auth_disable|authDisable,authenticate,auth_status|authStatus,auth_user_add|authUserAdd,auth_user_delete|authUserDelete,auth_user_get|authUserGet,auth_user_change_password|authUserChangePassword,auth_user_grant_role|authUserGrantRole,auth_user_revoke_role|authUserRevokeRole,auth_user_list|authUserList,auth_role_list|authRoleList,auth_role_add|authRoleAdd,auth_role_delete|authRoleDelete,auth_role_get|authRoleGet,auth_role_grant_permission|authRoleGrantPermission,auth_role_revoke_permission|authRoleRevokePermission,cluster_version_set|clusterVersionSet,cluster_member_attr_set|clusterMemberAttrSet,downgrade_info_set|downgradeInfoSet,downgrade_version_test|downgradeVersionTest" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", uint64: self.id)
-            json.field("v2", message: self.v2)
-            json.field("range", message: self.range)
-            json.field("put", message: self.put)
-            json.field("delete_range", message: self.deleteRange)
-            json.field("txn", message: self.txn)
-            json.field("compaction", message: self.compaction)
-            json.field("lease_grant", message: self.leaseGrant)
-            json.field("lease_revoke", message: self.leaseRevoke)
-            json.field("alarm", message: self.alarm)
-            json.field("lease_checkpoint", message: self.leaseCheckpoint)
-            json.field("header", message: self.header)
-            json.field("auth_enable", message: self.authEnable)
-            json.field("auth_disable", message: self.authDisable)
-            json.field("authenticate", message: self.authenticate)
-            json.field("auth_status", message: self.authStatus)
-            json.field("auth_user_add", message: self.authUserAdd)
-            json.field("auth_user_delete", message: self.authUserDelete)
-            json.field("auth_user_get", message: self.authUserGet)
-            json.field("auth_user_change_password", message: self.authUserChangePassword)
-            json.field("auth_user_grant_role", message: self.authUserGrantRole)
-            json.field("auth_user_revoke_role", message: self.authUserRevokeRole)
-            json.field("auth_user_list", message: self.authUserList)
-            json.field("auth_role_list", message: self.authRoleList)
-            json.field("auth_role_add", message: self.authRoleAdd)
-            json.field("auth_role_delete", message: self.authRoleDelete)
-            json.field("auth_role_get", message: self.authRoleGet)
-            json.field("auth_role_grant_permission", message: self.authRoleGrantPermission)
-            json.field("auth_role_revoke_permission", message: self.authRoleRevokePermission)
-            json.field("cluster_version_set", message: self.clusterVersionSet)
-            json.field("cluster_member_attr_set", message: self.clusterMemberAttrSet)
-            json.field("downgrade_info_set", message: self.downgradeInfoSet)
-            json.field("downgrade_version_test", message: self.downgradeVersionTest)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                case 1: if let value: Etcdserverpb.Request = try json.message() { self.v2 = value }
-                case 2: if let value: Etcdserverpb.RangeRequest = try json.message() { self.range = value }
-                case 3: if let value: Etcdserverpb.PutRequest = try json.message() { self.put = value }
-                case 4: if let value: Etcdserverpb.DeleteRangeRequest = try json.message() { self.deleteRange = value }
-                case 5: if let value: Etcdserverpb.TxnRequest = try json.message() { self.txn = value }
-                case 6: if let value: Etcdserverpb.CompactionRequest = try json.message() { self.compaction = value }
-                case 7: if let value: Etcdserverpb.LeaseGrantRequest = try json.message() { self.leaseGrant = value }
-                case 8: if let value: Etcdserverpb.LeaseRevokeRequest = try json.message() { self.leaseRevoke = value }
-                case 9: if let value: Etcdserverpb.AlarmRequest = try json.message() { self.alarm = value }
-                case 10: if let value: Etcdserverpb.LeaseCheckpointRequest = try json.message() { self.leaseCheckpoint = value }
-                case 11: if let value: Etcdserverpb.RequestHeader = try json.message() { self.header = value }
-                case 12: if let value: Etcdserverpb.AuthEnableRequest = try json.message() { self.authEnable = value }
-                case 13: if let value: Etcdserverpb.AuthDisableRequest = try json.message() { self.authDisable = value }
-                case 14: if let value: Etcdserverpb.InternalAuthenticateRequest = try json.message() { self.authenticate = value }
-                case 15: if let value: Etcdserverpb.AuthStatusRequest = try json.message() { self.authStatus = value }
-                case 16: if let value: Etcdserverpb.AuthUserAddRequest = try json.message() { self.authUserAdd = value }
-                case 17: if let value: Etcdserverpb.AuthUserDeleteRequest = try json.message() { self.authUserDelete = value }
-                case 18: if let value: Etcdserverpb.AuthUserGetRequest = try json.message() { self.authUserGet = value }
-                case 19: if let value: Etcdserverpb.AuthUserChangePasswordRequest = try json.message() { self.authUserChangePassword = value }
-                case 20: if let value: Etcdserverpb.AuthUserGrantRoleRequest = try json.message() { self.authUserGrantRole = value }
-                case 21: if let value: Etcdserverpb.AuthUserRevokeRoleRequest = try json.message() { self.authUserRevokeRole = value }
-                case 22: if let value: Etcdserverpb.AuthUserListRequest = try json.message() { self.authUserList = value }
-                case 23: if let value: Etcdserverpb.AuthRoleListRequest = try json.message() { self.authRoleList = value }
-                case 24: if let value: Etcdserverpb.AuthRoleAddRequest = try json.message() { self.authRoleAdd = value }
-                case 25: if let value: Etcdserverpb.AuthRoleDeleteRequest = try json.message() { self.authRoleDelete = value }
-                case 26: if let value: Etcdserverpb.AuthRoleGetRequest = try json.message() { self.authRoleGet = value }
-                case 27: if let value: Etcdserverpb.AuthRoleGrantPermissionRequest = try json.message() { self.authRoleGrantPermission = value }
-                case 28: if let value: Etcdserverpb.AuthRoleRevokePermissionRequest = try json.message() { self.authRoleRevokePermission = value }
-                case 29: if let value: Membershippb.ClusterVersionSetRequest = try json.message() { self.clusterVersionSet = value }
-                case 30: if let value: Membershippb.ClusterMemberAttrSetRequest = try json.message() { self.clusterMemberAttrSet = value }
-                case 31: if let value: Membershippb.DowngradeInfoSetRequest = try json.message() { self.downgradeInfoSet = value }
-                case 32: if let value: Etcdserverpb.DowngradeVersionTestRequest = try json.message() { self.downgradeVersionTest = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,v2,range,put,delete_range|deleteRange,txn,compaction,lease_grant|leaseGrant,lease_revoke|leaseRevoke,alarm,lease_checkpoint|leaseCheckpoint,header,auth_enable|authEnable,auth_disable|authDisable,authenticate,auth_status|authStatus,auth_user_add|authUserAdd,auth_user_delete|authUserDelete,auth_user_get|authUserGet,auth_user_change_password|authUserChangePassword,auth_user_grant_role|authUserGrantRole,auth_user_revoke_role|authUserRevokeRole,auth_user_list|authUserList,auth_role_list|authRoleList,auth_role_add|authRoleAdd,auth_role_delete|authRoleDelete,auth_role_get|authRoleGet,auth_role_grant_permission|authRoleGrantPermission,auth_role_revoke_permission|authRoleRevokePermission,cluster_version_set|clusterVersionSet,cluster_member_attr_set|clusterMemberAttrSet,downgrade_info_set|downgradeInfoSet,downgrade_version_test|downgradeVersionTest", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .message(Etcdserverpb.Request.self), .explicit), MessageSchema.Field(3, .message(Etcdserverpb.RangeRequest.self), .explicit), MessageSchema.Field(4, .message(Etcdserverpb.PutRequest.self), .explicit), MessageSchema.Field(5, .message(Etcdserverpb.DeleteRangeRequest.self), .explicit), MessageSchema.Field(6, .message(Etcdserverpb.TxnRequest.self), .explicit), MessageSchema.Field(7, .message(Etcdserverpb.CompactionRequest.self), .explicit), MessageSchema.Field(8, .message(Etcdserverpb.LeaseGrantRequest.self), .explicit), MessageSchema.Field(9, .message(Etcdserverpb.LeaseRevokeRequest.self), .explicit), MessageSchema.Field(10, .message(Etcdserverpb.AlarmRequest.self), .explicit), MessageSchema.Field(11, .message(Etcdserverpb.LeaseCheckpointRequest.self), .explicit), MessageSchema.Field(100, .message(Etcdserverpb.RequestHeader.self), .explicit), MessageSchema.Field(1000, .message(Etcdserverpb.AuthEnableRequest.self), .explicit), MessageSchema.Field(1011, .message(Etcdserverpb.AuthDisableRequest.self), .explicit), MessageSchema.Field(1012, .message(Etcdserverpb.InternalAuthenticateRequest.self), .explicit), MessageSchema.Field(1013, .message(Etcdserverpb.AuthStatusRequest.self), .explicit), MessageSchema.Field(1100, .message(Etcdserverpb.AuthUserAddRequest.self), .explicit), MessageSchema.Field(1101, .message(Etcdserverpb.AuthUserDeleteRequest.self), .explicit), MessageSchema.Field(1102, .message(Etcdserverpb.AuthUserGetRequest.self), .explicit), MessageSchema.Field(1103, .message(Etcdserverpb.AuthUserChangePasswordRequest.self), .explicit), MessageSchema.Field(1104, .message(Etcdserverpb.AuthUserGrantRoleRequest.self), .explicit), MessageSchema.Field(1105, .message(Etcdserverpb.AuthUserRevokeRoleRequest.self), .explicit), MessageSchema.Field(1106, .message(Etcdserverpb.AuthUserListRequest.self), .explicit), MessageSchema.Field(1107, .message(Etcdserverpb.AuthRoleListRequest.self), .explicit), MessageSchema.Field(1200, .message(Etcdserverpb.AuthRoleAddRequest.self), .explicit), MessageSchema.Field(1201, .message(Etcdserverpb.AuthRoleDeleteRequest.self), .explicit), MessageSchema.Field(1202, .message(Etcdserverpb.AuthRoleGetRequest.self), .explicit), MessageSchema.Field(1203, .message(Etcdserverpb.AuthRoleGrantPermissionRequest.self), .explicit), MessageSchema.Field(1204, .message(Etcdserverpb.AuthRoleRevokePermissionRequest.self), .explicit), MessageSchema.Field(1300, .message(Membershippb.ClusterVersionSetRequest.self), .explicit), MessageSchema.Field(1301, .message(Membershippb.ClusterMemberAttrSetRequest.self), .explicit), MessageSchema.Field(1302, .message(Membershippb.DowngradeInfoSetRequest.self), .explicit), MessageSchema.Field(9900, .message(Etcdserverpb.DowngradeVersionTestRequest.self), .explicit)])
     }
 }
 
@@ -425,26 +346,7 @@ extension Etcdserverpb {
             buffer.field(0x12, string: self.username)
             buffer.field(0x18, uint64: self.authRevision)
         }
-        package static var jsonNames: StaticString { "ID,username,auth_revision|authRevision" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", uint64: self.id)
-            json.field("username", string: self.username)
-            json.field("auth_revision", uint64: self.authRevision)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                case 1: if let value = try json.string() { self.username = value }
-                case 2: if let value = try json.uint64() { self.authRevision = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,username,auth_revision|authRevision", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string), MessageSchema.Field(3, .uint64)])
     }
 }
 
@@ -508,26 +410,7 @@ extension Etcdserverpb {
             buffer.field(0x12, string: self.password)
             buffer.field(0x1a, string: self.simpleToken)
         }
-        package static var jsonNames: StaticString { "name,password,simple_token|simpleToken" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.field("password", string: self.password)
-            json.field("simple_token", string: self.simpleToken)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                case 1: if let value = try json.string() { self.password = value }
-                case 2: if let value = try json.string() { self.simpleToken = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,password,simple_token|simpleToken", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string)])
     }
 }
 
@@ -552,21 +435,6 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.ver)
         }
-        package static var jsonNames: StaticString { "ver" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ver", string: self.ver)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.ver = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ver", [MessageSchema.Field(1, .string)])
     }
 }

@@ -71,46 +71,7 @@ extension Etcdserverpb {
             buffer.field(0x60, int64: self.minCreateRevision)
             buffer.field(0x68, int64: self.maxCreateRevision)
         }
-        package static var jsonNames: StaticString { "key,range_end|rangeEnd,limit,revision,sort_order|sortOrder,sort_target|sortTarget,serializable,keys_only|keysOnly,count_only|countOnly,min_mod_revision|minModRevision,max_mod_revision|maxModRevision,min_create_revision|minCreateRevision,max_create_revision|maxCreateRevision" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("key", bytes: self.key)
-            json.field("range_end", bytes: self.rangeEnd)
-            json.field("limit", int64: self.limit)
-            json.field("revision", int64: self.revision)
-            json.field("sort_order", enumeration: self.sortOrder)
-            json.field("sort_target", enumeration: self.sortTarget)
-            json.field("serializable", bool: self.serializable)
-            json.field("keys_only", bool: self.keysOnly)
-            json.field("count_only", bool: self.countOnly)
-            json.field("min_mod_revision", int64: self.minModRevision)
-            json.field("max_mod_revision", int64: self.maxModRevision)
-            json.field("min_create_revision", int64: self.minCreateRevision)
-            json.field("max_create_revision", int64: self.maxCreateRevision)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.key = value }
-                case 1: if let value = try json.bytes() { self.rangeEnd = value }
-                case 2: if let value = try json.int64() { self.limit = value }
-                case 3: if let value = try json.int64() { self.revision = value }
-                case 4: if let value: Etcdserverpb.RangeRequest.SortOrder = try json.enumeration() { self.sortOrder = value }
-                case 5: if let value: Etcdserverpb.RangeRequest.SortTarget = try json.enumeration() { self.sortTarget = value }
-                case 6: if let value = try json.bool() { self.serializable = value }
-                case 7: if let value = try json.bool() { self.keysOnly = value }
-                case 8: if let value = try json.bool() { self.countOnly = value }
-                case 9: if let value = try json.int64() { self.minModRevision = value }
-                case 10: if let value = try json.int64() { self.maxModRevision = value }
-                case 11: if let value = try json.int64() { self.minCreateRevision = value }
-                case 12: if let value = try json.int64() { self.maxCreateRevision = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("key,range_end|rangeEnd,limit,revision,sort_order|sortOrder,sort_target|sortTarget,serializable,keys_only|keysOnly,count_only|countOnly,min_mod_revision|minModRevision,max_mod_revision|maxModRevision,min_create_revision|minCreateRevision,max_create_revision|maxCreateRevision", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .enumeration(names: Etcdserverpb.RangeRequest.SortOrder.names)), MessageSchema.Field(6, .enumeration(names: Etcdserverpb.RangeRequest.SortTarget.names)), MessageSchema.Field(7, .bool), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .int64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .int64), MessageSchema.Field(13, .int64)])
     }
 }
 
@@ -226,28 +187,7 @@ extension Etcdserverpb {
             buffer.field(0x18, bool: self.more)
             buffer.field(0x20, int64: self.count)
         }
-        package static var jsonNames: StaticString { "header,kvs,more,count" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("kvs", list: self.kvs)
-            json.field("more", bool: self.more)
-            json.field("count", int64: self.count)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.kvs)
-                case 2: if let value = try json.bool() { self.more = value }
-                case 3: if let value = try json.int64() { self.count = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,kvs,more,count", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Mvccpb.KeyValue.self), .repeated), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .int64)])
     }
 }
 
@@ -272,22 +212,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.rangeResponse)
         }
-        package static var jsonNames: StaticString { "range_response|rangeResponse" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("range_response", message: self.rangeResponse)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.RangeResponse = try json.message() { self.rangeResponse = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("range_response|rangeResponse", [MessageSchema.Field(1, .message(Etcdserverpb.RangeResponse.self), .explicit)])
     }
 }
 
@@ -333,32 +258,7 @@ extension Etcdserverpb {
             buffer.field(0x28, bool: self.ignoreValue)
             buffer.field(0x30, bool: self.ignoreLease)
         }
-        package static var jsonNames: StaticString { "key,value,lease,prev_kv|prevKv,ignore_value|ignoreValue,ignore_lease|ignoreLease" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("key", bytes: self.key)
-            json.field("value", bytes: self.value)
-            json.field("lease", int64: self.lease)
-            json.field("prev_kv", bool: self.prevKv)
-            json.field("ignore_value", bool: self.ignoreValue)
-            json.field("ignore_lease", bool: self.ignoreLease)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.key = value }
-                case 1: if let value = try json.bytes() { self.value = value }
-                case 2: if let value = try json.int64() { self.lease = value }
-                case 3: if let value = try json.bool() { self.prevKv = value }
-                case 4: if let value = try json.bool() { self.ignoreValue = value }
-                case 5: if let value = try json.bool() { self.ignoreLease = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("key,value,lease,prev_kv|prevKv,ignore_value|ignoreValue,ignore_lease|ignoreLease", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .bool), MessageSchema.Field(5, .bool), MessageSchema.Field(6, .bool)])
     }
 }
 
@@ -424,24 +324,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, message: self.prevKv)
         }
-        package static var jsonNames: StaticString { "header,prev_kv|prevKv" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("prev_kv", message: self.prevKv)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value: Mvccpb.KeyValue = try json.message() { self.prevKv = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,prev_kv|prevKv", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Mvccpb.KeyValue.self), .explicit)])
     }
 }
 
@@ -475,26 +358,7 @@ extension Etcdserverpb {
             buffer.field(0x12, bytes: self.rangeEnd)
             buffer.field(0x18, bool: self.prevKv)
         }
-        package static var jsonNames: StaticString { "key,range_end|rangeEnd,prev_kv|prevKv" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("key", bytes: self.key)
-            json.field("range_end", bytes: self.rangeEnd)
-            json.field("prev_kv", bool: self.prevKv)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.key = value }
-                case 1: if let value = try json.bytes() { self.rangeEnd = value }
-                case 2: if let value = try json.bool() { self.prevKv = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("key,range_end|rangeEnd,prev_kv|prevKv", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .bool)])
     }
 }
 
@@ -558,26 +422,7 @@ extension Etcdserverpb {
             buffer.field(0x10, int64: self.deleted)
             for value in self.prevKvs { buffer.field(0x1a, always: value) }
         }
-        package static var jsonNames: StaticString { "header,deleted,prev_kvs|prevKvs" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("deleted", int64: self.deleted)
-            json.field("prev_kvs", list: self.prevKvs)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.int64() { self.deleted = value }
-                case 2: try json.read(list: &self.prevKvs)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,deleted,prev_kvs|prevKvs", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .message(Mvccpb.KeyValue.self), .repeated)])
     }
 }
 
@@ -633,36 +478,7 @@ extension Etcdserverpb {
             if case .requestDeleteRange(let value)? = self.request { buffer.field(0x1a, always: value) }
             if case .requestTxn(let value)? = self.request { buffer.field(0x22, always: value) }
         }
-        package static var jsonNames: StaticString { "request_range|requestRange,request_put|requestPut,request_delete_range|requestDeleteRange,request_txn|requestTxn" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            if case .requestRange(let value)? = self.request { json.field("request_range", always: value) }
-            if case .requestPut(let value)? = self.request { json.field("request_put", always: value) }
-            if case .requestDeleteRange(let value)? = self.request { json.field("request_delete_range", always: value) }
-            if case .requestTxn(let value)? = self.request { json.field("request_txn", always: value) }
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0:
-                    try json.oneof(isSet: self.request != nil)
-                    if let value: Etcdserverpb.RangeRequest = try json.message() { self.request = .requestRange(value) }
-                case 1:
-                    try json.oneof(isSet: self.request != nil)
-                    if let value: Etcdserverpb.PutRequest = try json.message() { self.request = .requestPut(value) }
-                case 2:
-                    try json.oneof(isSet: self.request != nil)
-                    if let value: Etcdserverpb.DeleteRangeRequest = try json.message() { self.request = .requestDeleteRange(value) }
-                case 3:
-                    try json.oneof(isSet: self.request != nil)
-                    if let value: Etcdserverpb.TxnRequest = try json.message() { self.request = .requestTxn(value) }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("request_range|requestRange,request_put|requestPut,request_delete_range|requestDeleteRange,request_txn|requestTxn", [MessageSchema.Field(1, .message(Etcdserverpb.RangeRequest.self), .oneof), MessageSchema.Field(2, .message(Etcdserverpb.PutRequest.self), .oneof), MessageSchema.Field(3, .message(Etcdserverpb.DeleteRangeRequest.self), .oneof), MessageSchema.Field(4, .message(Etcdserverpb.TxnRequest.self), .oneof)])
     }
 }
 
@@ -718,36 +534,7 @@ extension Etcdserverpb {
             if case .responseDeleteRange(let value)? = self.response { buffer.field(0x1a, always: value) }
             if case .responseTxn(let value)? = self.response { buffer.field(0x22, always: value) }
         }
-        package static var jsonNames: StaticString { "response_range|responseRange,response_put|responsePut,response_delete_range|responseDeleteRange,response_txn|responseTxn" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            if case .responseRange(let value)? = self.response { json.field("response_range", always: value) }
-            if case .responsePut(let value)? = self.response { json.field("response_put", always: value) }
-            if case .responseDeleteRange(let value)? = self.response { json.field("response_delete_range", always: value) }
-            if case .responseTxn(let value)? = self.response { json.field("response_txn", always: value) }
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0:
-                    try json.oneof(isSet: self.response != nil)
-                    if let value: Etcdserverpb.RangeResponse = try json.message() { self.response = .responseRange(value) }
-                case 1:
-                    try json.oneof(isSet: self.response != nil)
-                    if let value: Etcdserverpb.PutResponse = try json.message() { self.response = .responsePut(value) }
-                case 2:
-                    try json.oneof(isSet: self.response != nil)
-                    if let value: Etcdserverpb.DeleteRangeResponse = try json.message() { self.response = .responseDeleteRange(value) }
-                case 3:
-                    try json.oneof(isSet: self.response != nil)
-                    if let value: Etcdserverpb.TxnResponse = try json.message() { self.response = .responseTxn(value) }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("response_range|responseRange,response_put|responsePut,response_delete_range|responseDeleteRange,response_txn|responseTxn", [MessageSchema.Field(1, .message(Etcdserverpb.RangeResponse.self), .oneof), MessageSchema.Field(2, .message(Etcdserverpb.PutResponse.self), .oneof), MessageSchema.Field(3, .message(Etcdserverpb.DeleteRangeResponse.self), .oneof), MessageSchema.Field(4, .message(Etcdserverpb.TxnResponse.self), .oneof)])
     }
 }
 
@@ -808,48 +595,7 @@ extension Etcdserverpb {
             if case .lease(let value)? = self.targetUnion { buffer.field(0x40, always: UInt64(bitPattern: value)) }
             buffer.field(0x202, bytes: self.rangeEnd)
         }
-        package static var jsonNames: StaticString { "result,target,key,version,create_revision|createRevision,mod_revision|modRevision,value,lease,range_end|rangeEnd" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("result", enumeration: self.result)
-            json.field("target", enumeration: self.target)
-            json.field("key", bytes: self.key)
-            if case .version(let value)? = self.targetUnion { json.field("version", always: value) }
-            if case .createRevision(let value)? = self.targetUnion { json.field("create_revision", always: value) }
-            if case .modRevision(let value)? = self.targetUnion { json.field("mod_revision", always: value) }
-            if case .value(let value)? = self.targetUnion { json.field("value", always: value) }
-            if case .lease(let value)? = self.targetUnion { json.field("lease", always: value) }
-            json.field("range_end", bytes: self.rangeEnd)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.Compare.CompareResult = try json.enumeration() { self.result = value }
-                case 1: if let value: Etcdserverpb.Compare.CompareTarget = try json.enumeration() { self.target = value }
-                case 2: if let value = try json.bytes() { self.key = value }
-                case 3:
-                    try json.oneof(isSet: self.targetUnion != nil)
-                    if let value = try json.int64() { self.targetUnion = .version(value) }
-                case 4:
-                    try json.oneof(isSet: self.targetUnion != nil)
-                    if let value = try json.int64() { self.targetUnion = .createRevision(value) }
-                case 5:
-                    try json.oneof(isSet: self.targetUnion != nil)
-                    if let value = try json.int64() { self.targetUnion = .modRevision(value) }
-                case 6:
-                    try json.oneof(isSet: self.targetUnion != nil)
-                    if let value = try json.bytes() { self.targetUnion = .value(value) }
-                case 7:
-                    try json.oneof(isSet: self.targetUnion != nil)
-                    if let value = try json.int64() { self.targetUnion = .lease(value) }
-                case 8: if let value = try json.bytes() { self.rangeEnd = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("result,target,key,version,create_revision|createRevision,mod_revision|modRevision,value,lease,range_end|rangeEnd", [MessageSchema.Field(1, .enumeration(names: Etcdserverpb.Compare.CompareResult.names)), MessageSchema.Field(2, .enumeration(names: Etcdserverpb.Compare.CompareTarget.names)), MessageSchema.Field(3, .bytes), MessageSchema.Field(4, .int64, .oneof), MessageSchema.Field(5, .int64, .oneof), MessageSchema.Field(6, .int64, .oneof), MessageSchema.Field(7, .bytes, .oneof), MessageSchema.Field(8, .int64, .oneof), MessageSchema.Field(64, .bytes)])
     }
 }
 
@@ -911,26 +657,7 @@ extension Etcdserverpb {
             for value in self.success { buffer.field(0x12, always: value) }
             for value in self.failure { buffer.field(0x1a, always: value) }
         }
-        package static var jsonNames: StaticString { "compare,success,failure" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("compare", list: self.compare)
-            json.field("success", list: self.success)
-            json.field("failure", list: self.failure)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: try json.read(list: &self.compare)
-                case 1: try json.read(list: &self.success)
-                case 2: try json.read(list: &self.failure)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("compare,success,failure", [MessageSchema.Field(1, .message(Etcdserverpb.Compare.self), .repeated), MessageSchema.Field(2, .message(Etcdserverpb.RequestOp.self), .repeated), MessageSchema.Field(3, .message(Etcdserverpb.RequestOp.self), .repeated)])
     }
 }
 
@@ -963,26 +690,7 @@ extension Etcdserverpb {
             buffer.field(0x10, bool: self.succeeded)
             for value in self.responses { buffer.field(0x1a, always: value) }
         }
-        package static var jsonNames: StaticString { "header,succeeded,responses" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("succeeded", bool: self.succeeded)
-            json.field("responses", list: self.responses)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.bool() { self.succeeded = value }
-                case 2: try json.read(list: &self.responses)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,succeeded,responses", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .message(Etcdserverpb.ResponseOp.self), .repeated)])
     }
 }
 
@@ -1012,24 +720,7 @@ extension Etcdserverpb {
             buffer.field(0x8, int64: self.revision)
             buffer.field(0x10, bool: self.physical)
         }
-        package static var jsonNames: StaticString { "revision,physical" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("revision", int64: self.revision)
-            json.field("physical", bool: self.physical)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.revision = value }
-                case 1: if let value = try json.bool() { self.physical = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("revision,physical", [MessageSchema.Field(1, .int64), MessageSchema.Field(2, .bool)])
     }
 }
 
@@ -1083,21 +774,6 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }

@@ -26,24 +26,7 @@ extension Etcdserverpb {
             buffer.field(0x8, int64: self.id)
             buffer.field(0x10, int64: self.remainingTTL)
         }
-        package static var jsonNames: StaticString { "ID,remaining_TTL|remainingTTL" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", int64: self.id)
-            json.field("remaining_TTL", int64: self.remainingTTL)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.id = value }
-                case 1: if let value = try json.int64() { self.remainingTTL = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,remaining_TTL|remainingTTL", [MessageSchema.Field(1, .int64), MessageSchema.Field(2, .int64)])
     }
 }
 
@@ -68,22 +51,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             for value in self.checkpoints { buffer.field(0xa, always: value) }
         }
-        package static var jsonNames: StaticString { "checkpoints" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("checkpoints", list: self.checkpoints)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: try json.read(list: &self.checkpoints)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("checkpoints", [MessageSchema.Field(1, .message(Etcdserverpb.LeaseCheckpoint.self), .repeated)])
     }
 }
 
@@ -108,27 +76,11 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
 extension Etcdserverpb {
-    @usableFromInline
     package struct LeaseGrantRequest: WireMessage {
         package var ttl: Int64 = 0
         package var id: Int64 = 0
@@ -153,53 +105,7 @@ extension Etcdserverpb {
             buffer.field(0x8, int64: self.ttl)
             buffer.field(0x10, int64: self.id)
         }
-        package static var jsonNames: StaticString { "TTL,ID" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("TTL", int64: self.ttl)
-            json.field("ID", int64: self.id)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.ttl = value }
-                case 1: if let value = try json.int64() { self.id = value }
-                default: break
-                }
-            }
-        }
-    }
-}
-
-extension Etcdserverpb.LeaseGrantRequest {
-    /// Bytes, strings and messages are positions in the span that was decoded; a field that occurs twice has its last value.
-    @frozen @usableFromInline
-    package struct View: Equatable, Sendable {
-        @usableFromInline package var ttl: Int64 = 0
-        @usableFromInline package var id: Int64 = 0
-        @inlinable package init() {}
-        @inlinable package init(decoding span: RawSpan) throws(WireError) {
-            var cursor = try FieldCursor(span)
-            try merge(&cursor, span)
-        }
-        /// Decodes the part `range` of `span`; positions are in `span`.
-        @inlinable package init(decoding span: RawSpan, _ range: ByteRange) throws(WireError) {
-            var cursor = try FieldCursor(span).nested(range)
-            try merge(&cursor, span)
-        }
-        @inlinable mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: self.ttl = Int64(bitPattern: try cursor.number(span, tag))
-                case 2: self.id = Int64(bitPattern: try cursor.number(span, tag))
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
+        package static let schema = MessageSchema("TTL,ID", [MessageSchema.Field(1, .int64), MessageSchema.Field(2, .int64)])
     }
 }
 
@@ -236,28 +142,7 @@ extension Etcdserverpb {
             buffer.field(0x18, int64: self.ttl)
             buffer.field(0x22, string: self.error)
         }
-        package static var jsonNames: StaticString { "header,ID,TTL,error" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("ID", int64: self.id)
-            json.field("TTL", int64: self.ttl)
-            json.field("error", string: self.error)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.int64() { self.id = value }
-                case 2: if let value = try json.int64() { self.ttl = value }
-                case 3: if let value = try json.string() { self.error = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,ID,TTL,error", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .string)])
     }
 }
 
@@ -282,22 +167,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, int64: self.id)
         }
-        package static var jsonNames: StaticString { "ID" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", int64: self.id)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.id = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID", [MessageSchema.Field(1, .int64)])
     }
 }
 
@@ -330,26 +200,7 @@ extension Etcdserverpb {
             buffer.field(0x10, int64: self.id)
             buffer.field(0x18, int64: self.ttl)
         }
-        package static var jsonNames: StaticString { "header,ID,TTL" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("ID", int64: self.id)
-            json.field("TTL", int64: self.ttl)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.int64() { self.id = value }
-                case 2: if let value = try json.int64() { self.ttl = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,ID,TTL", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .int64)])
     }
 }
 
@@ -366,16 +217,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -404,24 +246,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.leases { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,leases" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("leases", list: self.leases)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.leases)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,leases", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Etcdserverpb.LeaseStatus.self), .repeated)])
     }
 }
 
@@ -446,22 +271,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, int64: self.id)
         }
-        package static var jsonNames: StaticString { "ID" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", int64: self.id)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.id = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID", [MessageSchema.Field(1, .int64)])
     }
 }
 
@@ -486,22 +296,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -526,22 +321,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, int64: self.id)
         }
-        package static var jsonNames: StaticString { "ID" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", int64: self.id)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.id = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID", [MessageSchema.Field(1, .int64)])
     }
 }
 
@@ -570,24 +350,7 @@ extension Etcdserverpb {
             buffer.field(0x8, int64: self.id)
             buffer.field(0x10, bool: self.keys)
         }
-        package static var jsonNames: StaticString { "ID,keys" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", int64: self.id)
-            json.field("keys", bool: self.keys)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.id = value }
-                case 1: if let value = try json.bool() { self.keys = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,keys", [MessageSchema.Field(1, .int64), MessageSchema.Field(2, .bool)])
     }
 }
 
@@ -628,29 +391,6 @@ extension Etcdserverpb {
             buffer.field(0x20, int64: self.grantedTTL)
             for value in self.keys { buffer.field(0x2a, always: value) }
         }
-        package static var jsonNames: StaticString { "header,ID,TTL,grantedTTL,keys" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("ID", int64: self.id)
-            json.field("TTL", int64: self.ttl)
-            json.field("grantedTTL", int64: self.grantedTTL)
-            json.field("keys", list: self.keys)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.int64() { self.id = value }
-                case 2: if let value = try json.int64() { self.ttl = value }
-                case 3: if let value = try json.int64() { self.grantedTTL = value }
-                case 4: try json.read(list: &self.keys)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,ID,TTL,grantedTTL,keys", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .bytes, .repeated)])
     }
 }

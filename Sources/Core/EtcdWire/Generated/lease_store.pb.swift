@@ -30,26 +30,7 @@ extension Leasepb {
             buffer.field(0x10, int64: self.ttl)
             buffer.field(0x18, int64: self.remainingTTL)
         }
-        package static var jsonNames: StaticString { "ID,TTL,RemainingTTL" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", int64: self.id)
-            json.field("TTL", int64: self.ttl)
-            json.field("RemainingTTL", int64: self.remainingTTL)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.id = value }
-                case 1: if let value = try json.int64() { self.ttl = value }
-                case 2: if let value = try json.int64() { self.remainingTTL = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,TTL,RemainingTTL", [MessageSchema.Field(1, .int64), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .int64)])
     }
 }
 
@@ -74,22 +55,7 @@ extension Leasepb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.leaseTimeToLiveRequest)
         }
-        package static var jsonNames: StaticString { "LeaseTimeToLiveRequest" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("LeaseTimeToLiveRequest", message: self.leaseTimeToLiveRequest)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.LeaseTimeToLiveRequest = try json.message() { self.leaseTimeToLiveRequest = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("LeaseTimeToLiveRequest", [MessageSchema.Field(1, .message(Etcdserverpb.LeaseTimeToLiveRequest.self), .explicit)])
     }
 }
 
@@ -114,21 +80,6 @@ extension Leasepb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.leaseTimeToLiveResponse)
         }
-        package static var jsonNames: StaticString { "LeaseTimeToLiveResponse" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("LeaseTimeToLiveResponse", message: self.leaseTimeToLiveResponse)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.LeaseTimeToLiveResponse = try json.message() { self.leaseTimeToLiveResponse = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("LeaseTimeToLiveResponse", [MessageSchema.Field(1, .message(Etcdserverpb.LeaseTimeToLiveResponse.self), .explicit)])
     }
 }

@@ -26,24 +26,7 @@ extension V3lockpb {
             buffer.field(0xa, bytes: self.name)
             buffer.field(0x10, int64: self.lease)
         }
-        package static var jsonNames: StaticString { "name,lease" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", bytes: self.name)
-            json.field("lease", int64: self.lease)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.name = value }
-                case 1: if let value = try json.int64() { self.lease = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,lease", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .int64)])
     }
 }
 
@@ -72,24 +55,7 @@ extension V3lockpb {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, bytes: self.key)
         }
-        package static var jsonNames: StaticString { "header,key" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("key", bytes: self.key)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.bytes() { self.key = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,key", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .bytes)])
     }
 }
 
@@ -114,22 +80,7 @@ extension V3lockpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, bytes: self.key)
         }
-        package static var jsonNames: StaticString { "key" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("key", bytes: self.key)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.key = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("key", [MessageSchema.Field(1, .bytes)])
     }
 }
 
@@ -154,21 +105,6 @@ extension V3lockpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }

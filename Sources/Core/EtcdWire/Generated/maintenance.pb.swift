@@ -39,24 +39,7 @@ extension Etcdserverpb {
             buffer.field(0x8, uint64: self.memberID)
             buffer.field(0x10, enumeration: self.alarm)
         }
-        package static var jsonNames: StaticString { "memberID,alarm" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("memberID", uint64: self.memberID)
-            json.field("alarm", enumeration: self.alarm)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.memberID = value }
-                case 1: if let value: Etcdserverpb.AlarmType = try json.enumeration() { self.alarm = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("memberID,alarm", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .enumeration(names: Etcdserverpb.AlarmType.names))])
     }
 }
 
@@ -90,26 +73,7 @@ extension Etcdserverpb {
             buffer.field(0x10, uint64: self.memberID)
             buffer.field(0x18, enumeration: self.alarm)
         }
-        package static var jsonNames: StaticString { "action,memberID,alarm" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("action", enumeration: self.action)
-            json.field("memberID", uint64: self.memberID)
-            json.field("alarm", enumeration: self.alarm)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.AlarmRequest.AlarmAction = try json.enumeration() { self.action = value }
-                case 1: if let value = try json.uint64() { self.memberID = value }
-                case 2: if let value: Etcdserverpb.AlarmType = try json.enumeration() { self.alarm = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("action,memberID,alarm", [MessageSchema.Field(1, .enumeration(names: Etcdserverpb.AlarmRequest.AlarmAction.names)), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .enumeration(names: Etcdserverpb.AlarmType.names))])
     }
 }
 
@@ -151,24 +115,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             for value in self.alarms { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "header,alarms" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("alarms", list: self.alarms)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.alarms)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,alarms", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Etcdserverpb.AlarmMember.self), .repeated)])
     }
 }
 
@@ -185,16 +132,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -279,52 +217,7 @@ extension Etcdserverpb {
             buffer.field(0x1f52, message: self.lineage)
             buffer.field(0x1f5a, string: self.rollback)
         }
-        package static var jsonNames: StaticString { "header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo,standbys,lineage,rollback" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("version", string: self.version)
-            json.field("dbSize", int64: self.dbSize)
-            json.field("leader", uint64: self.leader)
-            json.field("raftIndex", uint64: self.raftIndex)
-            json.field("raftTerm", uint64: self.raftTerm)
-            json.field("raftAppliedIndex", uint64: self.raftAppliedIndex)
-            json.field("errors", list: self.errors)
-            json.field("dbSizeInUse", int64: self.dbSizeInUse)
-            json.field("isLearner", bool: self.isLearner)
-            json.field("storageVersion", string: self.storageVersion)
-            json.field("dbSizeQuota", int64: self.dbSizeQuota)
-            json.field("downgradeInfo", message: self.downgradeInfo)
-            json.field("standbys", list: self.standbys)
-            json.field("lineage", message: self.lineage)
-            json.field("rollback", string: self.rollback)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.string() { self.version = value }
-                case 2: if let value = try json.int64() { self.dbSize = value }
-                case 3: if let value = try json.uint64() { self.leader = value }
-                case 4: if let value = try json.uint64() { self.raftIndex = value }
-                case 5: if let value = try json.uint64() { self.raftTerm = value }
-                case 6: if let value = try json.uint64() { self.raftAppliedIndex = value }
-                case 7: try json.read(list: &self.errors)
-                case 8: if let value = try json.int64() { self.dbSizeInUse = value }
-                case 9: if let value = try json.bool() { self.isLearner = value }
-                case 10: if let value = try json.string() { self.storageVersion = value }
-                case 11: if let value = try json.int64() { self.dbSizeQuota = value }
-                case 12: if let value: Etcdserverpb.DowngradeInfo = try json.message() { self.downgradeInfo = value }
-                case 13: try json.read(list: &self.standbys)
-                case 14: if let value: Etcdserverpb.Lineage = try json.message() { self.lineage = value }
-                case 15: if let value = try json.string() { self.rollback = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo,standbys,lineage,rollback", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .uint64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .string, .repeated), MessageSchema.Field(9, .int64), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .string), MessageSchema.Field(12, .int64), MessageSchema.Field(13, .message(Etcdserverpb.DowngradeInfo.self), .explicit), MessageSchema.Field(1001, .message(Etcdserverpb.Standby.self), .repeated), MessageSchema.Field(1002, .message(Etcdserverpb.Lineage.self), .explicit), MessageSchema.Field(1003, .string)])
     }
 }
 
@@ -361,28 +254,7 @@ extension Etcdserverpb {
             buffer.field(0x18, int64: self.takeoverRevision)
             buffer.field(0x20, int64: self.takenOverAt)
         }
-        package static var jsonNames: StaticString { "origin,beganAt,takeoverRevision,takenOverAt" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("origin", uint64: self.origin)
-            json.field("beganAt", int64: self.beganAt)
-            json.field("takeoverRevision", int64: self.takeoverRevision)
-            json.field("takenOverAt", int64: self.takenOverAt)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.origin = value }
-                case 1: if let value = try json.int64() { self.beganAt = value }
-                case 2: if let value = try json.int64() { self.takeoverRevision = value }
-                case 3: if let value = try json.int64() { self.takenOverAt = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("origin,beganAt,takeoverRevision,takenOverAt", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64)])
     }
 }
 
@@ -427,32 +299,7 @@ extension Etcdserverpb {
             buffer.field(0x28, bool: self.silent)
             buffer.field(0x30, bool: self.shutOut)
         }
-        package static var jsonNames: StaticString { "ID,known,revisions,milliseconds,silent,shutOut" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", uint64: self.id)
-            json.field("known", bool: self.known)
-            json.field("revisions", int64: self.revisions)
-            json.field("milliseconds", int64: self.milliseconds)
-            json.field("silent", bool: self.silent)
-            json.field("shutOut", bool: self.shutOut)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                case 1: if let value = try json.bool() { self.known = value }
-                case 2: if let value = try json.int64() { self.revisions = value }
-                case 3: if let value = try json.int64() { self.milliseconds = value }
-                case 4: if let value = try json.bool() { self.silent = value }
-                case 5: if let value = try json.bool() { self.shutOut = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,known,revisions,milliseconds,silent,shutOut", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .bool), MessageSchema.Field(6, .bool)])
     }
 }
 
@@ -469,16 +316,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -503,22 +341,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -543,22 +366,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, int64: self.revision)
         }
-        package static var jsonNames: StaticString { "revision" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("revision", int64: self.revision)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.revision = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("revision", [MessageSchema.Field(1, .int64)])
     }
 }
 
@@ -595,28 +403,7 @@ extension Etcdserverpb {
             buffer.field(0x18, int64: self.compactRevision)
             buffer.field(0x20, int64: self.hashRevision)
         }
-        package static var jsonNames: StaticString { "header,hash,compact_revision|compactRevision,hash_revision|hashRevision" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("hash", uint32: self.hash)
-            json.field("compact_revision", int64: self.compactRevision)
-            json.field("hash_revision", int64: self.hashRevision)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.uint32() { self.hash = value }
-                case 2: if let value = try json.int64() { self.compactRevision = value }
-                case 3: if let value = try json.int64() { self.hashRevision = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,hash,compact_revision|compactRevision,hash_revision|hashRevision", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .uint32), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64)])
     }
 }
 
@@ -633,16 +420,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -671,24 +449,7 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             buffer.field(0x10, uint32: self.hash)
         }
-        package static var jsonNames: StaticString { "header,hash" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("hash", uint32: self.hash)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.uint32() { self.hash = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,hash", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .uint32)])
     }
 }
 
@@ -705,16 +466,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -751,28 +503,7 @@ extension Etcdserverpb {
             buffer.field(0x1a, bytes: self.blob)
             buffer.field(0x22, string: self.version)
         }
-        package static var jsonNames: StaticString { "header,remaining_bytes|remainingBytes,blob,version" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("remaining_bytes", uint64: self.remainingBytes)
-            json.field("blob", bytes: self.blob)
-            json.field("version", string: self.version)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.uint64() { self.remainingBytes = value }
-                case 2: if let value = try json.bytes() { self.blob = value }
-                case 3: if let value = try json.string() { self.version = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,remaining_bytes|remainingBytes,blob,version", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .bytes), MessageSchema.Field(4, .string)])
     }
 }
 
@@ -797,22 +528,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.targetID)
         }
-        package static var jsonNames: StaticString { "targetID" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("targetID", uint64: self.targetID)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.targetID = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("targetID", [MessageSchema.Field(1, .uint64)])
     }
 }
 
@@ -837,22 +553,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
-        package static var jsonNames: StaticString { "header" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -881,24 +582,7 @@ extension Etcdserverpb {
             buffer.field(0x8, bool: self.enabled)
             buffer.field(0x12, string: self.targetVersion)
         }
-        package static var jsonNames: StaticString { "enabled,targetVersion" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("enabled", bool: self.enabled)
-            json.field("targetVersion", string: self.targetVersion)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bool() { self.enabled = value }
-                case 1: if let value = try json.string() { self.targetVersion = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("enabled,targetVersion", [MessageSchema.Field(1, .bool), MessageSchema.Field(2, .string)])
     }
 }
 
@@ -928,24 +612,7 @@ extension Etcdserverpb {
             buffer.field(0x8, enumeration: self.action)
             buffer.field(0x12, string: self.version)
         }
-        package static var jsonNames: StaticString { "action,version" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("action", enumeration: self.action)
-            json.field("version", string: self.version)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.DowngradeRequest.DowngradeAction = try json.enumeration() { self.action = value }
-                case 1: if let value = try json.string() { self.version = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("action,version", [MessageSchema.Field(1, .enumeration(names: Etcdserverpb.DowngradeRequest.DowngradeAction.names)), MessageSchema.Field(2, .string)])
     }
 }
 
@@ -987,23 +654,6 @@ extension Etcdserverpb {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, string: self.version)
         }
-        package static var jsonNames: StaticString { "header,version" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("version", string: self.version)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.string() { self.version = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,version", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string)])
     }
 }

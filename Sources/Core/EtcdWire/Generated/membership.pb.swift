@@ -26,24 +26,7 @@ extension Membershippb {
             buffer.field(0xa, string: self.name)
             for value in self.clientURLs { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "name,client_urls|clientUrls" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", string: self.name)
-            json.field("client_urls", list: self.clientURLs)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.name = value }
-                case 1: try json.read(list: &self.clientURLs)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,client_urls|clientUrls", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string, .repeated)])
     }
 }
 
@@ -84,30 +67,7 @@ extension Membershippb {
             buffer.field(0x32a, string: self.site)
             buffer.field(0x330, bool: self.neverLeads)
         }
-        package static var jsonNames: StaticString { "member_ID|memberID,member_attributes|memberAttributes,has_v2|hasV2,site,never_leads|neverLeads" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("member_ID", uint64: self.memberID)
-            json.field("member_attributes", message: self.memberAttributes)
-            json.field("has_v2", bool: self.hasV2)
-            json.field("site", string: self.site)
-            json.field("never_leads", bool: self.neverLeads)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.memberID = value }
-                case 1: if let value: Membershippb.Attributes = try json.message() { self.memberAttributes = value }
-                case 2: if let value = try json.bool() { self.hasV2 = value }
-                case 3: if let value = try json.string() { self.site = value }
-                case 4: if let value = try json.bool() { self.neverLeads = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("member_ID|memberID,member_attributes|memberAttributes,has_v2|hasV2,site,never_leads|neverLeads", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .message(Membershippb.Attributes.self), .explicit), MessageSchema.Field(100, .bool), MessageSchema.Field(101, .string), MessageSchema.Field(102, .bool)])
     }
 }
 
@@ -132,22 +92,7 @@ extension Membershippb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.ver)
         }
-        package static var jsonNames: StaticString { "ver" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ver", string: self.ver)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.ver = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ver", [MessageSchema.Field(1, .string)])
     }
 }
 
@@ -176,24 +121,7 @@ extension Membershippb {
             buffer.field(0x8, bool: self.enabled)
             buffer.field(0x12, string: self.ver)
         }
-        package static var jsonNames: StaticString { "enabled,ver" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("enabled", bool: self.enabled)
-            json.field("ver", string: self.ver)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bool() { self.enabled = value }
-                case 1: if let value = try json.string() { self.ver = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("enabled,ver", [MessageSchema.Field(1, .bool), MessageSchema.Field(2, .string)])
     }
 }
 
@@ -226,26 +154,7 @@ extension Membershippb {
             buffer.field(0x12, message: self.raftAttributes)
             buffer.field(0x1a, message: self.memberAttributes)
         }
-        package static var jsonNames: StaticString { "ID,raft_attributes|raftAttributes,member_attributes|memberAttributes" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", uint64: self.id)
-            json.field("raft_attributes", message: self.raftAttributes)
-            json.field("member_attributes", message: self.memberAttributes)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                case 1: if let value: Membershippb.RaftAttributes = try json.message() { self.raftAttributes = value }
-                case 2: if let value: Membershippb.Attributes = try json.message() { self.memberAttributes = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,raft_attributes|raftAttributes,member_attributes|memberAttributes", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .message(Membershippb.RaftAttributes.self), .explicit), MessageSchema.Field(3, .message(Membershippb.Attributes.self), .explicit)])
     }
 }
 
@@ -274,23 +183,6 @@ extension Membershippb {
             for value in self.peerURLs { buffer.field(0xa, always: value) }
             buffer.field(0x10, bool: self.isLearner)
         }
-        package static var jsonNames: StaticString { "peer_urls|peerUrls,is_learner|isLearner" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("peer_urls", list: self.peerURLs)
-            json.field("is_learner", bool: self.isLearner)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: try json.read(list: &self.peerURLs)
-                case 1: if let value = try json.bool() { self.isLearner = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("peer_urls|peerUrls,is_learner|isLearner", [MessageSchema.Field(1, .string, .repeated), MessageSchema.Field(2, .bool)])
     }
 }

@@ -31,26 +31,7 @@ extension Mvccpb {
             buffer.field(0x12, message: self.kv)
             buffer.field(0x1a, message: self.prevKv)
         }
-        package static var jsonNames: StaticString { "type,kv,prev_kv|prevKv" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("type", enumeration: self.type)
-            json.field("kv", message: self.kv)
-            json.field("prev_kv", message: self.prevKv)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Mvccpb.Event.EventType = try json.enumeration() { self.type = value }
-                case 1: if let value: Mvccpb.KeyValue = try json.message() { self.kv = value }
-                case 2: if let value: Mvccpb.KeyValue = try json.message() { self.prevKv = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("type,kv,prev_kv|prevKv", [MessageSchema.Field(1, .enumeration(names: Mvccpb.Event.EventType.names)), MessageSchema.Field(2, .message(Mvccpb.KeyValue.self), .explicit), MessageSchema.Field(3, .message(Mvccpb.KeyValue.self), .explicit)])
     }
 }
 
@@ -108,32 +89,7 @@ extension Mvccpb {
             buffer.field(0x2a, bytes: self.value)
             buffer.field(0x30, int64: self.lease)
         }
-        package static var jsonNames: StaticString { "key,create_revision|createRevision,mod_revision|modRevision,version,value,lease" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("key", bytes: self.key)
-            json.field("create_revision", int64: self.createRevision)
-            json.field("mod_revision", int64: self.modRevision)
-            json.field("version", int64: self.version)
-            json.field("value", bytes: self.value)
-            json.field("lease", int64: self.lease)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.key = value }
-                case 1: if let value = try json.int64() { self.createRevision = value }
-                case 2: if let value = try json.int64() { self.modRevision = value }
-                case 3: if let value = try json.int64() { self.version = value }
-                case 4: if let value = try json.bytes() { self.value = value }
-                case 5: if let value = try json.int64() { self.lease = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("key,create_revision|createRevision,mod_revision|modRevision,version,value,lease", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .bytes), MessageSchema.Field(6, .int64)])
     }
 }
 

@@ -108,28 +108,7 @@ extension Raftpb {
             buffer.field(0x18, always: self.nodeID)
             if let value = self.context { buffer.field(0x22, always: value) }
         }
-        package static var jsonNames: StaticString { "id,type,node_id|nodeId,context" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("id", always: self.id)
-            json.field("type", always: self.type)
-            json.field("node_id", always: self.nodeID)
-            if let value = self.context { json.field("context", always: value) }
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                case 1: if let value: Raftpb.ConfChangeType = try json.enumeration() { self.type = value }
-                case 2: if let value = try json.uint64() { self.nodeID = value }
-                case 3: if let value = try json.bytes() { self.context = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("id,type,node_id|nodeId,context", [MessageSchema.Field(1, .uint64, .explicit), MessageSchema.Field(2, .enumeration(names: Raftpb.ConfChangeType.names), .explicit), MessageSchema.Field(3, .uint64, .explicit), MessageSchema.Field(4, .bytes, .explicit)])
     }
 }
 
@@ -158,24 +137,7 @@ extension Raftpb {
             buffer.field(0x8, always: UInt64(bitPattern: Int64(self.type.rawValue)))
             buffer.field(0x10, always: self.nodeID)
         }
-        package static var jsonNames: StaticString { "type,node_id|nodeId" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("type", always: self.type)
-            json.field("node_id", always: self.nodeID)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Raftpb.ConfChangeType = try json.enumeration() { self.type = value }
-                case 1: if let value = try json.uint64() { self.nodeID = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("type,node_id|nodeId", [MessageSchema.Field(1, .enumeration(names: Raftpb.ConfChangeType.names), .explicit), MessageSchema.Field(2, .uint64, .explicit)])
     }
 }
 
@@ -208,26 +170,7 @@ extension Raftpb {
             for value in self.changes { buffer.field(0x12, always: value) }
             if let value = self.context { buffer.field(0x1a, always: value) }
         }
-        package static var jsonNames: StaticString { "transition,changes,context" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("transition", always: self.transition)
-            json.field("changes", list: self.changes)
-            if let value = self.context { json.field("context", always: value) }
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Raftpb.ConfChangeTransition = try json.enumeration() { self.transition = value }
-                case 1: try json.read(list: &self.changes)
-                case 2: if let value = try json.bytes() { self.context = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("transition,changes,context", [MessageSchema.Field(1, .enumeration(names: Raftpb.ConfChangeTransition.names), .explicit), MessageSchema.Field(2, .message(Raftpb.ConfChangeSingle.self), .repeated), MessageSchema.Field(3, .bytes, .explicit)])
     }
 }
 
@@ -268,35 +211,11 @@ extension Raftpb {
             for value in self.learnersNext { buffer.field(0x20, always: value) }
             buffer.field(0x28, always: self.autoLeave ? 1 : 0)
         }
-        package static var jsonNames: StaticString { "voters,learners,voters_outgoing|votersOutgoing,learners_next|learnersNext,auto_leave|autoLeave" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("voters", list: self.voters)
-            json.field("learners", list: self.learners)
-            json.field("voters_outgoing", list: self.votersOutgoing)
-            json.field("learners_next", list: self.learnersNext)
-            json.field("auto_leave", always: self.autoLeave)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: try json.read(list: &self.voters)
-                case 1: try json.read(list: &self.learners)
-                case 2: try json.read(list: &self.votersOutgoing)
-                case 3: try json.read(list: &self.learnersNext)
-                case 4: if let value = try json.bool() { self.autoLeave = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("voters,learners,voters_outgoing|votersOutgoing,learners_next|learnersNext,auto_leave|autoLeave", [MessageSchema.Field(1, .uint64, .repeated), MessageSchema.Field(2, .uint64, .repeated), MessageSchema.Field(3, .uint64, .repeated), MessageSchema.Field(4, .uint64, .repeated), MessageSchema.Field(5, .bool, .explicit)])
     }
 }
 
 extension Raftpb {
-    @usableFromInline
     package struct Entry: WireMessage {
         package var type: Raftpb.EntryType = Raftpb.EntryType()
         package var term: UInt64 = 0
@@ -329,61 +248,7 @@ extension Raftpb {
             buffer.field(0x18, always: self.index)
             if let value = self.data { buffer.field(0x22, always: value) }
         }
-        package static var jsonNames: StaticString { "Type,Term,Index,Data" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("Type", always: self.type)
-            json.field("Term", always: self.term)
-            json.field("Index", always: self.index)
-            if let value = self.data { json.field("Data", always: value) }
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Raftpb.EntryType = try json.enumeration() { self.type = value }
-                case 1: if let value = try json.uint64() { self.term = value }
-                case 2: if let value = try json.uint64() { self.index = value }
-                case 3: if let value = try json.bytes() { self.data = value }
-                default: break
-                }
-            }
-        }
-    }
-}
-
-extension Raftpb.Entry {
-    /// Bytes, strings and messages are positions in the span that was decoded; a field that occurs twice has its last value.
-    @frozen @usableFromInline
-    package struct View: Equatable, Sendable {
-        @usableFromInline package var type: Raftpb.EntryType = Raftpb.EntryType()
-        @usableFromInline package var term: UInt64 = 0
-        @usableFromInline package var index: UInt64 = 0
-        @usableFromInline package var data: ByteRange = ByteRange()
-        @inlinable package init() {}
-        @inlinable package init(decoding span: RawSpan) throws(WireError) {
-            var cursor = try FieldCursor(span)
-            try merge(&cursor, span)
-        }
-        /// Decodes the part `range` of `span`; positions are in `span`.
-        @inlinable package init(decoding span: RawSpan, _ range: ByteRange) throws(WireError) {
-            var cursor = try FieldCursor(span).nested(range)
-            try merge(&cursor, span)
-        }
-        @inlinable mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: self.type = Raftpb.EntryType(rawValue: Int32(truncatingIfNeeded: try cursor.number(span, tag)))
-                case 2: self.term = try cursor.number(span, tag)
-                case 3: self.index = try cursor.number(span, tag)
-                case 4: self.data = try cursor.range(span, tag)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
+        package static let schema = MessageSchema("Type,Term,Index,Data", [MessageSchema.Field(1, .enumeration(names: Raftpb.EntryType.names), .explicit), MessageSchema.Field(2, .uint64, .explicit), MessageSchema.Field(3, .uint64, .explicit), MessageSchema.Field(4, .bytes, .explicit)])
     }
 }
 
@@ -416,26 +281,7 @@ extension Raftpb {
             buffer.field(0x10, always: self.vote)
             buffer.field(0x18, always: self.commit)
         }
-        package static var jsonNames: StaticString { "term,vote,commit" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("term", always: self.term)
-            json.field("vote", always: self.vote)
-            json.field("commit", always: self.commit)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.term = value }
-                case 1: if let value = try json.uint64() { self.vote = value }
-                case 2: if let value = try json.uint64() { self.commit = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("term,vote,commit", [MessageSchema.Field(1, .uint64, .explicit), MessageSchema.Field(2, .uint64, .explicit), MessageSchema.Field(3, .uint64, .explicit)])
     }
 }
 
@@ -512,48 +358,7 @@ extension Raftpb {
             buffer.field(0x68, always: self.vote)
             for value in self.responses { buffer.field(0x72, always: value) }
         }
-        package static var jsonNames: StaticString { "type,to,from,term,logTerm,index,entries,commit,snapshot,reject,rejectHint,context,vote,responses" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("type", always: self.type)
-            json.field("to", always: self.to)
-            json.field("from", always: self.from)
-            json.field("term", always: self.term)
-            json.field("logTerm", always: self.logTerm)
-            json.field("index", always: self.index)
-            json.field("entries", list: self.entries)
-            json.field("commit", always: self.commit)
-            json.field("snapshot", message: self.snapshot)
-            json.field("reject", always: self.reject)
-            json.field("rejectHint", always: self.rejectHint)
-            if let value = self.context { json.field("context", always: value) }
-            json.field("vote", always: self.vote)
-            json.field("responses", list: self.responses)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Raftpb.MessageType = try json.enumeration() { self.type = value }
-                case 1: if let value = try json.uint64() { self.to = value }
-                case 2: if let value = try json.uint64() { self.from = value }
-                case 3: if let value = try json.uint64() { self.term = value }
-                case 4: if let value = try json.uint64() { self.logTerm = value }
-                case 5: if let value = try json.uint64() { self.index = value }
-                case 6: try json.read(list: &self.entries)
-                case 7: if let value = try json.uint64() { self.commit = value }
-                case 8: if let value: Raftpb.Snapshot = try json.message() { self.snapshot = value }
-                case 9: if let value = try json.bool() { self.reject = value }
-                case 10: if let value = try json.uint64() { self.rejectHint = value }
-                case 11: if let value = try json.bytes() { self.context = value }
-                case 12: if let value = try json.uint64() { self.vote = value }
-                case 13: try json.read(list: &self.responses)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("type,to,from,term,logTerm,index,entries,commit,snapshot,reject,rejectHint,context,vote,responses", [MessageSchema.Field(1, .enumeration(names: Raftpb.MessageType.names), .explicit), MessageSchema.Field(2, .uint64, .explicit), MessageSchema.Field(3, .uint64, .explicit), MessageSchema.Field(4, .uint64, .explicit), MessageSchema.Field(5, .uint64, .explicit), MessageSchema.Field(6, .uint64, .explicit), MessageSchema.Field(7, .message(Raftpb.Entry.self), .repeated), MessageSchema.Field(8, .uint64, .explicit), MessageSchema.Field(9, .message(Raftpb.Snapshot.self), .explicit), MessageSchema.Field(10, .bool, .explicit), MessageSchema.Field(11, .uint64, .explicit), MessageSchema.Field(12, .bytes, .explicit), MessageSchema.Field(13, .uint64, .explicit), MessageSchema.Field(14, .message(Raftpb.Message.self), .repeated)])
     }
 }
 
@@ -582,24 +387,7 @@ extension Raftpb {
             if let value = self.data { buffer.field(0xa, always: value) }
             buffer.field(0x12, always: self.metadata)
         }
-        package static var jsonNames: StaticString { "data,metadata" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            if let value = self.data { json.field("data", always: value) }
-            json.field("metadata", always: self.metadata)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.data = value }
-                case 1: if let value: Raftpb.SnapshotMetadata = try json.message() { self.metadata = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("data,metadata", [MessageSchema.Field(1, .bytes, .explicit), MessageSchema.Field(2, .message(Raftpb.SnapshotMetadata.self), .explicit)])
     }
 }
 
@@ -632,25 +420,6 @@ extension Raftpb {
             buffer.field(0x10, always: self.index)
             buffer.field(0x18, always: self.term)
         }
-        package static var jsonNames: StaticString { "conf_state|confState,index,term" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("conf_state", always: self.confState)
-            json.field("index", always: self.index)
-            json.field("term", always: self.term)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Raftpb.ConfState = try json.message() { self.confState = value }
-                case 1: if let value = try json.uint64() { self.index = value }
-                case 2: if let value = try json.uint64() { self.term = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("conf_state|confState,index,term", [MessageSchema.Field(1, .message(Raftpb.ConfState.self), .explicit), MessageSchema.Field(2, .uint64, .explicit), MessageSchema.Field(3, .uint64, .explicit)])
     }
 }

@@ -86,54 +86,7 @@ extension Etcdserverpb {
             buffer.field(0x80, always: self.stream ? 1 : 0)
             if let value = self.refresh { buffer.field(0x88, always: value ? 1 : 0) }
         }
-        package static var jsonNames: StaticString { "ID,Method,Path,Val,Dir,PrevValue,PrevIndex,PrevExist,Expiration,Wait,Since,Recursive,Sorted,Quorum,Time,Stream,Refresh" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", always: self.id)
-            json.field("Method", always: self.method)
-            json.field("Path", always: self.path)
-            json.field("Val", always: self.val)
-            json.field("Dir", always: self.dir)
-            json.field("PrevValue", always: self.prevValue)
-            json.field("PrevIndex", always: self.prevIndex)
-            if let value = self.prevExist { json.field("PrevExist", always: value) }
-            json.field("Expiration", always: self.expiration)
-            json.field("Wait", always: self.wait)
-            json.field("Since", always: self.since)
-            json.field("Recursive", always: self.recursive)
-            json.field("Sorted", always: self.sorted)
-            json.field("Quorum", always: self.quorum)
-            json.field("Time", always: self.time)
-            json.field("Stream", always: self.stream)
-            if let value = self.refresh { json.field("Refresh", always: value) }
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                case 1: if let value = try json.string() { self.method = value }
-                case 2: if let value = try json.string() { self.path = value }
-                case 3: if let value = try json.string() { self.val = value }
-                case 4: if let value = try json.bool() { self.dir = value }
-                case 5: if let value = try json.string() { self.prevValue = value }
-                case 6: if let value = try json.uint64() { self.prevIndex = value }
-                case 7: if let value = try json.bool() { self.prevExist = value }
-                case 8: if let value = try json.int64() { self.expiration = value }
-                case 9: if let value = try json.bool() { self.wait = value }
-                case 10: if let value = try json.uint64() { self.since = value }
-                case 11: if let value = try json.bool() { self.recursive = value }
-                case 12: if let value = try json.bool() { self.sorted = value }
-                case 13: if let value = try json.bool() { self.quorum = value }
-                case 14: if let value = try json.int64() { self.time = value }
-                case 15: if let value = try json.bool() { self.stream = value }
-                case 16: if let value = try json.bool() { self.refresh = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,Method,Path,Val,Dir,PrevValue,PrevIndex,PrevExist,Expiration,Wait,Since,Recursive,Sorted,Quorum,Time,Stream,Refresh", [MessageSchema.Field(1, .uint64, .explicit), MessageSchema.Field(2, .string, .explicit), MessageSchema.Field(3, .string, .explicit), MessageSchema.Field(4, .string, .explicit), MessageSchema.Field(5, .bool, .explicit), MessageSchema.Field(6, .string, .explicit), MessageSchema.Field(7, .uint64, .explicit), MessageSchema.Field(8, .bool, .explicit), MessageSchema.Field(9, .int64, .explicit), MessageSchema.Field(10, .bool, .explicit), MessageSchema.Field(11, .uint64, .explicit), MessageSchema.Field(12, .bool, .explicit), MessageSchema.Field(13, .bool, .explicit), MessageSchema.Field(14, .bool, .explicit), MessageSchema.Field(15, .int64, .explicit), MessageSchema.Field(16, .bool, .explicit), MessageSchema.Field(17, .bool, .explicit)])
     }
 }
 
@@ -162,23 +115,6 @@ extension Etcdserverpb {
             buffer.field(0x8, always: self.nodeID)
             buffer.field(0x10, always: self.clusterID)
         }
-        package static var jsonNames: StaticString { "NodeID,ClusterID" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("NodeID", always: self.nodeID)
-            json.field("ClusterID", always: self.clusterID)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.nodeID = value }
-                case 1: if let value = try json.uint64() { self.clusterID = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("NodeID,ClusterID", [MessageSchema.Field(1, .uint64, .explicit), MessageSchema.Field(2, .uint64, .explicit)])
     }
 }

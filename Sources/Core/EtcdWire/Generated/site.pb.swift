@@ -66,44 +66,7 @@ extension Sitepb {
             buffer.field(0x58, int64: self.revision)
             buffer.field(0x60, bool: self.confirmed)
         }
-        package static var jsonNames: StaticString { "site,voters,shut_out|shutOut,unix_seconds|unixSeconds,rank,kept_index|keptIndex,kept_term|keptTerm,term,shared_index|sharedIndex,shared_revision|sharedRevision,revision,confirmed" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("site", string: self.site)
-            json.field("voters", list: self.voters)
-            json.field("shut_out", list: self.shutOut)
-            json.field("unix_seconds", int64: self.unixSeconds)
-            json.field("rank", int64: self.rank)
-            json.field("kept_index", uint64: self.keptIndex)
-            json.field("kept_term", uint64: self.keptTerm)
-            json.field("term", uint64: self.term)
-            json.field("shared_index", uint64: self.sharedIndex)
-            json.field("shared_revision", int64: self.sharedRevision)
-            json.field("revision", int64: self.revision)
-            json.field("confirmed", bool: self.confirmed)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.site = value }
-                case 1: try json.read(list: &self.voters)
-                case 2: try json.read(list: &self.shutOut)
-                case 3: if let value = try json.int64() { self.unixSeconds = value }
-                case 4: if let value = try json.int64() { self.rank = value }
-                case 5: if let value = try json.uint64() { self.keptIndex = value }
-                case 6: if let value = try json.uint64() { self.keptTerm = value }
-                case 7: if let value = try json.uint64() { self.term = value }
-                case 8: if let value = try json.uint64() { self.sharedIndex = value }
-                case 9: if let value = try json.int64() { self.sharedRevision = value }
-                case 10: if let value = try json.int64() { self.revision = value }
-                case 11: if let value = try json.bool() { self.confirmed = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("site,voters,shut_out|shutOut,unix_seconds|unixSeconds,rank,kept_index|keptIndex,kept_term|keptTerm,term,shared_index|sharedIndex,shared_revision|sharedRevision,revision,confirmed", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .uint64, .packed), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .int64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .bool)])
     }
 }
 
@@ -128,22 +91,7 @@ extension Sitepb {
         package func encode(into buffer: inout ByteBuffer) {
             for value in self.takeovers { buffer.field(0xa, always: value) }
         }
-        package static var jsonNames: StaticString { "takeovers" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("takeovers", list: self.takeovers)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: try json.read(list: &self.takeovers)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("takeovers", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated)])
     }
 }
 
@@ -208,42 +156,7 @@ extension Sitepb {
             buffer.field(0x52, packed: self.forcedOut)
             buffer.field(0x5a, packed: self.fencedWith)
         }
-        package static var jsonNames: StaticString { "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,fenced_with|fencedWith" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("takeovers", list: self.takeovers)
-            json.field("shut_out", bool: self.shutOut)
-            json.field("shared_revision", int64: self.sharedRevision)
-            json.field("rejoin_seconds", int64: self.rejoinSeconds)
-            json.field("cluster_id", uint64: self.clusterID)
-            json.field("member_id", uint64: self.memberID)
-            json.field("members", list: self.members)
-            json.field("fenced_because", string: self.fencedBecause)
-            json.field("forced_at", list: self.forcedAt)
-            json.field("forced_out", list: self.forcedOut)
-            json.field("fenced_with", list: self.fencedWith)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: try json.read(list: &self.takeovers)
-                case 1: if let value = try json.bool() { self.shutOut = value }
-                case 2: if let value = try json.int64() { self.sharedRevision = value }
-                case 3: if let value = try json.int64() { self.rejoinSeconds = value }
-                case 4: if let value = try json.uint64() { self.clusterID = value }
-                case 5: if let value = try json.uint64() { self.memberID = value }
-                case 6: try json.read(list: &self.members)
-                case 7: if let value = try json.string() { self.fencedBecause = value }
-                case 8: try json.read(list: &self.forcedAt)
-                case 9: try json.read(list: &self.forcedOut)
-                case 10: try json.read(list: &self.fencedWith)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,fenced_with|fencedWith", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string), MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed), MessageSchema.Field(11, .uint64, .packed)])
     }
 }
 
@@ -364,70 +277,7 @@ extension Sitepb {
             buffer.field(0xc0, bool: self.fenced)
             buffer.field(0xc8, int64: self.rewoundAt)
         }
-        package static var jsonNames: StaticString { "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced,rewound_at|rewoundAt" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("ID", uint64: self.id)
-            json.field("term", uint64: self.term)
-            json.field("leader", uint64: self.leader)
-            json.field("silence_milliseconds", int64: self.silenceMilliseconds)
-            json.field("last_index", uint64: self.lastIndex)
-            json.field("last_term", uint64: self.lastTerm)
-            json.field("commit_index", uint64: self.commitIndex)
-            json.field("commit_term", uint64: self.commitTerm)
-            json.field("applied_index", uint64: self.appliedIndex)
-            json.field("applied_term", uint64: self.appliedTerm)
-            json.field("revision", int64: self.revision)
-            json.field("voters", uint64: self.voters)
-            json.field("takeovers", list: self.takeovers)
-            json.field("shut_out", bool: self.shutOut)
-            json.field("shared_revision", int64: self.sharedRevision)
-            json.field("lacks_data", bool: self.lacksData)
-            json.field("holds_takeover", bool: self.holdsTakeover)
-            json.field("wants_answer", bool: self.wantsAnswer)
-            json.field("has_heard_leader", bool: self.hasHeardLeader)
-            json.field("members", list: self.members)
-            json.field("listed", list: self.listed)
-            json.field("blank", bool: self.blank)
-            json.field("lacks_room", bool: self.lacksRoom)
-            json.field("fenced", bool: self.fenced)
-            json.field("rewound_at", int64: self.rewoundAt)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.id = value }
-                case 1: if let value = try json.uint64() { self.term = value }
-                case 2: if let value = try json.uint64() { self.leader = value }
-                case 3: if let value = try json.int64() { self.silenceMilliseconds = value }
-                case 4: if let value = try json.uint64() { self.lastIndex = value }
-                case 5: if let value = try json.uint64() { self.lastTerm = value }
-                case 6: if let value = try json.uint64() { self.commitIndex = value }
-                case 7: if let value = try json.uint64() { self.commitTerm = value }
-                case 8: if let value = try json.uint64() { self.appliedIndex = value }
-                case 9: if let value = try json.uint64() { self.appliedTerm = value }
-                case 10: if let value = try json.int64() { self.revision = value }
-                case 11: if let value = try json.uint64() { self.voters = value }
-                case 12: try json.read(list: &self.takeovers)
-                case 13: if let value = try json.bool() { self.shutOut = value }
-                case 14: if let value = try json.int64() { self.sharedRevision = value }
-                case 15: if let value = try json.bool() { self.lacksData = value }
-                case 16: if let value = try json.bool() { self.holdsTakeover = value }
-                case 17: if let value = try json.bool() { self.wantsAnswer = value }
-                case 18: if let value = try json.bool() { self.hasHeardLeader = value }
-                case 19: try json.read(list: &self.members)
-                case 20: try json.read(list: &self.listed)
-                case 21: if let value = try json.bool() { self.blank = value }
-                case 22: if let value = try json.bool() { self.lacksRoom = value }
-                case 23: if let value = try json.bool() { self.fenced = value }
-                case 24: if let value = try json.int64() { self.rewoundAt = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced,rewound_at|rewoundAt", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .uint64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .uint64), MessageSchema.Field(13, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .int64), MessageSchema.Field(16, .bool), MessageSchema.Field(17, .bool), MessageSchema.Field(18, .bool), MessageSchema.Field(19, .bool), MessageSchema.Field(20, .uint64, .packed), MessageSchema.Field(21, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(22, .bool), MessageSchema.Field(23, .bool), MessageSchema.Field(24, .bool), MessageSchema.Field(25, .int64)])
     }
 }
 
@@ -468,30 +318,7 @@ extension Sitepb {
             buffer.field(0x20, uint64: self.commitIndex)
             buffer.field(0x28, uint64: self.commitTerm)
         }
-        package static var jsonNames: StaticString { "takeover,term,new_term|newTerm,commit_index|commitIndex,commit_term|commitTerm" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("takeover", message: self.takeover)
-            json.field("term", uint64: self.term)
-            json.field("new_term", uint64: self.newTerm)
-            json.field("commit_index", uint64: self.commitIndex)
-            json.field("commit_term", uint64: self.commitTerm)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Sitepb.Takeover = try json.message() { self.takeover = value }
-                case 1: if let value = try json.uint64() { self.term = value }
-                case 2: if let value = try json.uint64() { self.newTerm = value }
-                case 3: if let value = try json.uint64() { self.commitIndex = value }
-                case 4: if let value = try json.uint64() { self.commitTerm = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("takeover,term,new_term|newTerm,commit_index|commitIndex,commit_term|commitTerm", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .uint64), MessageSchema.Field(5, .uint64)])
     }
 }
 
@@ -536,32 +363,7 @@ extension Sitepb {
             buffer.field(0x28, bool: self.force)
             buffer.field(0x30, int64: self.afterRevision)
         }
-        package static var jsonNames: StaticString { "user,password,site,dry_run|dryRun,force,after_revision|afterRevision" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("user", string: self.user)
-            json.field("password", string: self.password)
-            json.field("site", string: self.site)
-            json.field("dry_run", bool: self.dryRun)
-            json.field("force", bool: self.force)
-            json.field("after_revision", int64: self.afterRevision)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.string() { self.user = value }
-                case 1: if let value = try json.string() { self.password = value }
-                case 2: if let value = try json.string() { self.site = value }
-                case 3: if let value = try json.bool() { self.dryRun = value }
-                case 4: if let value = try json.bool() { self.force = value }
-                case 5: if let value = try json.int64() { self.afterRevision = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("user,password,site,dry_run|dryRun,force,after_revision|afterRevision", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string), MessageSchema.Field(4, .bool), MessageSchema.Field(5, .bool), MessageSchema.Field(6, .int64)])
     }
 }
 
@@ -614,35 +416,6 @@ extension Sitepb {
             buffer.field(0x38, int64: self.revision)
             buffer.field(0x40, int64: self.compactRevision)
         }
-        package static var jsonNames: StaticString { "header,text,done,state,members,kvs,revision,compact_revision|compactRevision" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("text", string: self.text)
-            json.field("done", bool: self.done)
-            json.field("state", message: self.state)
-            json.field("members", list: self.members)
-            json.field("kvs", list: self.kvs)
-            json.field("revision", int64: self.revision)
-            json.field("compact_revision", int64: self.compactRevision)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.string() { self.text = value }
-                case 2: if let value = try json.bool() { self.done = value }
-                case 3: if let value: Sitepb.MemberState = try json.message() { self.state = value }
-                case 4: try json.read(list: &self.members)
-                case 5: try json.read(list: &self.kvs)
-                case 6: if let value = try json.int64() { self.revision = value }
-                case 7: if let value = try json.int64() { self.compactRevision = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,text,done,state,members,kvs,revision,compact_revision|compactRevision", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .message(Sitepb.MemberState.self), .explicit), MessageSchema.Field(5, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(6, .message(Mvccpb.KeyValue.self), .repeated), MessageSchema.Field(7, .int64), MessageSchema.Field(8, .int64)])
     }
 }

@@ -26,23 +26,6 @@ extension Snappb {
             buffer.field(0x8, always: UInt64(self.crc))
             if let value = self.data { buffer.field(0x12, always: value) }
         }
-        package static var jsonNames: StaticString { "crc,data" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("crc", always: self.crc)
-            if let value = self.data { json.field("data", always: value) }
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint32() { self.crc = value }
-                case 1: if let value = try json.bytes() { self.data = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("crc,data", [MessageSchema.Field(1, .uint32, .explicit), MessageSchema.Field(2, .bytes, .explicit)])
     }
 }

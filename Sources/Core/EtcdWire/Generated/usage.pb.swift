@@ -26,24 +26,7 @@ extension Usagepb {
             buffer.field(0xa, bytes: self.namespace)
             buffer.field(0x12, bytes: self.prefix)
         }
-        package static var jsonNames: StaticString { "namespace,prefix" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("namespace", bytes: self.namespace)
-            json.field("prefix", bytes: self.prefix)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.namespace = value }
-                case 1: if let value = try json.bytes() { self.prefix = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("namespace,prefix", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes)])
     }
 }
 
@@ -101,38 +84,7 @@ extension Usagepb {
             buffer.field(0x40, int64: self.revision)
             buffer.field(0x48, bool: self.serializable)
         }
-        package static var jsonNames: StaticString { "namespace,prefix,separator,depth,order,limit,after,revision,serializable" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("namespace", bytes: self.namespace)
-            json.field("prefix", bytes: self.prefix)
-            json.field("separator", bytes: self.separator)
-            json.field("depth", int64: self.depth)
-            json.field("order", enumeration: self.order)
-            json.field("limit", int64: self.limit)
-            json.field("after", message: self.after)
-            json.field("revision", int64: self.revision)
-            json.field("serializable", bool: self.serializable)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.namespace = value }
-                case 1: if let value = try json.bytes() { self.prefix = value }
-                case 2: if let value = try json.bytes() { self.separator = value }
-                case 3: if let value = try json.int64() { self.depth = value }
-                case 4: if let value: Usagepb.ChildrenRequest.Order = try json.enumeration() { self.order = value }
-                case 5: if let value = try json.int64() { self.limit = value }
-                case 6: if let value: Usagepb.Child = try json.message() { self.after = value }
-                case 7: if let value = try json.int64() { self.revision = value }
-                case 8: if let value = try json.bool() { self.serializable = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("namespace,prefix,separator,depth,order,limit,after,revision,serializable", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .bytes), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .enumeration(names: Usagepb.ChildrenRequest.Order.names)), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .message(Usagepb.Child.self), .explicit), MessageSchema.Field(8, .int64), MessageSchema.Field(9, .bool)])
     }
 }
 
@@ -183,28 +135,7 @@ extension Usagepb {
             buffer.field(0x18, int64: self.keys)
             buffer.field(0x20, int64: self.size)
         }
-        package static var jsonNames: StaticString { "name,is_prefix|isPrefix,keys,size" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", bytes: self.name)
-            json.field("is_prefix", bool: self.isPrefix)
-            json.field("keys", int64: self.keys)
-            json.field("size", int64: self.size)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.name = value }
-                case 1: if let value = try json.bool() { self.isPrefix = value }
-                case 2: if let value = try json.int64() { self.keys = value }
-                case 3: if let value = try json.int64() { self.size = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,is_prefix|isPrefix,keys,size", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64)])
     }
 }
 
@@ -257,36 +188,7 @@ extension Usagepb {
             buffer.field(0x38, int64: self.revision)
             buffer.field(0x40, bool: self.partial)
         }
-        package static var jsonNames: StaticString { "header,children,more,count,keys,size,revision,partial" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("children", list: self.children)
-            json.field("more", bool: self.more)
-            json.field("count", int64: self.count)
-            json.field("keys", int64: self.keys)
-            json.field("size", int64: self.size)
-            json.field("revision", int64: self.revision)
-            json.field("partial", bool: self.partial)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.children)
-                case 2: if let value = try json.bool() { self.more = value }
-                case 3: if let value = try json.int64() { self.count = value }
-                case 4: if let value = try json.int64() { self.keys = value }
-                case 5: if let value = try json.int64() { self.size = value }
-                case 6: if let value = try json.int64() { self.revision = value }
-                case 7: if let value = try json.bool() { self.partial = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,children,more,count,keys,size,revision,partial", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Usagepb.Child.self), .repeated), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .int64), MessageSchema.Field(8, .bool)])
     }
 }
 
@@ -344,38 +246,7 @@ extension Usagepb {
             buffer.field(0x40, int64: self.revision)
             buffer.field(0x48, bool: self.serializable)
         }
-        package static var jsonNames: StaticString { "namespace,prefix,text,target,ignore_case|ignoreCase,limit,start,revision,serializable" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("namespace", bytes: self.namespace)
-            json.field("prefix", bytes: self.prefix)
-            json.field("text", bytes: self.text)
-            json.field("target", enumeration: self.target)
-            json.field("ignore_case", bool: self.ignoreCase)
-            json.field("limit", int64: self.limit)
-            json.field("start", bytes: self.start)
-            json.field("revision", int64: self.revision)
-            json.field("serializable", bool: self.serializable)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.namespace = value }
-                case 1: if let value = try json.bytes() { self.prefix = value }
-                case 2: if let value = try json.bytes() { self.text = value }
-                case 3: if let value: Usagepb.SearchRequest.Target = try json.enumeration() { self.target = value }
-                case 4: if let value = try json.bool() { self.ignoreCase = value }
-                case 5: if let value = try json.int64() { self.limit = value }
-                case 6: if let value = try json.bytes() { self.start = value }
-                case 7: if let value = try json.int64() { self.revision = value }
-                case 8: if let value = try json.bool() { self.serializable = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("namespace,prefix,text,target,ignore_case|ignoreCase,limit,start,revision,serializable", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .bytes), MessageSchema.Field(4, .enumeration(names: Usagepb.SearchRequest.Target.names)), MessageSchema.Field(5, .bool), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .bytes), MessageSchema.Field(8, .int64), MessageSchema.Field(9, .bool)])
     }
 }
 
@@ -437,34 +308,7 @@ extension Usagepb {
             buffer.field(0x30, int64: self.excerptOffset)
             buffer.field(0x38, int64: self.valueSize)
         }
-        package static var jsonNames: StaticString { "key,in_key|inKey,in_value|inValue,mod_revision|modRevision,excerpt,excerpt_offset|excerptOffset,value_size|valueSize" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("key", bytes: self.key)
-            json.field("in_key", bool: self.inKey)
-            json.field("in_value", bool: self.inValue)
-            json.field("mod_revision", int64: self.modRevision)
-            json.field("excerpt", bytes: self.excerpt)
-            json.field("excerpt_offset", int64: self.excerptOffset)
-            json.field("value_size", int64: self.valueSize)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.key = value }
-                case 1: if let value = try json.bool() { self.inKey = value }
-                case 2: if let value = try json.bool() { self.inValue = value }
-                case 3: if let value = try json.int64() { self.modRevision = value }
-                case 4: if let value = try json.bytes() { self.excerpt = value }
-                case 5: if let value = try json.int64() { self.excerptOffset = value }
-                case 6: if let value = try json.int64() { self.valueSize = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("key,in_key|inKey,in_value|inValue,mod_revision|modRevision,excerpt,excerpt_offset|excerptOffset,value_size|valueSize", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .bytes), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .int64)])
     }
 }
 
@@ -513,34 +357,7 @@ extension Usagepb {
             buffer.field(0x30, int64: self.revision)
             buffer.field(0x38, bool: self.partial)
         }
-        package static var jsonNames: StaticString { "header,matches,next,searched,remaining,revision,partial" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("matches", list: self.matches)
-            json.field("next", bytes: self.next)
-            json.field("searched", int64: self.searched)
-            json.field("remaining", int64: self.remaining)
-            json.field("revision", int64: self.revision)
-            json.field("partial", bool: self.partial)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.matches)
-                case 2: if let value = try json.bytes() { self.next = value }
-                case 3: if let value = try json.int64() { self.searched = value }
-                case 4: if let value = try json.int64() { self.remaining = value }
-                case 5: if let value = try json.int64() { self.revision = value }
-                case 6: if let value = try json.bool() { self.partial = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,matches,next,searched,remaining,revision,partial", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Usagepb.Match.self), .repeated), MessageSchema.Field(3, .bytes), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .bool)])
     }
 }
 
@@ -585,32 +402,7 @@ extension Usagepb {
             buffer.field(0x28, int64: self.seconds)
             buffer.field(0x30, int64: self.limit)
         }
-        package static var jsonNames: StaticString { "namespace,prefix,separator,depth,seconds,limit" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("namespace", bytes: self.namespace)
-            json.field("prefix", bytes: self.prefix)
-            json.field("separator", bytes: self.separator)
-            json.field("depth", int64: self.depth)
-            json.field("seconds", int64: self.seconds)
-            json.field("limit", int64: self.limit)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.namespace = value }
-                case 1: if let value = try json.bytes() { self.prefix = value }
-                case 2: if let value = try json.bytes() { self.separator = value }
-                case 3: if let value = try json.int64() { self.depth = value }
-                case 4: if let value = try json.int64() { self.seconds = value }
-                case 5: if let value = try json.int64() { self.limit = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("namespace,prefix,separator,depth,seconds,limit", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .bytes), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .int64)])
     }
 }
 
@@ -655,32 +447,7 @@ extension Usagepb {
             buffer.field(0x28, int64: self.readBytes)
             buffer.field(0x30, int64: self.writeBytes)
         }
-        package static var jsonNames: StaticString { "name,is_prefix|isPrefix,reads,writes,read_bytes|readBytes,write_bytes|writeBytes" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("name", bytes: self.name)
-            json.field("is_prefix", bool: self.isPrefix)
-            json.field("reads", int64: self.reads)
-            json.field("writes", int64: self.writes)
-            json.field("read_bytes", int64: self.readBytes)
-            json.field("write_bytes", int64: self.writeBytes)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.name = value }
-                case 1: if let value = try json.bool() { self.isPrefix = value }
-                case 2: if let value = try json.int64() { self.reads = value }
-                case 3: if let value = try json.int64() { self.writes = value }
-                case 4: if let value = try json.int64() { self.readBytes = value }
-                case 5: if let value = try json.int64() { self.writeBytes = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("name,is_prefix|isPrefix,reads,writes,read_bytes|readBytes,write_bytes|writeBytes", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .int64)])
     }
 }
 
@@ -729,33 +496,6 @@ extension Usagepb {
             buffer.field(0x30, bool: self.estimated)
             buffer.field(0x38, bool: self.partial)
         }
-        package static var jsonNames: StaticString { "header,prefixes,users,addresses,milliseconds,estimated,partial" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("prefixes", list: self.prefixes)
-            json.field("users", list: self.users)
-            json.field("addresses", list: self.addresses)
-            json.field("milliseconds", int64: self.milliseconds)
-            json.field("estimated", bool: self.estimated)
-            json.field("partial", bool: self.partial)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: try json.read(list: &self.prefixes)
-                case 2: try json.read(list: &self.users)
-                case 3: try json.read(list: &self.addresses)
-                case 4: if let value = try json.int64() { self.milliseconds = value }
-                case 5: if let value = try json.bool() { self.estimated = value }
-                case 6: if let value = try json.bool() { self.partial = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,prefixes,users,addresses,milliseconds,estimated,partial", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .message(Usagepb.Traffic.self), .repeated), MessageSchema.Field(3, .message(Usagepb.Traffic.self), .repeated), MessageSchema.Field(4, .message(Usagepb.Traffic.self), .repeated), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .bool), MessageSchema.Field(7, .bool)])
     }
 }

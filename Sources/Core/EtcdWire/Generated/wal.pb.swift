@@ -2,7 +2,6 @@
 import EtcdBase
 
 extension Walpb {
-    @usableFromInline
     package struct Record: WireMessage {
         package var type: Int64 = 0
         package var crc: UInt32 = 0
@@ -31,57 +30,7 @@ extension Walpb {
             buffer.field(0x10, always: UInt64(self.crc))
             if let value = self.data { buffer.field(0x1a, always: value) }
         }
-        package static var jsonNames: StaticString { "type,crc,data" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("type", always: self.type)
-            json.field("crc", always: self.crc)
-            if let value = self.data { json.field("data", always: value) }
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.type = value }
-                case 1: if let value = try json.uint32() { self.crc = value }
-                case 2: if let value = try json.bytes() { self.data = value }
-                default: break
-                }
-            }
-        }
-    }
-}
-
-extension Walpb.Record {
-    /// Bytes, strings and messages are positions in the span that was decoded; a field that occurs twice has its last value.
-    @frozen @usableFromInline
-    package struct View: Equatable, Sendable {
-        @usableFromInline package var type: Int64 = 0
-        @usableFromInline package var crc: UInt32 = 0
-        @usableFromInline package var data: ByteRange = ByteRange()
-        @inlinable package init() {}
-        @inlinable package init(decoding span: RawSpan) throws(WireError) {
-            var cursor = try FieldCursor(span)
-            try merge(&cursor, span)
-        }
-        /// Decodes the part `range` of `span`; positions are in `span`.
-        @inlinable package init(decoding span: RawSpan, _ range: ByteRange) throws(WireError) {
-            var cursor = try FieldCursor(span).nested(range)
-            try merge(&cursor, span)
-        }
-        @inlinable mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: self.type = Int64(bitPattern: try cursor.number(span, tag))
-                case 2: self.crc = UInt32(truncatingIfNeeded: try cursor.number(span, tag))
-                case 3: self.data = try cursor.range(span, tag)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
+        package static let schema = MessageSchema("type,crc,data", [MessageSchema.Field(1, .int64, .explicit), MessageSchema.Field(2, .uint32, .explicit), MessageSchema.Field(3, .bytes, .explicit)])
     }
 }
 
@@ -114,25 +63,6 @@ extension Walpb {
             buffer.field(0x10, always: self.term)
             buffer.field(0x1a, message: self.confState)
         }
-        package static var jsonNames: StaticString { "index,term,conf_state|confState" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("index", always: self.index)
-            json.field("term", always: self.term)
-            json.field("conf_state", message: self.confState)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.uint64() { self.index = value }
-                case 1: if let value = try json.uint64() { self.term = value }
-                case 2: if let value: Raftpb.ConfState = try json.message() { self.confState = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("index,term,conf_state|confState", [MessageSchema.Field(1, .uint64, .explicit), MessageSchema.Field(2, .uint64, .explicit), MessageSchema.Field(3, .message(Raftpb.ConfState.self), .explicit)])
     }
 }

@@ -22,22 +22,7 @@ extension Etcdserverpb {
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, int64: self.watchID)
         }
-        package static var jsonNames: StaticString { "watch_id|watchId" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("watch_id", int64: self.watchID)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.int64() { self.watchID = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("watch_id|watchId", [MessageSchema.Field(1, .int64)])
     }
 }
 
@@ -91,36 +76,7 @@ extension Etcdserverpb {
             buffer.field(0x38, int64: self.watchID)
             buffer.field(0x40, bool: self.fragment)
         }
-        package static var jsonNames: StaticString { "key,range_end|rangeEnd,start_revision|startRevision,progress_notify|progressNotify,filters,prev_kv|prevKv,watch_id|watchId,fragment" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("key", bytes: self.key)
-            json.field("range_end", bytes: self.rangeEnd)
-            json.field("start_revision", int64: self.startRevision)
-            json.field("progress_notify", bool: self.progressNotify)
-            json.field("filters", list: self.filters)
-            json.field("prev_kv", bool: self.prevKv)
-            json.field("watch_id", int64: self.watchID)
-            json.field("fragment", bool: self.fragment)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value = try json.bytes() { self.key = value }
-                case 1: if let value = try json.bytes() { self.rangeEnd = value }
-                case 2: if let value = try json.int64() { self.startRevision = value }
-                case 3: if let value = try json.bool() { self.progressNotify = value }
-                case 4: try json.read(list: &self.filters)
-                case 5: if let value = try json.bool() { self.prevKv = value }
-                case 6: if let value = try json.int64() { self.watchID = value }
-                case 7: if let value = try json.bool() { self.fragment = value }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("key,range_end|rangeEnd,start_revision|startRevision,progress_notify|progressNotify,filters,prev_kv|prevKv,watch_id|watchId,fragment", [MessageSchema.Field(1, .bytes), MessageSchema.Field(2, .bytes), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .bool), MessageSchema.Field(5, .enumeration(names: Etcdserverpb.WatchCreateRequest.FilterType.names), .packed), MessageSchema.Field(6, .bool), MessageSchema.Field(7, .int64), MessageSchema.Field(8, .bool)])
     }
 }
 
@@ -149,16 +105,7 @@ extension Etcdserverpb {
             0
         }
         package func encode(into buffer: inout ByteBuffer) {}
-        package static var jsonNames: StaticString { "" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while try json.next(Self.jsonNames, &seen) != nil {}
-        }
+        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -206,32 +153,7 @@ extension Etcdserverpb {
             if case .cancelRequest(let value)? = self.requestUnion { buffer.field(0x12, always: value) }
             if case .progressRequest(let value)? = self.requestUnion { buffer.field(0x1a, always: value) }
         }
-        package static var jsonNames: StaticString { "create_request|createRequest,cancel_request|cancelRequest,progress_request|progressRequest" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            if case .createRequest(let value)? = self.requestUnion { json.field("create_request", always: value) }
-            if case .cancelRequest(let value)? = self.requestUnion { json.field("cancel_request", always: value) }
-            if case .progressRequest(let value)? = self.requestUnion { json.field("progress_request", always: value) }
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0:
-                    try json.oneof(isSet: self.requestUnion != nil)
-                    if let value: Etcdserverpb.WatchCreateRequest = try json.message() { self.requestUnion = .createRequest(value) }
-                case 1:
-                    try json.oneof(isSet: self.requestUnion != nil)
-                    if let value: Etcdserverpb.WatchCancelRequest = try json.message() { self.requestUnion = .cancelRequest(value) }
-                case 2:
-                    try json.oneof(isSet: self.requestUnion != nil)
-                    if let value: Etcdserverpb.WatchProgressRequest = try json.message() { self.requestUnion = .progressRequest(value) }
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("create_request|createRequest,cancel_request|cancelRequest,progress_request|progressRequest", [MessageSchema.Field(1, .message(Etcdserverpb.WatchCreateRequest.self), .oneof), MessageSchema.Field(2, .message(Etcdserverpb.WatchCancelRequest.self), .oneof), MessageSchema.Field(3, .message(Etcdserverpb.WatchProgressRequest.self), .oneof)])
     }
 }
 
@@ -284,35 +206,6 @@ extension Etcdserverpb {
             buffer.field(0x38, bool: self.fragment)
             for value in self.events { buffer.field(0x5a, always: value) }
         }
-        package static var jsonNames: StaticString { "header,watch_id|watchId,created,canceled,compact_revision|compactRevision,cancel_reason|cancelReason,fragment,events" }
-        package func writeJSON(_ json: inout JSONWriter) {
-            json.open()
-            json.field("header", message: self.header)
-            json.field("watch_id", int64: self.watchID)
-            json.field("created", bool: self.created)
-            json.field("canceled", bool: self.canceled)
-            json.field("compact_revision", int64: self.compactRevision)
-            json.field("cancel_reason", string: self.cancelReason)
-            json.field("fragment", bool: self.fragment)
-            json.field("events", list: self.events)
-            json.close()
-        }
-        package mutating func readJSON(_ json: inout JSONReader) throws(JSONError) {
-            try json.open()
-            var seen: UInt64 = 0
-            while let field = try json.next(Self.jsonNames, &seen) {
-                switch field {
-                case 0: if let value: Etcdserverpb.ResponseHeader = try json.message() { self.header = value }
-                case 1: if let value = try json.int64() { self.watchID = value }
-                case 2: if let value = try json.bool() { self.created = value }
-                case 3: if let value = try json.bool() { self.canceled = value }
-                case 4: if let value = try json.int64() { self.compactRevision = value }
-                case 5: if let value = try json.string() { self.cancelReason = value }
-                case 6: if let value = try json.bool() { self.fragment = value }
-                case 7: try json.read(list: &self.events)
-                default: break
-                }
-            }
-        }
+        package static let schema = MessageSchema("header,watch_id|watchId,created,canceled,compact_revision|compactRevision,cancel_reason|cancelReason,fragment,events", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .bool), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .string), MessageSchema.Field(7, .bool), MessageSchema.Field(11, .message(Mvccpb.Event.self), .repeated)])
     }
 }

@@ -17,8 +17,7 @@ struct LoggedRequest {
 
     /// The fields of InternalRaftRequest, and the entries that are none of them.
     static let types =
-        "\(Etcdserverpb.InternalRaftRequest.jsonNames)".split(separator: ",").map { String($0.prefix { $0 != "|" }) }
-        .filter { $0 != "ID" && $0 != "header" } + ["conf_change", "empty", "unknown"]
+        Etcdserverpb.InternalRaftRequest.schema.names.filter { $0 != "ID" && $0 != "header" } + ["conf_change", "empty", "unknown"]
 
     /// Looking up the name of an enumeration's value takes longer than all else in an entry, and each write of Kubernetes has two.
     private static let targets: [Etcdserverpb.Compare.CompareTarget: String] = names()
@@ -29,7 +28,7 @@ struct LoggedRequest {
     }
 
     /// Without `showsValues` it is quick, and enough for a filter.
-    init(_ entry: WALEntry, _ call: InspectionCall, showsValues: Bool = true) {
+    init(_ entry: Entry, _ call: InspectionCall, showsValues: Bool = true) {
         (self.call, self.showsValues) = (call, showsValues)
         do throws(WireError) {
             switch entry.kind {
@@ -128,7 +127,7 @@ struct LoggedRequest {
         message.field(body.rawValue << 3 | 2, always: bytes)
         let request = try Etcdserverpb.InternalRaftRequest(decoding: message.span)
         var writer = JSONWriter(.gatewayText)
-        (call.showsSecrets ? request : Self.withoutSecrets(request)).writeJSON(&writer)
+        writer.value(call.showsSecrets ? request : Self.withoutSecrets(request))
         let parts = writer.text.dropFirst(2).dropLast().split(separator: UInt8(ascii: ":"), maxSplits: 1)
         (type, details) = (String(decoding: parts[0].dropLast(), as: UTF8.self), .json(Array(parts[1])))
     }

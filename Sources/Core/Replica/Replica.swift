@@ -251,7 +251,11 @@ package struct Replica: ~Copyable {
         case .snapshotSent(let member, let succeeded): snapshotSent(to: member, succeeded: succeeded)
         case .callAnswered(let id, let answer): callAnswered(id, answer, into: &effects)
         case .passwordDone(let id, let result): passwordDone(id, result, into: &effects)
-        case .read(let work): if let answer = longAnswers.resume(work) { _ = continueLongAnswer(answer, hasRead: true, into: &effects) }
+        case .read(let work):
+            switch work.task {
+            case .answer(_, let call): if let answer = longAnswers.resume(call) { _ = continueLongAnswer(answer, hasRead: true, into: &effects) }
+            case .history: watches.hub.sliceReturned()
+            }
         case .checkpointEnded(let reason): configuration.bbolt = .ended(reason: reason)
         case .diskSpace(let isLow):
             raft.reportDisk(isLow: isLow)

@@ -117,12 +117,15 @@ struct WatchFixture: ~Copyable {
 
     // MARK: - The backend
 
+    mutating func commit() {
+        guard let batch = store.backend.seal() else { return }
+        guard (try? writer.commit(batch)) != nil else { fatalError("commit failed") }
+        store.backend.committed(batch.id)
+    }
+
     /// Commits all writes, and deletes the rows that compactions have dropped.
     mutating func compactBackend() {
-        if let batch = store.backend.seal() {
-            guard (try? writer.commit(batch)) != nil else { fatalError("commit failed") }
-            store.backend.committed(batch.id)
-        }
+        commit()
         while let job = store.advanceCompaction(budget: .max) { store.compacted(job.revision, hash: nil) }
     }
 
@@ -162,8 +165,19 @@ struct WatchFixture: ~Copyable {
     }
 
     mutating func slice() {
-        hub.catchUp(store: store, into: &outputs)
-        collect()
+        if let handedOut = beginSlice() { endSlice(handedOut) }
+    }
+
+    /// Returns the slice if it is for a reader.
+    mutating func beginSlice() -> HistorySlice? {
+        defer { collect() }
+        return hub.catchUp(store: store, into: &outputs)
+    }
+
+    mutating func endSlice(_ slice: HistorySlice, isRun: Bool = true) {
+        if isRun { slice.run() }
+        hub.sliceReturned()
+        precondition(beginSlice() == nil)
     }
 
     /// Runs slices until all watchers have caught up.

@@ -12,6 +12,23 @@ import Testing
         for _ in 0..<400 { try run.step() }
         run.finish()
     }
+
+    @Test func `a reader reads the history of a watcher that is far behind, and its successor in the slot gets none of it`() throws {
+        var f = try WatchFixture()
+        for number in 0..<100 { try f.put("a", "\(number)") }
+        try f.put("b", "only")
+        f.commit()
+        f.create(1, "a") { $0.startRevision = 2 }
+        let handedOut = f.beginSlice()
+        let isIdle = !f.hub.hasWork
+        #expect(isIdle)
+        f.cancel(1, 0)
+        f.create(1, "b") { $0.startRevision = 2 }
+        f.endSlice(try #require(handedOut))
+        f.catchUp()
+        let values = f.take(1).flatMap(\.events).map { $0.kv?.value }
+        #expect(values == [Array("only".utf8)])
+    }
 }
 
 struct WatchModelRun: ~Copyable {
@@ -24,6 +41,8 @@ struct WatchModelRun: ~Copyable {
     private var watchers: [WatcherKey: Expectation] = [:]
     /// Watchers that a compaction has cancelled, and that the client has not cancelled yet.
     private var ended: Set<WatcherKey> = []
+    /// What a reader has, while the other steps go on.
+    private var handedOut: HistorySlice?
 
     private struct Entry {
         var event: Mvccpb.Event
@@ -56,6 +75,7 @@ struct WatchModelRun: ~Copyable {
         limits.fragmentBytes = Int.random(in: 100...400, using: &random)
         limits.eventBytesPerCall = Int.random(in: 200...5000, using: &random)
         limits.progressInterval = .seconds(10)
+        limits.revisionsAtOnce = Int(seed % 4)
         self.init(random, try WatchFixture(limits, seed: seed))
     }
 
@@ -76,7 +96,7 @@ struct WatchModelRun: ~Copyable {
         case 45..<57: create()
         case 57..<60: cancel()
         case 60..<61: close(anyStream())
-        case 61..<75: f.slice()
+        case 61..<75: slice()
         case 75..<88: f.drain(anyStream(), messages: Int.random(in: 1...20, using: &random))
         case 88..<91: try compact()
         case 91..<96: f.progress(anyStream())
@@ -85,7 +105,14 @@ struct WatchModelRun: ~Copyable {
         check()
     }
 
+    private mutating func slice() {
+        if let slice = handedOut.take() { return f.endSlice(slice, isRun: chance(90)) }
+        if chance(50) { f.commit() }
+        handedOut = f.beginSlice()
+    }
+
     mutating func finish() {
+        if handedOut != nil { slice() }
         publish()
         for _ in 0..<5000 {
             f.catchUp()

@@ -11,7 +11,7 @@ import subprocess
 import pytest
 
 from etcdtest import ops
-from etcdtest.rpc import Client, kv
+from etcdtest.rpc import Client, kv, watch
 from etcdtest.waiting import PATIENCE
 
 KEYS = 6000
@@ -60,6 +60,30 @@ def test_lists_sorts_and_compares_beside_compaction_and_defragmentation(client):
         writer = pool.submit(churn)
         list(pool.map(repeat, [listed, lambda: listed(sort_target="VALUE", sort_order="DESCEND"), compared]))
         writer.result()
+
+
+def test_watchers_catch_up_beside_writes_and_defragmentation(client):
+    def write(number):
+        return client.call("Txn", success=[ops.put(b"k/%05d" % (number * 20 + place), b"v" * 3000) for place in range(20)]).header.revision
+
+    def history(start):
+        call = client.stream_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest, watch.WatchResponse)
+        stream, keys = call(iter([watch.WatchRequest(create_request={**ALL, "start_revision": start})]), timeout=PATIENCE), []
+        wanted = [b"k/%05d" % number for number in range((start - 2) * 20, KEYS)]
+        while len(keys) < len(wanted):
+            keys += [event.kv.key for event in next(stream).events]
+        stream.cancel()
+        assert keys == wanted
+
+    assert [write(number) for number in range(250)][0] == 2
+    client.call("Defragment")
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        watchers = pool.map(history, [2, 3, 120])
+        for number in range(250, KEYS // 20):
+            write(number)
+            if number % 20 == 0:
+                client.call("Defragment")
+        list(watchers)
 
 
 @pytest.mark.parametrize("value_bytes", [10, 1000], ids=["whole", "in parts"])

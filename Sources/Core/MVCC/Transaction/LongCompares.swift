@@ -11,12 +11,16 @@ package final class LongCompares {
     private var open: [(level: Int, compares: Range<Int>)] = []
     private var progress: Progress = .init()
 
+    private static let rowsPerJob: Int = 32_768
+
     /// Of one comparison.
     private struct Progress {
         /// Where the next piece begins. Nil: at the comparison's key.
         var start: Bytes?
         var keys: Int = 0
         var isAtEnd: Bool = false
+        /// For the next job. The more it gets, the closer they lie in the database.
+        var rows: [Revision] = []
         var job: RowJob?
     }
 
@@ -62,7 +66,7 @@ package final class LongCompares {
         let start: Bytes = progress.start ?? Bytes(copying: message.span.subscripted(compare.key))
         let target = Etcdserverpb.Compare.CompareTarget(rawValue: compare.target)
         var walk: KeyIndex.Walk = store.index.walk(BorrowedKeyRange(start.span, message.span.subscripted(compare.rangeEnd)))
-        var (rows, last, keys): ([Revision], KeyRef?, Int) = ([], nil, progress.keys)
+        var (rows, last, keys): ([Revision], KeyRef?, Int) = (exchange(&progress.rows, with: []), nil, progress.keys)
         while left > 0, let ref = walk.next() {
             (last, left) = (ref, left - 1)
             guard let found = ref.revision(at: revision) else { continue }
@@ -74,7 +78,11 @@ package final class LongCompares {
             }
         }
         progress = Progress(start: last.map { Bytes($0.key.array + [0]) }, keys: keys, isAtEnd: walk.position == walk.end)
-        if !rows.isEmpty { progress.job = RowJob(.compare(compare, message: message), rows[...], of: store.backend) }
+        if rows.count < Self.rowsPerJob, !progress.isAtEnd {
+            progress.rows = rows
+        } else if !rows.isEmpty {
+            progress.job = RowJob(.compare(compare, message: message), rows[...], of: store.backend)
+        }
         return true
     }
 

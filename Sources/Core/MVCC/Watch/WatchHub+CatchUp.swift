@@ -6,30 +6,80 @@ import Storage
 ///
 /// A slice reads the rows once from the revision that its first watcher needs, for all unsynced watchers that need events from there on.
 /// The first watcher is the one that has waited longest on the stream that has waited longest, so that all watchers make progress,
-/// whatever their number and their revisions are.
+/// whatever their number and their revisions are. A reader's thread reads the slices of watchers that are far behind, one at a time.
 extension WatchHub {
-    /// Runs one slice. To be called again between other work as long as `hasWork` is true.
-    package mutating func catchUp(store: borrowing Store, into outputs: inout WatchOutputs) {
-        chooseCandidates(compactRevision: store.compactRevision, into: &outputs)
+    /// Runs one slice, or returns it for a reader. To be called again between other work as long as `hasWork` is true.
+    package mutating func catchUp(store: borrowing Store, into outputs: inout WatchOutputs) -> HistorySlice? {
+        let returned: HistorySlice? = reading.take()?.slice
+        if let returned { resumeCandidates(of: returned, store) } else { chooseCandidates(compactRevision: store.compactRevision, into: &outputs) }
         if let first = scratch.candidates.first {
-            var rows = ChangeSet()
-            swap(&rows, &history)
-            rows.removeAll()
-            if let end = readSlice(store, from: watchers[Int(first)].next, into: &rows) {
-                deliverSlice(rows, store, into: &outputs)
+            if let returned, let end = returned.end {
+                match(returned.rows)
+                deliverSlice(returned.rows, store, into: &outputs)
                 advanceCandidates(past: end)
+                if returned.rows.bytes.capacity <= 4 * limits.sliceBytes { swap(&returned.rows, &history) }
             } else {
-                for place in scratch.touched.indices { forgetMatches(of: scratch.touched[place]) }
-                scratch.endDelivery()
+                let start: Int64 = returned?.extent.start ?? watchers[Int(first)].next
+                let extent = HistorySlice.Extent(start: start, last: published, revisions: changes(from: start, store), limits: limits)
+                if returned != nil || !handOut(extent, store) { serve(extent, store, into: &outputs) }
             }
-            // A large transaction may have exceeded the limit by far. Its memory is freed.
-            if rows.bytes.capacity <= 4 * limits.sliceBytes { swap(&rows, &history) }
             for place in scratch.candidates.indices { endSlice(scratch.candidates[place]) }
         }
         for place in scratch.servedStreams.indices.dropFirst() { queue(scratch.servedStreams[place]) }
         if let first = scratch.servedStreams.first { queue(first) }
         scratch.candidates.removeAll(keepingCapacity: true)
         scratch.servedStreams.removeAll(keepingCapacity: true)
+        return reading?.slice
+    }
+
+    /// The slice that `catchUp` has returned has run, or will not.
+    package mutating func sliceReturned() { reading?.hasReturned = true }
+
+    private mutating func serve(_ extent: HistorySlice.Extent, _ store: borrowing Store, into outputs: inout WatchOutputs) {
+        var rows = ChangeSet()
+        swap(&rows, &history)
+        rows.removeAll()
+        if let end = HistorySlice.read(extent, from: store.backend, into: &rows, isWanted: { isWanted($0, asChange: $1) }) {
+            deliverSlice(rows, store, into: &outputs)
+            advanceCandidates(past: end)
+        } else {
+            for place in scratch.touched.indices { forgetMatches(of: scratch.touched[place]) }
+            scratch.endDelivery()
+        }
+        // A large transaction may have exceeded the limit by far. Its memory is freed.
+        if rows.bytes.capacity <= 4 * limits.sliceBytes { swap(&rows, &history) }
+    }
+
+    /// False if there is too little to read. The newest rows still change, and stay with this thread.
+    private mutating func handOut(_ extent: HistorySlice.Extent, _ store: borrowing Store) -> Bool {
+        let last: Int64 = min(extent.last, store.backend.lastSealedRevision)
+        guard extent.revisions?.count(where: { $0 <= last }) ?? Int(last - extent.start + 1) > limits.revisionsAtOnce else { return false }
+        let slice = HistorySlice(
+            HistorySlice.Extent(start: extent.start, last: last, revisions: extent.revisions, limits: limits), watchers: scratch.candidates,
+            compactRevision: store.compactRevision, from: DetachedRows([], of: store.backend), seed: random.next())
+        swap(&slice.rows, &history)
+        slice.rows.removeAll()
+        for watcher in scratch.candidates {
+            let selector: UInt32 = watchers[Int(watcher)].selector
+            _ = slice.selectors.acquire(selectors.key(selector), end: selectors.end(selector), kind: selectors.records[Int(selector)].kind)
+            watchers[Int(watcher)].options.insert(.awaitsReader)
+        }
+        reading = (slice, hasReturned: false)
+        return true
+    }
+
+    /// A slot without the mark belongs to another watcher by now.
+    private mutating func resumeCandidates(of slice: HistorySlice, _ store: borrowing Store) {
+        for watcher in slice.watchers where watcher < watchers.count && watchers[Int(watcher)].options.remove(.awaitsReader) != nil {
+            if watchers[Int(watcher)].state == .unsynced, slice.compactRevision == store.compactRevision { addCandidate(watcher) }
+        }
+    }
+
+    private mutating func addCandidate(_ watcher: UInt32) {
+        let selector = Int(watchers[Int(watcher)].selector)
+        watchers[Int(watcher)].nextInSlice = selectors.records[selector].firstInSlice
+        selectors.records[selector].firstInSlice = watcher
+        scratch.candidates.append(watcher)
     }
 
     /// Takes unsynced watchers in their order. Cancels those whose next revision was compacted, and adds the others to their selectors.
@@ -49,48 +99,13 @@ extension WatchHub {
                     start = start ?? record.next
                     unlinkUnsynced(watcher)
                     linkUnsynced(watcher)
-                    let selector = Int(record.selector)
-                    watchers[Int(watcher)].nextInSlice = selectors.records[selector].firstInSlice
-                    selectors.records[selector].firstInSlice = watcher
-                    scratch.candidates.append(watcher)
+                    addCandidate(watcher)
                 }
                 watcher = record.nextInState
                 left -= 1
                 looked += 1
             }
         }
-    }
-
-    /// Copies the rows that the watchers of the slice need, always whole transactions. Returns the last revision that was read, or nil if
-    /// the backend is damaged.
-    private mutating func readSlice(_ store: borrowing Store, from start: Int64, into rows: inout ChangeSet) -> Int64? {
-        var seen = 0
-        var end = published
-        var lastMain = start
-        for (first, last) in changes(from: start, store)?.map({ ($0, $0) }) ?? [(start, published)] where end == published {
-            store.backend.scanOutlines(from: Revision(main: first, sub: 0), through: Revision(main: last, sub: .max)) {
-                revision, isTombstone, row, long in
-                if revision.main != lastMain, seen >= limits.sliceRows || rows.bytes.count >= limits.sliceBytes {
-                    end = lastMain
-                    return false
-                }
-                guard let view = try? Mvccpb.KeyValue.View(decoding: row) else {
-                    store.backend.noteDamaged(revision)
-                    return false
-                }
-                lastMain = revision.main
-                seen += 1
-                guard isWanted(row.subscripted(view.key), asChange: rows.changes.count) else { return true }
-                guard long != nil else {
-                    Self.take(revision, isTombstone, row, view, into: &rows)
-                    return true
-                }
-                guard let whole = try? store.rowBytes(revision), let view = try? store.rowView(of: whole, at: revision) else { return false }
-                Self.take(revision, isTombstone, whole, view, into: &rows)
-                return true
-            }
-        }
-        return store.backend.isDamaged ? nil : end
     }
 
     /// The revisions from `start` on in which the keys of this slice have changed, ascending. Nil unless the index finds them for less than a scan costs.
@@ -112,6 +127,10 @@ extension WatchHub {
         return found.filter { start <= $0 && $0 <= published }.sorted()
     }
 
+    private mutating func match(_ rows: borrowing ChangeSet) {
+        for place in rows.changes.indices { _ = isWanted(rows.bytes.span.subscripted(rows.changes[place].key), asChange: place) }
+    }
+
     /// Notes the change for the selectors of this slice that match its key.
     private mutating func isWanted(_ key: RawSpan, asChange change: Int) -> Bool {
         scratch.found.removeAll(keepingCapacity: true)
@@ -124,17 +143,6 @@ extension WatchHub {
             isTaken = true
         }
         return isTaken
-    }
-
-    private static func take(_ revision: Revision, _ isTombstone: Bool, _ row: RawSpan, _ view: Mvccpb.KeyValue.View, into rows: inout ChangeSet) {
-        let start = rows.bytes.count
-        rows.bytes.append(row)
-        let isCreate = !isTombstone && view.createRevision == view.modRevision
-        rows.changes.append(
-            ChangeSet.Change(
-                revision: revision, isDelete: isTombstone, kv: ByteRange(offset: start, count: row.byteCount),
-                key: ByteRange(offset: start + Int(view.key.offset), count: view.key.count),
-                previous: isCreate ? nil : WatchHub.unknownRevision, oldLease: .zero, newLease: LeaseID(view.lease)))
     }
 
     private mutating func deliverSlice(_ rows: borrowing ChangeSet, _ store: borrowing Store, into outputs: inout WatchOutputs) {

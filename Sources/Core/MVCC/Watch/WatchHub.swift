@@ -43,6 +43,8 @@ package struct WatchHub: ~Copyable {
     var scratch = WatchScratch()
     /// The rows of a catch-up slice.
     var history = ChangeSet()
+    /// The slice that a reader has.
+    var reading: (slice: HistorySlice, hasReturned: Bool)?
 
     private struct WatcherKey: Hashable {
         var stream: UInt32
@@ -67,7 +69,7 @@ package struct WatchHub: ~Copyable {
     package internal(set) var pendingEvents = 0
     var watchClients = WatchClients()
     /// Whether `catchUp` has something to do.
-    package var hasWork: Bool { !ready.isEmpty }
+    package var hasWork: Bool { reading?.hasReturned ?? !ready.isEmpty }
 
     // MARK: - Requests
 

@@ -14,6 +14,8 @@ package struct WatchLimits: Sendable {
     package var sliceRows = 1024
     package var sliceBytes = 1 << 20
     package var sliceWatchers = 1024
+    /// With more revisions left to read, the slice goes to a reader.
+    package var revisionsAtOnce: Int = 32
     /// Bytes of events that one call may encode, while other requests wait. The remaining watchers get their events from the history.
     package var eventBytesPerCall = 8 << 20
 

@@ -1,6 +1,6 @@
 import EtcdWire
 
-/// The options of a watcher, and two marks that the hub uses.
+/// The options of a watcher, and marks that the hub uses.
 struct WatcherOptions: OptionSet {
     let rawValue: UInt8
 
@@ -13,6 +13,8 @@ struct WatcherOptions: OptionSet {
     static let progressIsDue = WatcherOptions(rawValue: 32)
     /// A catch-up slice left events out because the stream was full.
     static let wasSkipped = WatcherOptions(rawValue: 64)
+    /// A reader has its next slice.
+    static let awaitsReader: WatcherOptions = .init(rawValue: 128)
 
     /// The options that change the events of a watcher, as a number from 0 to 7.
     var variant: Int { Int(rawValue & 7) }

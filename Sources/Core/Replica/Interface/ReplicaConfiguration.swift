@@ -158,6 +158,7 @@ package struct ReplicaConfiguration: Sendable {
     package var eventBytesPerTurn = 8 << 20
     /// So many watchers get a slice of the history together. For clients of JSON it becomes a copy each.
     package var watchersPerSlice = WatchLimits().sliceWatchers
+    package var watchRevisionsAtOnce: Int = WatchLimits().revisionsAtOnce
     /// Bytes of a watch stream's responses that may be on their way to the client.
     package var watchStreamBytes = 1 << 20
 

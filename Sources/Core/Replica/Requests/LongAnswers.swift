@@ -9,11 +9,20 @@ struct ClientStream: Hashable {
 
 /// A job for the pool of readers.
 package struct ReadWork: Sendable {
-    fileprivate let job: RowJob
-    fileprivate let call: ClientStream
+    enum Task {
+        case answer(RowJob, ClientStream)
+        case history(HistorySlice)
+    }
+
+    let task: Task
 
     /// On any thread, but not while the map of the database is enlarged.
-    package func run() { job.run() }
+    package func run() {
+        switch task {
+        case .answer(let job, _): job.run()
+        case .history(let slice): slice.run()
+        }
+    }
 }
 
 /// An answer that is made piece by piece.
@@ -163,16 +172,16 @@ struct LongAnswers {
         keep(answer)
         if let size = answer.sortSize { sorts[size.rawValue].running.insert(answer.call) }
         jobs += 1
-        effects.reads.append(ReadWork(job: job, call: answer.call))
+        effects.reads.append(ReadWork(task: .answer(job, answer.call)))
     }
 
     /// Takes out the answer whose job has run. Nil: its client has left.
-    mutating func resume(_ work: ReadWork) -> LongAnswer? {
+    mutating func resume(_ call: ClientStream) -> LongAnswer? {
         jobs -= 1
-        guard answers[work.call]?.awaited == .reader else { return nil }
-        answers[work.call]?.awaited = nil
-        endSort(work.call)
-        return remove(work.call)
+        guard answers[call]?.awaited == .reader else { return nil }
+        answers[call]?.awaited = nil
+        endSort(call)
+        return remove(call)
     }
 
     private mutating func keep(_ answer: LongAnswer) {

@@ -19,6 +19,7 @@ struct WatchDelivery: ~Copyable {
         var limits = WatchLimits(maxRequestBytes: configuration.maxRequestBytes, progressInterval: configuration.progressInterval)
         limits.streamBytesMax = configuration.watchStreamBytes
         limits.sliceWatchers = configuration.watchersPerSlice
+        limits.revisionsAtOnce = configuration.watchRevisionsAtOnce
         limits.eventBytesPerCall = configuration.eventBytesPerTurn
         hub = WatchHub(revision: revision, stamp: stamp, limits: limits, seed: seed)
     }
@@ -181,7 +182,9 @@ extension Replica {
             watches.compactRevision = state.store.compactRevision
             watches.hub.historyCompacted(now)
         }
-        if watches.hub.hasWork, !isBacklogged { watches.hub.catchUp(store: state.store, into: &watches.outputs) }
+        if watches.hub.hasWork, !isBacklogged, let slice = watches.hub.catchUp(store: state.store, into: &watches.outputs) {
+            effects.reads.append(ReadWork(task: .history(slice)))
+        }
         watches.hub.tick(now, into: &watches.outputs)
         if !watches.outputs.isEmpty { sendWatchResponses(into: &effects) }
     }

@@ -203,6 +203,7 @@ struct RunLimits: Sendable {
         log.snapshotsKept = dice.within(1...5)
         replica.answerBytesAtOnce = dice.pick([100, 1000, 4 << 20])
         replica.answerPartBytes = dice.skewed(20...2000)
+        replica.watchRevisionsAtOnce = replica.answerBytesAtOnce / 200 % 32
         replica.tokenLifetime = .seconds(dice.pick([5, 30, 300]))
         replica.outcomeBytesMax = dice.pick([32, 3200, 8 << 20])
     }

@@ -140,6 +140,9 @@ package struct Backend: ~Copyable {
     /// Approximate number of bytes written since the last seal.
     package var openByteCount: Int { openBytes.count + openChangeBytes }
 
+    /// No row of this main revision, or of an earlier one, is in the open batch.
+    package var lastSealedRevision: Int64 { openStart.main - 1 }
+
     /// Sealed batches whose commit is not yet reported.
     package var pendingBatches: Int { sealed.count }
 

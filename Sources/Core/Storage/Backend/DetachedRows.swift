@@ -1,6 +1,6 @@
 import EtcdBase
 
-/// Lets another thread read some rows of a `Backend`, also those that are not committed yet.
+/// Lets another thread read some rows of a `Backend`, also those that are not committed yet, and scan those up to `lastSealedRevision`.
 ///
 /// It holds no view of the database while it waits. So a compaction may have removed a row by the time that it is opened.
 package struct DetachedRows: Sendable {
@@ -24,7 +24,7 @@ package struct DetachedRows: Sendable {
         (engine, batches, overlayStart) = (backend.engine, backend.sealed + [open], backend.overlayStart)
     }
 
-    /// Only for reading those rows. The map of the database cannot be enlarged meanwhile.
+    /// Only for those rows. The map of the database cannot be enlarged meanwhile.
     package func open() throws(BackendError) -> Backend {
         let damage = BackendDamage()
         var backend = Backend(engine, try engine.makeReader(noting: damage), damage, .zero, .zero)

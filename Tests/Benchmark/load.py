@@ -126,7 +126,8 @@ def cpu_seconds(members) -> collections.Counter:
     seconds = collections.Counter()
     for member in members:
         for thread in pathlib.Path(f"/proc/{member.process.pid}/task").iterdir():
-            seconds[(thread / "comm").read_text().strip()] += int((thread / "schedstat").read_text().split()[0]) / 1e9
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                seconds[(thread / "comm").read_text().strip()] += int((thread / "schedstat").read_text().split()[0]) / 1e9
     return seconds
 
 

@@ -20,3 +20,19 @@ func gzip(_ bytes: [UInt8]) throws -> [UInt8] {
     }
     return Array(output[..<count])
 }
+
+func gunzip(_ bytes: [UInt8], bytesMax: Int) -> [UInt8] {
+    var stream = unsafe z_stream()
+    guard unsafe inflateInit2_(&stream, 31, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else { return [] }
+    defer { unsafe inflateEnd(&stream) }
+    var input = bytes
+    var output = [UInt8](repeating: 0, count: bytesMax)
+    let count = unsafe input.withUnsafeMutableBufferPointer { source in
+        unsafe output.withUnsafeMutableBufferPointer { target in
+            unsafe (stream.next_in, stream.avail_in) = (source.baseAddress, UInt32(source.count))
+            unsafe (stream.next_out, stream.avail_out) = (target.baseAddress, UInt32(target.count))
+            return unsafe inflate(&stream, Z_FINISH) == Z_STREAM_END ? target.count - Int(stream.avail_out) : 0
+        }
+    }
+    return Array(output[..<count])
+}

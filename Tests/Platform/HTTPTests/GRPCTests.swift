@@ -174,6 +174,28 @@ import Testing
         #expect(client.status(9) == ("13", "grpc: compressed flag set with identity or empty encoding"))
     }
 
+    @Test func `a long answer is compressed between other calls`() throws {
+        let fixture = try Fixture { $0.translationTimePerTurn = .microseconds(20) }
+        fixture.delegate.answers = false
+        let client = try fixture.connect()
+        client.startHTTP2()
+        let call = {
+            TestClient.headers($0, TestClient.head(unary, [("grpc-encoding", "gzip")])) + TestClient.data($0, TestClient.message([1]), end: true)
+        }
+        var held: [StreamHandle] = []
+        fixture.delegate.onUnary = { held.append($0) }
+        client.send(call(1) + call(3))
+        #expect(fixture.run(client) { held.count == 2 })
+        let long = (0..<2_000_000).map { UInt8(truncatingIfNeeded: $0 >> 12) }
+        fixture.server.respond(held[0], message: Bytes(long))
+        fixture.server.respond(held[1], message: Bytes([2]))
+        #expect(fixture.run(client) { client.isEnded(3) })
+        #expect(!client.isEnded(1))
+        #expect(fixture.run(client) { client.isEnded(1) })
+        let isSame = gunzip(client.messages(1)[0], bytesMax: long.count + 1) == long
+        #expect(isSame && client.status(1).code == "0")
+    }
+
     @Test func `a message in two parts is one message to the client`() throws {
         let fixture = try Fixture()
         fixture.delegate.answers = false

@@ -1,5 +1,6 @@
 import CEtcdSystem
 import EtcdBase
+import EtcdPlatform
 import Synchronization
 
 /// Compresses one gRPC message. Its length comes first, so all of it stays in memory until its last part has come.
@@ -7,6 +8,8 @@ import Synchronization
 final class GzipMessage {
     /// A shorter message would hardly shrink.
     private static let bytesMin: Int = 256
+    /// Compressing so much takes up to a millisecond.
+    static let sliceBytes: Int = 32 << 10
     /// The lengths of all messages that this process is compressing.
     private static let underWay: Atomic<Int> = Atomic(0)
 
@@ -14,6 +17,8 @@ final class GzipMessage {
     private let stream: UnsafeMutablePointer<z_stream> = .allocate(capacity: 1)
     private let length: Int
     private var out: ByteBuffer = .init()
+    /// Slices that have come, and wait for their turn.
+    var waiting: Queue<Bytes> = .init()
 
     /// Nil: the message goes uncompressed, as gRPC allows for each. It is short, or more than `bytesMax` would be under way.
     init?(length: Int, bytesMax: Int) {
@@ -48,6 +53,13 @@ final class GzipMessage {
         }
     }
 
+    /// The message with its prefix, once this slice was its last.
+    func take(_ slice: Bytes) -> Outgoing? {
+        guard unsafe Int(stream.pointee.total_in) + slice.count < length else { return finish(slice) }
+        append(slice)
+        return nil
+    }
+
     /// The message with its prefix.
     func finish(_ part: Bytes) -> Outgoing {
         append(part, mode: Z_FINISH)
@@ -66,6 +78,29 @@ extension HTTPServer {
     /// What clients have left unread counts too: a compressed answer is made without backpressure.
     func gzipMessage(length: Int) -> GzipMessage? {
         GzipMessage(length: length, bytesMax: min(limits.connectionAnswerBytesMax / 2, 64 << 20) - queuedBytes)
+    }
+
+    /// A long answer is compressed in slices, in turns with other answers, and between the loop's other work.
+    func compressLater(_ part: Bytes, by message: GzipMessage, of stream: ServerStream) {
+        if message.waiting.isEmpty, !part.isEmpty { due.compressions.append(stream.handle) }
+        for start in stride(from: 0, to: part.count, by: GzipMessage.sliceBytes) {
+            message.waiting.append(part.slice(start, count: min(GzipMessage.sliceBytes, part.count - start)))
+        }
+        loop.waker.wake()
+    }
+
+    func continueCompressions() {
+        let end: Instant = Clock.now + limits.translationTimePerTurn
+        while Clock.now < end, let handle = due.compressions.popFirst() {
+            guard let stream = stream(handle), !stream.ended, let message = stream.gzip, let slice = message.waiting.popFirst() else { continue }
+            if let packed = message.take(slice) {
+                (stream.gzip, stream.ended) = (nil, true)
+                _ = send(packed, on: stream)
+            } else if !message.waiting.isEmpty {
+                due.compressions.append(handle)
+            }
+        }
+        if !due.compressions.isEmpty { loop.waker.wake() }
     }
 
     /// `piece` is one whole message.

@@ -10,6 +10,10 @@ extension HTTPServer {
         guard let stream = self.stream(stream), !stream.ended else { return }
         if stream.kind == .translatedUnary, let translation = stream.translation { return translation.answer(TranslatedCall(stream, self), message) }
         guard takesAnswer(stream) else { return }
+        if message.count > GzipMessage.sliceBytes, stream.usesGzip {
+            if beginResponse(stream.handle, length: message.count, Bytes()) != nil { _ = continueResponse(stream.handle, message, isLast: true) }
+            return
+        }
         stream.ended = true
         guard let (connection, session) = grpc(stream) else { return }
         if stream.isServed {
@@ -30,7 +34,7 @@ extension HTTPServer {
         guard stream.kind != .translatedUnary else { return stream.translation?.beginAnswer(TranslatedCall(stream, self), length: length, part) }
         if stream.usesGzip, let message = gzipMessage(length: length) {
             stream.gzip = message
-            message.append(part)
+            compressLater(part, by: message, of: stream)
             calls.sentMessages(1, stream.method)
             return 0
         }
@@ -43,13 +47,19 @@ extension HTTPServer {
     package func continueResponse(_ handle: StreamHandle, _ part: Bytes, isLast: Bool) -> Int? {
         guard let stream = self.stream(handle), !stream.ended else { return nil }
         guard stream.kind != .translatedUnary else { return stream.translation?.continueAnswer(TranslatedCall(stream, self), part, isLast: isLast) }
-        if isLast { endMessage(stream, lastPart: part.count) }
-        guard let (connection, session) = grpc(stream) else { return nil }
-        if let message = stream.gzip, !isLast {
-            message.append(part)
+        if let message = stream.gzip {
+            if isLast { endService(of: stream, code: GRPCCode.ok, answer: part.count) }
+            compressLater(part, by: message, of: stream)
             return 0
         }
-        enqueue(stream, connection, stream.gzip.take()?.finish(part) ?? Outgoing(head: part, shared: nil, prefixed: false))
+        if isLast { endMessage(stream, lastPart: part.count) }
+        return send(Outgoing(head: part, shared: nil, prefixed: false), on: stream)
+    }
+
+    /// Returns the stream's queued bytes. Nil: the call is over.
+    func send(_ piece: consuming Outgoing, on stream: ServerStream) -> Int? {
+        guard let (connection, session) = grpc(stream) else { return nil }
+        enqueue(stream, connection, piece)
         session.resume(stream)
         connection.needsFlush()
         return stream.queuedBytes

@@ -38,6 +38,8 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         var writable: [StreamHandle] = []
         /// Work of a translation that goes on.
         var translation: (any TurnHandler)?
+        /// Streams whose answer has slices to compress.
+        var compressions: Queue<StreamHandle> = .init()
     }
 
     // As in `ServerStream`: accesses never overlap, and checking that costs more than the access.
@@ -158,6 +160,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     private func flushAll() {
         if seat.arrivals.hasItems { takeArrivals() }
         if due.translation != nil { due.translation.take()?.turn(now: loop.now) }
+        if !due.compressions.isEmpty { continueCompressions() }
         if !due.connections.isEmpty { flushConnections() }
         if !due.writable.isEmpty {
             let handles = due.writable

@@ -17,18 +17,15 @@ enum StatusCommand {
             let format = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("snapshot status requires exactly one argument", status: 128) }
             do throws(ToolError) {
-                let (status, findings) = try OpenedDatabase.reading(input) { path throws(ToolError) in try read(path, name: input.arguments[0]) }
+                let (status, findings) = try OpenedDatabase.reading(input) { path throws(ToolError) in
+                    try SnapshotCheck.checkContent(of: path, name: input.arguments[0])
+                }
                 StandardStreams.output(text(status, warning: findings.lack, format))
             } catch {
                 if format == .json { ReportListing.print([("restorable", .flag(false)), ("error", .text(error.description))], format) }
                 throw error
             }
         }
-    }
-
-    private static func read(_ path: String, name: String) throws(ToolError) -> SnapshotSummary {
-        try SnapshotCheck.checkContent(of: path, name: name)
-        do { return try SnapshotSummary(of: path) } catch { throw ToolError("\(error)") }
     }
 
     /// Without a warning, the text is that of etcd's tool.

@@ -6,7 +6,7 @@ import Replica
 import Storage
 import StoreV2
 
-/// Finds what would keep a file from being restored, without writing a database. Memory: the buckets other than `key`.
+/// Finds what would keep a file from being restored, without writing a database. Memory: the buckets other than `key`, and 8 to 20 bytes for each key.
 package enum SnapshotCheck {
     /// Runs `body` with the data as a bbolt file. Throws, whatever `body` has found, if the file does not have its digest.
     ///
@@ -30,34 +30,45 @@ package enum SnapshotCheck {
         throw .lostDigest(opened.files.path)
     }
 
-    /// The checks of `BoltImport` and `SnapshotRestore`. `name` is for messages.
-    package static func checkContent(of path: String, name: String) throws(ToolError) {
+    /// The checks of `BoltImport` and `SnapshotRestore`, in one pass. `name` is for messages.
+    @discardableResult
+    package static func checkContent(of path: String, name: String) throws(ToolError) -> SnapshotSummary {
         try reported {
             let reader = try BoltReader(path)
             let buckets = try reader.buckets()
             guard buckets.contains(where: { $0.text == Bucket.key.name }) else { throw BoltError.missingBucket(path: path, name: Bucket.key.name) }
             var others = Backend.inMemory()
+            var (status, live, last): (BoltStatus, Set<Int>, Revision?) = (BoltStatus(reader), [], nil)
             for found in buckets {
                 guard let bucket = Bucket(name: found.name) else { throw BoltError.unknownBucket(path: path, name: found.text) }
+                status.begin(found)
                 var cursor = reader.cursor(over: found)
-                var last: Revision?
                 while try cursor.next() {
-                    guard !cursor.isBucket, cursor.key.byteCount > 0, bucket != .key || isRow(cursor.key, cursor.value, after: &last) else {
+                    guard !cursor.isBucket, cursor.key.byteCount > 0, bucket != .key || takeRow(cursor.key, cursor.value, after: &last, &live) else {
                         throw ToolError(
                             "\(name) is damaged: the row at byte \(cursor.valuePlace) has no place in bucket \(bucket.name); use another copy")
                     }
+                    status.add(cursor, row: bucket == .key ? last : nil)
                     if bucket != .key { others.put(bucket, key: cursor.key, value: cursor.value) }
                 }
             }
             try checkVersion(of: others, name: name)
             _ = try V2Store(from: others)
+            let version: [UInt8] = others.value(.meta, key: MetaKey.storageVersion.bytes) ?? []
+            return SnapshotSummary(status: status, keyCount: live.count, version: String(decoding: version, as: UTF8.self))
         }
     }
 
-    private static func isRow(_ key: RawSpan, _ value: RawSpan, after last: inout Revision?) -> Bool {
-        guard let revision = RevisionKey.decode(key)?.revision, last.map({ $0 < revision }) != false else { return false }
+    /// False if it is no row, or out of order. Hashes of 64 bits stand for the `live` keys, which may not fit into memory.
+    private static func takeRow(_ key: RawSpan, _ value: RawSpan, after last: inout Revision?, _ live: inout Set<Int>) -> Bool {
+        guard let (revision, isTombstone) = RevisionKey.decode(key), last.map({ $0 < revision }) != false,
+            let pair = try? Mvccpb.KeyValue.View(decoding: value)
+        else { return false }
         last = revision
-        return (try? Mvccpb.KeyValue.View(decoding: value)) != nil
+        var hasher: Hasher = .init()
+        unsafe value.subscripted(pair.key).withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+        if isTombstone { live.remove(hasher.finalize()) } else { live.insert(hasher.finalize()) }
+        return true
     }
 
     /// No member would start on the result.

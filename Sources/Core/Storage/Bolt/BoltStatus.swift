@@ -14,19 +14,28 @@ package struct BoltStatus: Equatable, Sendable {
     /// Reads the whole file.
     package init(of path: String) throws(BoltError) {
         let reader = try BoltReader(path)
-        byteCount = reader.usedByteCount
+        self.init(reader)
         for bucket in try reader.buckets() {
-            hash = CRC32C.checksum(continuing: hash, bucket.name.rawSpan)
+            let hasRows: Bool = bucket.text == Bucket.key.name
+            begin(bucket)
             var cursor = reader.cursor(over: bucket)
             while try cursor.next() {
-                hash = CRC32C.checksum(continuing: CRC32C.checksum(continuing: hash, cursor.key), cursor.value)
-                entries += 1
-                guard bucket.text == Bucket.key.name else { continue }
-                guard let (revision, _) = RevisionKey.decode(cursor.key) else {
-                    throw reader.malformed(cursor.page, "a key of bucket key is not a revision")
-                }
-                self.revision = revision.main
+                let row: Revision? = hasRows ? RevisionKey.decode(cursor.key)?.revision : nil
+                guard !hasRows || row != nil else { throw reader.malformed(cursor.page, "a key of bucket key is not a revision") }
+                add(cursor, row: row)
             }
         }
+    }
+
+    /// For a caller that reads the file itself, and reports each bucket and entry in order.
+    package init(_ reader: BoltReader) { byteCount = reader.usedByteCount }
+
+    package mutating func begin(_ bucket: BoltBucket) { hash = CRC32C.checksum(continuing: hash, bucket.name.rawSpan) }
+
+    /// `row`: nil outside bucket `key`.
+    package mutating func add(_ cursor: borrowing BoltCursor, row: Revision?) {
+        hash = CRC32C.checksum(continuing: CRC32C.checksum(continuing: hash, cursor.key), cursor.value)
+        entries += 1
+        if let row { revision = row.main }
     }
 }

@@ -54,6 +54,18 @@ import Testing
         #expect(found.version == 1 && found.modRevision > 1_000_000_000_000)
     }
 
+    @Test func `a takeover goes through its phases at its leader, at a follower and at the old site`() throws {
+        let cluster = try twoSites()
+        for id in east { cluster.crash(cluster[id.rawValue]) }
+        cluster.advance(.seconds(1))
+        #expect(try ask(cluster, 4, .siteTakeOver, "west")?.done == true)
+        try cluster.restart(cluster[1])
+        cluster.advance(.seconds(3))
+        #expect(cluster[4].takeoverPhases == [.idle, .campaigning, .appended, .applied, .confirmed])
+        #expect(cluster[5].takeoverPhases == [.idle, .applied, .confirmed])
+        #expect(cluster[1].takeoverPhases == [.idle, .shutOut])
+    }
+
     /// The takeover's leader alone learns that its entry is committed.
     @Test func `an interrupted takeover that the old site has overruled shuts out only its own leader`() throws {
         let cluster = try twoSites()

@@ -15,8 +15,8 @@ final class TestMember {
     var disk = MemoryDisk()
     private var writer: BackendWriter
     /// The entries in the log after `snapshot`.
-    private(set) var entries: [WALEntry]
-    private(set) var state: WALHardState
+    private(set) var entries: [Entry]
+    private(set) var state: HardState
     private(set) var snapshot: RaftSnapshot?
     /// Databases of accepted snapshots, by index.
     private(set) var received: [LogIndex: MemoryDisk] = [:]
@@ -27,6 +27,7 @@ final class TestMember {
     private(set) var answers: [Answer] = []
     private var nextTicket: UInt64 = 1
     private(set) var status = ReplicaStatus()
+    private(set) var takeoverPhases: [TakeoverPhase] = []
     private(set) var peers = PeerList()
     private(set) var isStopped = false
     private(set) var fatal: String?
@@ -166,6 +167,7 @@ final class TestMember {
             return
         }
         if let status = effects.status { self.status = status }
+        if takeoverPhases.last != status.takeoverPhase { takeoverPhases.append(status.takeoverPhase) }
         effects.status = nil
         if let peers = effects.peers { self.peers = peers }
         effects.peers = nil
@@ -233,11 +235,11 @@ final class TestMember {
 
     private func append(_ new: [Entry]) {
         if let first = new.first, let last = entries.last, first.index <= last.index { entries.removeAll { $0.index >= first.index } }
-        entries += new.map { WALEntry(term: $0.term, index: $0.index, kind: WALEntryKind(rawValue: $0.kind.rawValue)!, data: $0.data) }
+        entries += new
     }
 
     private func set(_ hardState: HardState) {
-        state = WALHardState(term: hardState.term, vote: hardState.vote, commit: hardState.commit)
+        state = hardState
     }
 
     private func carryOut(_ work: BackgroundWork, now: Instant) {

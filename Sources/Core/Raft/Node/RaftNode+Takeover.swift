@@ -28,6 +28,9 @@ extension RaftNode {
         return false
     }
 
+    /// Of the takeover that this member has begun: zero while it campaigns. Nil if none is under way.
+    package var takeoverIndex: LogIndex? { takeover?.index }
+
     /// Another member knows that this entry is committed. Has no effect if the log lacks it.
     package mutating func learnCommit(of position: LogPosition) {
         if log.term(at: position.index) == position.term { _ = log.commit(to: position.index) }

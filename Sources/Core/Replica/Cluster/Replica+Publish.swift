@@ -79,7 +79,7 @@ extension Replica {
         (current.isElecting, current.isLeaderless) = (sources.isElecting, sources.isLeaderless)
         (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
         (current.membersOfOtherOrigin, current.isDiskLow, current.service) = (sources.membersOfOtherOrigin, sources.isDiskLow, status)
-        current.takeover = sites.known.last(where: \.confirmed)
+        (current.takeover, current.takeoverPhase) = (sites.known.last(where: \.confirmed), sites.phase)
         current.clusterVersion = state.membership.version
         current.maxClusterVersion = configuration.maxClusterVersion
         current.storageVersion = state.reportedStorageVersion

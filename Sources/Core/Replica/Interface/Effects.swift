@@ -148,6 +148,7 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var service: ServiceStatus = .starting
     /// The last one that this member knows of.
     package var takeover: Sitepb.Takeover?
+    package var takeoverPhase: TakeoverPhase = .idle
     package var isLearner = false
     /// As a learner without `--learner-serves-clients`, it serves serializable ranges, status and snapshots only.
     package var isMereLearner = false

@@ -49,11 +49,11 @@ extension Replica {
                 effects.responses[Int(request.loop)].fail(request.request.ticket, error)
             }
         }
-        if !sites.attempt.isIdle {
+        if sites.order != nil || sites.ownEntry != nil {
             let isLed: Bool = hearsLeader
-            sites.attempt.carryOut(with: &raft, hearsLeader: isLed, now: now)
-            sites.answerTakeovers(hasLeader: raft.leader != .zero, state.header(stamp), now: now, effects.responses)
+            sites.carryOutOrder(with: &raft, hearsLeader: isLed, now: now)
         }
+        if !sites.waiting.isEmpty { sites.answerTakeovers(hasLeader: raft.leader != .zero, state.header(stamp), now: now, effects.responses) }
         if configuration.neverLeads, raft.isLeader { passLeadershipOn() }
         if sites.sendsAt <= now {
             sites.sendsAt = .distantFuture

@@ -55,7 +55,7 @@ extension SiteTracking {
             guard isConfirmed, !isShutOut else { return }
             let reason: String = "it has joined member \(peer.hex), which began anew and has yielded to the majority of its cluster"
             fence(because: reason, with: [], now: now, into: &effects)
-        case .order(let order): if isConfirmed, isOfOwnSite(peer) { attempt.order = (order, now + configuration.electionTimeout) }
+        case .order(let given): if isConfirmed, isOfOwnSite(peer) { order = (given, now + configuration.electionTimeout) }
         case .greeting(let theirs):
             guard theirs.id == peer.rawValue else { return }
             if isConfirmed { learn(theirs, own: own, now: now, into: &effects) }
@@ -101,7 +101,7 @@ extension SiteTracking {
         #if PLANTED_BUGS
             if PlantedBug.isActive(.oldSiteServes), own.leader == own.id { return }
         #endif
-        guard memory.rejoinSeconds == 0 else { return }
+        guard phase != .leaving else { return }
         remember(into: &effects) { ($0.takeovers, $0.shutOut, $0.sharedRevision, $0.members) = (takeovers, true, sharedRevision, []) }
         #if PLANTED_BUGS
             if PlantedBug.isActive(.shutOutForgotten) { effects.siteMemory = nil }

@@ -35,7 +35,7 @@ extension SiteTracking {
         guard message.dryRun || led.contains(where: { $0.members.contains(configuration.memberID.rawValue) }) else {
             throw .site("it is no member of the cluster any more; stop it, move its data directory away, and add it as a learner", mayPass: false)
         }
-        if !message.dryRun, memory.rejoinSeconds == 0 {
+        if !message.dryRun, phase != .leaving {
             let newest: [Etcdserverpb.Member] = led.max { ($0.appliedIndex, $0.id) < ($1.appliedIndex, $1.id) }?.listed ?? []
             (memory.clusterID, memory.memberID) = (configuration.clusterID.rawValue, configuration.memberID.rawValue)
             memory.members = newest.isEmpty ? states[configuration.memberID]?.listed ?? [] : newest

@@ -13,8 +13,7 @@ struct SiteTracking {
     var memory: Sitepb.Memory
     /// The takeovers of the history that this member follows or has given way to: those of `memory`, until it has applied them.
     private(set) var known: [Sitepb.Takeover] = []
-    /// Nil unless one of these keeps the member from serving and from leading.
-    private(set) var status: ServiceStatus?
+    private(set) var phase: TakeoverPhase = .idle
     /// Rises when one of these changes.
     private(set) var version: UInt64 = 0
     /// As of `membershipVersion`: the members, those of a cluster that this one joins, and the takeovers in its state.
@@ -40,7 +39,12 @@ struct SiteTracking {
     var surveys: MemberSurveys = MemberSurveys()
     /// The last tick at which this member led.
     var ledAt: Instant?
-    var attempt: TakeoverAttempt = TakeoverAttempt()
+    /// The takeover that this member is to lead.
+    var order: (order: Sitepb.Order, deadline: Instant)?
+    /// `RaftNode.takeoverIndex`, as of the last turn.
+    var ownEntry: LogIndex?
+    /// Clients that wait for a takeover after this revision.
+    var waiting: [(client: WaitingClient, after: Int64)] = []
 
     var revisions: RevisionHistory = RevisionHistory()
     /// When the standby gets the entries that it lacks.
@@ -52,12 +56,26 @@ struct SiteTracking {
     init(_ configuration: ReplicaConfiguration) {
         (self.configuration, memory) = (configuration, configuration.siteMemory)
         isInUse = !configuration.site.isEmpty || configuration.neverLeads
+        if memory.shutOut { phase = .shutOut }
     }
 
     var nextDeadline: Instant { min(sendsAt, surveys.nextDeadline) }
-    var isShutOut: Bool { memory.shutOut }
-    /// It has not applied the last takeover. Its state is then of no use to clients, and its configuration no base for an election.
+    /// Nil unless a takeover, or another history, keeps the member from serving and from leading.
+    var status: ServiceStatus? { isShutOut || memory.fencedBecause.isEmpty ? phase.status : .fenced }
+    var isShutOut: Bool { phase.status == .shutOut }
     var isBehind: Bool { status == .rejoining }
+    private var lacksLast: Bool { memory.takeovers.last.map { !applied.contains(where: $0.isSame) } == true }
+
+    /// To be called when one of the causes below may have changed. The first that holds decides.
+    mutating func review() {
+        let next: TakeoverPhase =
+            if memory.shutOut { memory.rejoinSeconds == 0 ? .shutOut : .leaving } else if lacksLast { .behind } else if let ownEntry {
+                ownEntry == .zero ? .campaigning : .appended
+            } else if order != nil { .ordered } else if let last = known.last { last.confirmed ? .confirmed : .applied } else { .idle }
+        guard next != phase else { return }
+        precondition(phase.mayBecome(next), "a takeover that is \(phase) cannot become \(next)")
+        (phase, version) = (next, version + 1)
+    }
 
     /// The peer's log contradicts this member's.
     mutating func doubt(_ peer: MemberID) { if isInUse { doubted.insert(peer) } }
@@ -83,10 +101,9 @@ struct SiteTracking {
 
     mutating func update() {
         let (before, members, me): (Sitepb.Takeover?, [ClusterMember], MemberID) = (known.last, membership.sorted + joined, configuration.memberID)
-        let lacksLast: Bool = memory.takeovers.last.map { !applied.contains(where: $0.isSame) } == true
-        status = isShutOut ? .shutOut : !memory.fencedBecause.isEmpty ? .fenced : lacksLast ? .rejoining : nil
         let isLater: Bool = applied.last?.revision ?? 0 > memory.takeovers.last?.revision ?? 0
-        known = isShutOut || lacksLast || !isLater ? memory.takeovers : applied
+        known = memory.shutOut || lacksLast || !isLater ? memory.takeovers : applied
+        review()
         isInUse = isInUse || status != nil || !known.isEmpty || members.contains { $0.id == me && !$0.site.isEmpty }
         version += 1
         guard let last = known.last else { return strangers = [] }

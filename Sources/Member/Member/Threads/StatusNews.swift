@@ -36,6 +36,10 @@ struct StatusNews {
         if old.service != new.service {
             news.append(StatusNews(.info, "changed status", ["from": .string(old.service.rawValue), "to": .string(new.service.rawValue)]))
         }
+        if old.takeoverPhase != new.takeoverPhase {
+            let (from, to): (LogValue, LogValue) = (.string(old.takeoverPhase.rawValue), .string(new.takeoverPhase.rawValue))
+            news.append(StatusNews(.info, "changed phase of forced failover", ["from": from, "to": to]))
+        }
         // What a start finds is told by the start itself.
         if !old.members.isEmpty, old.members != new.members { appendMembers(old, new, me, to: &news) }
         if old.alarms != new.alarms { appendAlarms(old, new, me, to: &news) }

@@ -87,7 +87,8 @@ enum SiteCommand {
         // A distant site needs several round trips, which began with the command. One that was not named must not hold up a takeover.
         let least: Instant = Clock.now + .milliseconds(serving(besides: site, client).isEmpty ? 0 : 200)
         try? client.poll(within: max(client.began + .milliseconds(1500) - Clock.now, .milliseconds(750))) {
-            client.hasHeardGiven && (Clock.now >= least && !client.mayBeLed(besides: site) || !serving(besides: site, client).isEmpty)
+            // A site that serves is waited for, so that the operator is told all members to stop.
+            client.hasHeardGiven && Clock.now >= least && !client.mayBeLed(besides: site)
         }
         let led: [SiteClient.Found] = serving(besides: site, client)
         guard !led.isEmpty else { return "" }

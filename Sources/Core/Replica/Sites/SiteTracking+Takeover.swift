@@ -5,26 +5,21 @@ import MVCC
 import Raft
 
 /// A takeover, from the call to its entry: `TakeoverPlan` decides, and `Raft/Node/RaftNode+Takeover.swift` elects.
-struct TakeoverAttempt {
-    /// The takeover that this member is to lead.
-    var order: (order: Sitepb.Order, deadline: Instant)?
-    /// Clients that wait for a takeover after this revision.
-    var waiting: [(client: WaitingClient, after: Int64)] = []
-
-    var isIdle: Bool { order == nil && waiting.isEmpty }
-
-    /// An order waits until the committed entries are applied.
-    mutating func carryOut(with raft: inout RaftNode, hearsLeader: Bool, now: Instant) {
-        // An order is for the state that its survey has found, and so has its effect once.
-        guard let (order, deadline) = self.order.take(), now < deadline, let takeover = order.takeover, order.term == raft.term.rawValue, !hearsLeader
-        else { return }
-        raft.learnCommit(of: LogPosition(index: LogIndex(order.commitIndex), term: Term(order.commitTerm)))
-        let entry: Bytes = ConfigurationChange(takeover: takeover.encoded()).encodedV1()
-        if !raft.takeOver(with: takeover.voters.map { MemberID($0) }, in: Term(order.newTerm), entry: entry) { self.order = (order, deadline) }
-    }
-}
-
 extension SiteTracking {
+    /// Part of every turn. An order waits until the committed entries are applied.
+    mutating func carryOutOrder(with raft: inout RaftNode, hearsLeader: Bool, now: Instant) {
+        // An order is for the state that its survey has found, and so has its effect once.
+        if let (given, deadline) = order, now >= deadline || given.term != raft.term.rawValue || hearsLeader { order = nil }
+        ownEntry = raft.takeoverIndex
+        review()
+        guard phase == .ordered, let given = order?.order, let takeover = given.takeover else { return }
+        raft.learnCommit(of: LogPosition(index: LogIndex(given.commitIndex), term: Term(given.commitTerm)))
+        let entry: Bytes = ConfigurationChange(takeover: takeover.encoded()).encodedV1()
+        guard raft.takeOver(with: takeover.voters.map { MemberID($0) }, in: Term(given.newTerm), entry: entry) else { return }
+        (order, ownEntry) = (nil, raft.takeoverIndex)
+        review()
+    }
+
     func summary(of site: String) -> String { "The cluster runs at site \(site), with the voters \(membership.voters.labels).\n" }
 
     /// Nil: the client waits.
@@ -47,9 +42,9 @@ extension SiteTracking {
             effects.warnings.append("a takeover by site \(message.site) was asked for. " + plan.text.split(separator: "\n").joined(separator: " "))
             var waiter: WaitingClient = client
             waiter.deadline = now + configuration.patience
-            attempt.waiting.append((waiter, known.last(where: \.confirmed)?.revision ?? 0))
+            waiting.append((waiter, known.last(where: \.confirmed)?.revision ?? 0))
             if plan.leader == configuration.memberID {
-                attempt.order = (plan.order, now + configuration.electionTimeout)
+                order = (plan.order, now + configuration.electionTimeout)
             } else {
                 send(.order(plan.order), to: plan.leader, into: &effects)
             }
@@ -58,14 +53,14 @@ extension SiteTracking {
     }
 
     mutating func answerTakeovers(hasLeader: Bool, _ header: Etcdserverpb.ResponseHeader, now: Instant, _ responses: [ResponseBuilder]) {
-        for (client, after) in exchange(&attempt.waiting, with: []) {
+        for (client, after) in exchange(&waiting, with: []) {
             if hasLeader, status == nil, let done = known.last(where: \.confirmed), done.revision > after {
                 let text: String = summary(of: done.site) + "Revisions go on from \(done.revision).\n"
                 responses[Int(client.loop)].answer(client.ticket, Sitepb.SiteResponse.with { ($0.header, $0.done, $0.text) = (header, true, text) })
             } else if client.deadline <= now {
                 responses[Int(client.loop)].fail(client.ticket, .site("the takeover is not complete", mayPass: true))
             } else {
-                attempt.waiting.append((client, after))
+                waiting.append((client, after))
             }
         }
     }

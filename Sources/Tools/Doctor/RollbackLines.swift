@@ -3,6 +3,8 @@ package func rollbackLines(_ members: [(label: String, rollback: String)]) -> [S
     guard members.contains(where: { !$0.rollback.isEmpty }) else { return [] }
     return Dictionary(grouping: members, by: \.rollback).sorted { $0.key > $1.key }.map { text, group in
         let labels: String = group.map(\.label).sorted().joined(separator: ", ")
-        return text.isEmpty ? "No bbolt checkpoint is reported by \(labels); upstream members need none." : "A rollback of \(labels) is \(text)."
+        return text.isEmpty
+            ? "No bbolt checkpoint is reported by \(labels): upstream members need none, others need --keep-bbolt or etcdutl migrate."
+            : "A rollback of \(labels) is \(text)."
     }
 }

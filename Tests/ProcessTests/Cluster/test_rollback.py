@@ -143,6 +143,29 @@ def test_a_transaction_that_fails_has_no_effect_after_a_rollback(imported):
     assert everything(imported) == before[0]
 
 
+def test_a_name_that_bbolt_cannot_store_is_refused(imported):
+    assert "choose a shorter one" in str(imported.answer("RoleAdd", name="r" * 32_769))
+    assert "choose a shorter one" in str(imported.answer("UserAdd", name="u" * 32_769, password="secret"))
+    imported.call("RoleAdd", name="r" * 32_768)
+    become(imported, OFFICIAL)
+    assert imported.call("RoleList").roles == ["r" * 32_768]
+
+
+def test_at_3_6_the_first_v2_write_waits_for_a_silent_member_and_ends_the_rollback_even_if_it_fails(clusters):
+    cluster = clusters("ours", "ours", "ours", flags=["--keep-bbolt", "--max-cluster-version=3.6"])
+    leader, (asked, silent) = cluster.leader(), cluster.followers()
+    until(lambda: version(asked) == "3.6.0", asked.log)
+    named = f"member {silent.id:x} does not answer"
+    silent.kill()
+    status, _, text = http(asked.endpoint + "/v2/keys/missing", method="DELETE")
+    assert status == 500 and named in text
+    silent.start()
+    cluster.wait_health()
+    assert "m1, m2, m3 is possible, to etcd 3.6" in etcdctl(leader, "cluster", "status")
+    until(lambda: http(asked.endpoint + "/v2/keys/missing", method="DELETE")[0] == 404, asked.log)
+    until(lambda: "m1, m2, m3 is not possible, because the v2 API" in etcdctl(leader, "cluster", "status"), leader.log)
+
+
 def test_the_status_names_what_keeps_upstream_etcd_from_serving(imported):
     etcdctl(imported, "downgrade", "enable", "3.4")
     assert "not possible until etcdctl downgrade cancel" in etcdctl(imported, "cluster", "status")

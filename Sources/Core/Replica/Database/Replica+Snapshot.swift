@@ -108,7 +108,7 @@ extension Replica {
             return raft.reportSnapshot(target, delivered: false)
         }
         // A member that refuses v2 keys and one that needs them get snapshots of their own.
-        let isWithoutV2 = monitors.v2.obstacles.contains(target)
+        let isWithoutV2 = monitors.v2.answers[target] == false
         if let export = snapshots.sending.export, export.isWithoutV2 == isWithoutV2, isUsable(export.snapshot.index) {
             raft.snapshotChosen(target, index: export.snapshot.index)
             snapshots.sending.export?.targets.append(message)
@@ -137,7 +137,7 @@ extension Replica {
                     + "\(message.to.hex). A Go etcd then lacks these keys, and should be replaced by this implementation")
         }
         let snapshot = RaftSnapshot(
-            index: metadata.index, term: metadata.term, configuration: ConfigurationState(metadata.confState), data: text.bytes)
+            index: metadata.index, term: metadata.term, configuration: metadata.confState, data: text.bytes)
         // The export must find exactly what is applied.
         sealOpenBatch(into: &effects)
         let job = jobs.start(.exportForPeer(index: metadata.index, hasV2Keys: !text.hasKeys), waiter: nil, into: &effects)
@@ -169,7 +169,7 @@ extension Replica {
         }
         var message = message
         message.snapshot = Snapshot(
-            metadata: SnapshotMetadata(index: snapshot.index, term: snapshot.term, confState: ConfState(snapshot.configuration)),
+            metadata: SnapshotMetadata(index: snapshot.index, term: snapshot.term, confState: snapshot.configuration),
             data: snapshot.data)
         assert(message.to != configuration.memberID && !snapshots.sending.onTheWay.contains(message.to))
         snapshots.sending.onTheWay.insert(message.to)
@@ -325,7 +325,7 @@ extension Replica {
 extension RaftSnapshot {
     init(_ received: Snapshot) {
         self.init(
-            index: received.metadata.index, term: received.metadata.term, configuration: ConfigurationState(received.metadata.confState),
+            index: received.metadata.index, term: received.metadata.term, configuration: received.metadata.confState,
             data: received.data)
     }
 }

@@ -40,6 +40,8 @@ extension ReplicatedState {
             applied.error = error
         }
         if let event = applied.event, mayRevokeV2Access(event) { v2.dismissWatchers() }
+        // Rows end the checkpoint. A Go member cannot replay this entry, even if it has failed.
+        if configuration.bbolt.isKept, renewsV2Directories { v2.beginStoring() }
         keepV2()
         return applied
     }
@@ -53,7 +55,7 @@ extension ReplicatedState {
 
     /// No member of 3.5 can be in a cluster of 3.6, and later Go members have no v2 API. The tree has the version as of the present entry, also
     /// in a replay.
-    private var renewsV2Directories: Bool { (v2.clusterVersion ?? membership.version).map { $0 >= Version(3, 6) } ?? false }
+    var renewsV2Directories: Bool { (v2.clusterVersion ?? membership.version).map { $0 >= Version(3, 6) } ?? false }
 
     /// Go members of 3.6 do not keep the index of the v2 store, and each of their `.snap` files has another. Members that start from these would
     /// give the same key different names and indexes. So the first key of a client gets the index of its log entry.

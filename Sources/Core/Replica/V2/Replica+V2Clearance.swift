@@ -9,7 +9,7 @@ import StoreV2
 /// Every member announces itself in the log when it starts, and by that the others know such a member for good (`ClusterMember.endsOnV2`), also while
 /// it is down. But this note is missing in a database that a Go leader has sent. So the first write also asks the other members which program
 /// they run, and waits for their answers; later ones do so again from time to time, and do not wait. A member that has neither announced itself as a
-/// Go member of 3.6 nor said so in an answer can take the requests.
+/// Go member of 3.6 nor said so in an answer can take the requests. But an imported database has no notes, so with `--keep-bbolt` a member must have answered.
 struct V2Clearance {
     struct Round {
         var number: UInt64
@@ -20,8 +20,8 @@ struct V2Clearance {
     var nextNumber: UInt64 = 1
     /// The membership that was asked last, and when.
     var asked: (version: UInt64, at: Instant)?
-    /// Members that have said in an answer that they cannot take v2 requests.
-    private(set) var obstacles: Set<MemberID> = []
+    /// Whether each member that has answered can take v2 requests.
+    private(set) var answers: [MemberID: Bool] = [:]
     /// The last term in which this member, as leader, has asked all others.
     var askedAsLeader = Term.zero
     /// Writes that wait for the answers.
@@ -31,7 +31,7 @@ struct V2Clearance {
 
     mutating func note(_ report: VersionReport, of member: MemberID) {
         guard let server = report.server else { return }
-        if report.program.isEmpty, server >= Version(3, 6) { obstacles.insert(member) } else { obstacles.remove(member) }
+        answers[member] = !report.program.isEmpty || server < Version(3, 6)
     }
 }
 
@@ -41,7 +41,7 @@ extension Replica {
         let others = state.membership.members.keys.filter { $0 != configuration.memberID }.sorted()
         guard !others.isEmpty else { return true }
         let isKnown = monitors.v2.asked?.version == state.membershipVersion
-        if isKnown, let asked = monitors.v2.asked, now - asked.at < V2Clearance.lifetime { return true }
+        if isKnown, let asked = monitors.v2.asked, now - asked.at < V2Clearance.lifetime, v2Obstacle == nil { return true }
         if monitors.v2.round == nil {
             monitors.v2.round = .init(number: monitors.v2.nextNumber, waitingFor: Set(others))
             for member in others { monitors.calls.ask(member, .peerVersion, for: .v2(round: monitors.v2.nextNumber), into: &effects) }
@@ -53,8 +53,15 @@ extension Replica {
 
     /// Why no v2 request may be written now.
     var v2Obstacle: V2Error? {
-        let obstacle = state.membership.members.values.first { $0.endsOnV2 || monitors.v2.obstacles.contains($0.id) }
-        guard let member = obstacle?.id else { return nil }
+        let obstacle = state.membership.members.values.first { $0.endsOnV2 || monitors.v2.answers[$0.id] == false }
+        guard let member = obstacle?.id else {
+            guard configuration.bbolt != .off, state.renewsV2Directories, !state.v2.isStored else { return nil }
+            let silent = state.membership.sorted.first { $0.id != configuration.memberID && $0.isStarted && monitors.v2.answers[$0.id] == nil }
+            return silent.map {
+                V2Error(
+                    .raftInternal, "member \($0.id.hex) does not answer, and may run a Go etcd of 3.6 or later, which would end; start or remove it")
+            }
+        }
         return V2Error(
             .raftInternal,
             "member \(member.hex) runs a Go etcd of 3.6 or later, which has no v2 API and would end; the v2 keys can only be read until it is replaced"

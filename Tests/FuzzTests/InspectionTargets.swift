@@ -42,7 +42,7 @@ extension FuzzTarget {
     }
 
     private static func checkSurvey(_ folder: String) throws(Finding) {
-        var (entries, hasSnapshot): ([WALEntry], Bool) = ([], false)
+        var (entries, hasSnapshot): ([Entry], Bool) = ([], false)
         do throws(ToolError) {
             let survey = try LogSurvey(folder)
             hasSnapshot = survey.snapshotIndex > .zero

@@ -9,8 +9,8 @@ extension FuzzTarget {
         seeds: {
             var encoder = WALEncoder()
             var segment = ByteBuffer()
-            let entries = (1...3).map { WALEntry(term: Term(1), index: LogIndex($0), kind: .normal, data: Bytes("entry \($0)")) }
-            let state = WALHardState(term: Term(1), vote: MemberID(7), commit: LogIndex(2))
+            let entries = (1...3).map { Entry(term: Term(1), index: LogIndex($0), kind: .normal, data: Bytes("entry \($0)")) }
+            let state = HardState(term: Term(1), vote: MemberID(7), commit: LogIndex(2))
             encoder.appendStart(metadata: metadata, entries: entries, state: state, to: &segment)
             return [segment.span.array, records, snapshot]
         },
@@ -31,7 +31,7 @@ extension FuzzTarget {
     static func segment(of input: [UInt8]) -> [UInt8] {
         var encoder = WALEncoder()
         var segment = ByteBuffer()
-        encoder.appendStart(metadata: metadata, entries: [], state: WALHardState(), to: &segment)
+        encoder.appendStart(metadata: metadata, entries: [], state: HardState(), to: &segment)
         var rest = input[...]
         while let first = rest.popFirst(), let count = rest.popFirst() {
             let data = Array(rest.prefix(Int(count)))
@@ -74,8 +74,8 @@ extension FuzzTarget {
 /// A log of one segment, as far as it could be read.
 private struct ReadLog: Equatable {
     var metadata: Bytes?
-    var entries: [WALEntry] = []
-    var state = WALHardState()
+    var entries: [Entry] = []
+    var state = HardState()
     var end: RecoveredLog.Tail?
     var error: WALError?
 

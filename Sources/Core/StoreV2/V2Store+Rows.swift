@@ -14,7 +14,7 @@ extension V2Store {
     private enum RowKind { static let (node, event, store) = (UInt8(ascii: "n"), UInt8(ascii: "e"), UInt8(ascii: "s")) }
 
     private static func key(_ kind: UInt8, _ number: UInt32) -> [UInt8] {
-        [kind] + (0..<4).map { UInt8(truncatingIfNeeded: number >> (24 - 8 * $0)) }
+        [kind, UInt8(number >> 24), UInt8(number >> 16 & 0xFF), UInt8(number >> 8 & 0xFF), UInt8(number & 0xFF)]
     }
 
     /// From now on the store has rows. Before that, its contents can be had from the log and the `.snap` file.

@@ -61,12 +61,8 @@ package struct MemberCalls {
         json.open()
         json.field("id", always: member.id.hex)
         json.field("name", always: member.name)
-        for (name, urls) in [("peerURLs", member.peerURLs), ("clientURLs", member.clientURLs)] {
-            json.name(name)
-            json.openList()
-            for url in urls { json.value(url) }
-            json.closeList()
-        }
+        json.list("peerURLs", texts: member.peerURLs)
+        json.list("clientURLs", texts: member.clientURLs)
         json.close()
     }
 

@@ -4,48 +4,26 @@ import EtcdWire
 
 /// `/v2/stats/self` and `/v2/stats/leader` (http.tsv). Times are nanoseconds since 1970, latencies milliseconds.
 package enum StatisticsV2 {
-    package struct Own {
-        var name: String
-        var id: MemberID
-        var isLeader: Bool
-        var leader: MemberID
-        var startedAt: Int64
-        var ledSince: Int64
-        /// Messages with entries of the log.
-        var received: UInt64
-        var sent: UInt64
-
-        package init(
-            name: String, id: MemberID, isLeader: Bool, leader: MemberID, startedAt: Int64, ledSince: Int64, received: UInt64, sent: UInt64
-        ) {
-            self.name = name
-            self.id = id
-            self.isLeader = isLeader
-            self.leader = leader
-            self.startedAt = startedAt
-            self.ledSince = ledSince
-            self.received = received
-            self.sent = sent
-        }
-
-        package func answer(now: Int64) -> PlainAnswer {
-            var json = JSONWriter(.go)
-            json.open()
-            json.field("name", always: name)
-            json.field("id", always: id.hex)
-            json.field("state", always: isLeader ? "StateLeader" : "StateFollower")
-            json.field("startTime", always: WallTime.shortest(startedAt))
-            json.name("leaderInfo")
-            json.open()
-            json.field("leader", always: leader.hex)
-            json.field("uptime", always: Interval(nanoseconds: now - ledSince).text)
-            json.field("startTime", always: WallTime.shortest(ledSince))
-            json.close()
-            json.field("recvAppendRequestCnt", always: received)
-            json.field("sendAppendRequestCnt", always: sent)
-            json.close()
-            return PlainAnswer(status: 200, headers: MessageAnswer.headers, body: json.take())
-        }
+    /// `received` and `sent`: messages with entries of the log.
+    package static func answer(
+        name: String, id: MemberID, isLeader: Bool, leader: MemberID, startedAt: Int64, ledSince: Int64, received: UInt64, sent: UInt64, now: Int64
+    ) -> PlainAnswer {
+        var json = JSONWriter(.go)
+        json.open()
+        json.field("name", always: name)
+        json.field("id", always: id.hex)
+        json.field("state", always: isLeader ? "StateLeader" : "StateFollower")
+        json.field("startTime", always: WallTime.shortest(startedAt))
+        json.name("leaderInfo")
+        json.open()
+        json.field("leader", always: leader.hex)
+        json.field("uptime", always: Interval(nanoseconds: now - ledSince).text)
+        json.field("startTime", always: WallTime.shortest(ledSince))
+        json.close()
+        json.field("recvAppendRequestCnt", always: received)
+        json.field("sendAppendRequestCnt", always: sent)
+        json.close()
+        return PlainAnswer(status: 200, headers: MessageAnswer.headers, body: json.take())
     }
 
     package struct Follower {

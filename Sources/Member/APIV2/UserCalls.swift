@@ -29,6 +29,14 @@ package struct UserCalls {
         guard methods.contains(method) else { throw .refusal(MessageAnswer.methodNotAllowed(methods)) }
     }
 
+    /// Checks the path, the method and the caller. Returns the name of the user or role; nil if the call is for the list of them.
+    private func admit(_ parts: [String], _ dialogue: inout Dialogue) throws(Interruption) -> String? {
+        guard parts.count <= 2 else { throw .refused(400, "Invalid path") }
+        if parts.count == 2 { try allow("GET", "PUT", "DELETE") } else { try allow("GET") }
+        try dialogue.requireRoot()
+        return parts.count == 2 ? parts[1] : nil
+    }
+
     // MARK: The switch
 
     private func enable(_ dialogue: inout Dialogue) throws(Interruption) -> PlainAnswer {
@@ -59,28 +67,21 @@ package struct UserCalls {
     // MARK: Users
 
     private func users(_ parts: [String], _ dialogue: inout Dialogue) throws(Interruption) -> PlainAnswer {
-        guard parts.count > 1 else {
-            try allow("GET")
-            try dialogue.requireRoot()
-            return try listUsers(&dialogue)
-        }
-        guard parts.count == 2 else { throw .refused(400, "Invalid path") }
-        try allow("GET", "PUT", "DELETE")
-        try dialogue.requireRoot()
+        guard let name = try admit(parts, &dialogue) else { return try listUsers(&dialogue) }
         switch method {
-        case "PUT": return try putUser(parts[1], &dialogue)
+        case "PUT": return try putUser(name, &dialogue)
         case "DELETE":
-            if parts[1] == "root", try dialogue.node("/enabled")?.text == "true" {
+            if name == "root", try dialogue.node("/enabled")?.text == "true" {
                 throw .refused(403, "auth: Cannot delete root user while auth is enabled.")
             }
-            try dialogue.delete("/users/" + parts[1], missing: "auth: User \(parts[1]) does not exist")
+            try dialogue.delete("/users/" + name, missing: "auth: User \(name) does not exist")
             return MessageAnswer.empty
         default:
-            guard let user = try dialogue.user(parts[1]) else { throw .refused(404, "auth: User \(parts[1]) does not exist.") }
+            guard let user = try dialogue.user(name) else { throw .refused(404, "auth: User \(name) does not exist.") }
             let known = try dialogue.roles()
             var roles: [RoleRecord] = []
-            for name in user.roles ?? [] {
-                guard let role = Self.role(name, of: known) else { throw .refused(404, "auth: Role \(name) does not exist.") }
+            for granted in user.roles ?? [] {
+                guard let role = Self.role(granted, of: known) else { throw .refused(404, "auth: Role \(granted) does not exist.") }
                 roles.append(role)
             }
             return MessageAnswer.json { json in Self.write(user, roles, to: &json) }
@@ -161,22 +162,15 @@ package struct UserCalls {
     // MARK: Roles
 
     private func roles(_ parts: [String], _ dialogue: inout Dialogue) throws(Interruption) -> PlainAnswer {
-        guard parts.count > 1 else {
-            try allow("GET")
-            try dialogue.requireRoot()
-            return try listRoles(&dialogue)
-        }
-        guard parts.count == 2 else { throw .refused(400, "Invalid path") }
-        try allow("GET", "PUT", "DELETE")
-        try dialogue.requireRoot()
+        guard let name = try admit(parts, &dialogue) else { return try listRoles(&dialogue) }
         switch method {
-        case "PUT": return try putRole(parts[1], &dialogue)
+        case "PUT": return try putRole(name, &dialogue)
         case "DELETE":
-            try Self.refuseRoot(parts[1])
-            try dialogue.delete("/roles/" + parts[1], missing: "auth: Role \(parts[1]) doesn't exist.")
+            try Self.refuseRoot(name)
+            try dialogue.delete("/roles/" + name, missing: "auth: Role \(name) doesn't exist.")
             return MessageAnswer.empty
         default:
-            guard let role = try dialogue.role(parts[1]) else { throw .refused(404, "auth: Role \(parts[1]) does not exist.") }
+            guard let role = try dialogue.role(name) else { throw .refused(404, "auth: Role \(name) does not exist.") }
             return MessageAnswer.json { role.write(to: &$0) }
         }
     }

@@ -15,7 +15,7 @@ enum RecordedSnapshot {
         for path in segments {
             try forEachRecord(in: path, limits) { type, data in
                 if type == .snapshot, let record = WALSnapshot(decoding: data.span) { records.append(record) }
-                if type == .state, let state = WALHardState(decoding: data.span) { commit = state.commit }
+                if type == .state, let state = HardState(decoding: data.span) { commit = state.commit }
             }
         }
         let committed = records.filter { $0.index > .zero && $0.index <= commit }

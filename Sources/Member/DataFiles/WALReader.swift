@@ -118,7 +118,7 @@ package struct WALReader {
         }
     }
 
-    private static func haveSameMembers(_ one: ConfigurationState, _ other: ConfigurationState) -> Bool {
+    private static func haveSameMembers(_ one: ConfState, _ other: ConfState) -> Bool {
         Set(one.voters + one.learners) == Set(other.voters + other.learners)
     }
 

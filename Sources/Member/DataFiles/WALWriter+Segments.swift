@@ -7,7 +7,7 @@ extension WALWriter {
     /// Creates a new log in `directory`, with `entries` and `state` as its first save. Everything is durable on return: after a
     /// crash there is either no log or this one. `directory` must not hold a log.
     package static func create(
-        _ directory: String, metadata: WALMetadata, entries: [WALEntry] = [], state: WALHardState = WALHardState(),
+        _ directory: String, metadata: WALMetadata, entries: [Entry] = [], state: HardState = HardState(),
         limits: WALLimits = WALLimits(), unsafeNoSync: Bool = false
     ) throws(WALFileError) -> WALWriter {
         guard try !WALReader.exists(directory) else { throw .exists(path: directory) }
@@ -22,7 +22,7 @@ extension WALWriter {
     }
 
     private static func make(
-        _ directory: String, metadata: WALMetadata, entries: [WALEntry], state: WALHardState, limits: WALLimits, unsafeNoSync: Bool
+        _ directory: String, metadata: WALMetadata, entries: [Entry], state: HardState, limits: WALLimits, unsafeNoSync: Bool
     ) throws(FileError) -> WALWriter {
         // A directory that is there may be a mount point or a link, which no rename can replace. Then the segment is what gets its name last.
         let isInPlace = try Files.kind(directory) == .directory

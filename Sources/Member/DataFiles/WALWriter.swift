@@ -36,7 +36,7 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     /// Bytes of small writes since the last large one.
     private var smallBytes = Int.max
     /// The last saved state; every later segment repeats it.
-    package internal(set) var state: WALHardState
+    package internal(set) var state: HardState
     /// The last saved entry.
     package internal(set) var lastIndex: LogIndex
     /// The next segment, created in advance under a temporary name: reserved on disk, locked, empty.
@@ -81,7 +81,7 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
 
     init(
         directory: String, limits: WALLimits, isSyncing: Bool, metadataBytes: Bytes, encoder: WALEncoder, segments: [WALSegmentFile],
-        offset: Int, state: WALHardState, lastIndex: LogIndex
+        offset: Int, state: HardState, lastIndex: LogIndex
     ) {
         precondition(!segments.isEmpty)
         self.directory = directory
@@ -117,14 +117,14 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
     private var end: SyncedEnd { SyncedEnd(sequence: segments[segments.count - 1].name.sequence, offset: offset) }
 
     /// Adds an entry to the next save.
-    package mutating func add(term: Term, index: LogIndex, kind: WALEntryKind, data: RawSpan) {
+    package mutating func add(term: Term, index: LogIndex, kind: EntryKind, data: RawSpan) {
         encoder.append(term: term, index: index, kind: kind, data: data, to: &pending)
         lastIndex = index
     }
 
     /// Writes what was added, and the state unless it is nil or empty, with one write. Then syncs if `sync`, and cuts the segment
     /// if it is full. After a call with `sync`, everything is durable.
-    package mutating func save(_ newState: WALHardState? = nil, sync: Bool) throws(WALFileError) {
+    package mutating func save(_ newState: HardState? = nil, sync: Bool) throws(WALFileError) {
         guard !hasFailed else { throw .stopped }
         if var newState, !newState.isEmpty {
             // A member that has lost its database begins again at index 0. What its log knows to be committed stays so.
@@ -142,14 +142,14 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
         }
     }
 
-    package mutating func save(_ entries: [WALEntry], _ newState: WALHardState? = nil, sync: Bool) throws(WALFileError) {
+    package mutating func save(_ entries: [Entry], _ newState: HardState? = nil, sync: Bool) throws(WALFileError) {
         for entry in entries { add(term: entry.term, index: entry.index, kind: entry.kind, data: entry.data.span) }
         try save(newState, sync: sync)
     }
 
     /// Records that the .snap file of this index, which is already durable, covers the log. `newState` must have a commit index
     /// that confirms the record. Durable on return.
-    package mutating func save(_ snapshot: WALSnapshot, _ newState: WALHardState? = nil) throws(WALFileError) {
+    package mutating func save(_ snapshot: WALSnapshot, _ newState: HardState? = nil) throws(WALFileError) {
         encoder.append(snapshot, to: &pending)
         // After a snapshot from the leader, the log continues behind that snapshot.
         if lastIndex < snapshot.index { lastIndex = snapshot.index }

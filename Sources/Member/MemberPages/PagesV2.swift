@@ -143,10 +143,10 @@ package final class PagesV2 {
         guard method == "GET" else { return respondV2(reply, .methodNotAllowed(["GET"])) }
         switch name {
         case "/self":
-            let own = StatisticsV2.Own(
+            let own: PlainAnswer = StatisticsV2.answer(
                 name: self.name, id: memberID, isLeader: status.isLeader, leader: status.leader, startedAt: traffic.startedAt,
-                ledSince: traffic.ledSince, received: traffic.receivedCount, sent: traffic.sentCount)
-            respondV2(reply, own.answer(now: Clock.wallNanoseconds))
+                ledSince: traffic.ledSince, received: traffic.receivedCount, sent: traffic.sentCount, now: Clock.wallNanoseconds)
+            respondV2(reply, own)
         case "/leader":
             guard status.isLeader else { return respondV2(reply, .notLeader) }
             let followers = status.members.filter { $0.id != memberID }.map { member in

@@ -73,15 +73,15 @@ package struct DataBackup {
         let place = ClusterMember(
             id: MemberID(Entropy.number()), name: "backup", peerURLs: ["http://start-it-with--force-new-cluster:2380"])
         v2.found([place])
-        base.configuration = ConfigurationState(voters: [place.id.rawValue])
+        base.configuration = ConfState(voters: [place.id])
         try writeDatabase(backend, place, base)
         var text = ByteBuffer()
         v2.writeSnapshot(into: &text)
         let snapshot = RaftSnapshot(
-            index: base.index, term: base.term, configuration: ConfigurationState(voters: [place.id.rawValue]), data: Bytes(text.freeze()))
+            index: base.index, term: base.term, configuration: ConfState(voters: [place.id]), data: Bytes(text.freeze()))
         try SnapFiles(building + "/snap").save(snapshot)
         let entries = recovered.log.entries.filter { $0.index > base.index }.map(emptied)
-        let state = WALHardState(
+        let state = HardState(
             term: max(recovered.log.state.term, base.term), vote: .zero, commit: max(recovered.log.state.commit, base.index))
         var wal = try WALWriter.create(
             targetLog.isEmpty ? building + "/wal" : targetLog,
@@ -90,11 +90,11 @@ package struct DataBackup {
     }
 
     /// An entry without data changes nothing, and keeps the place of the others.
-    private func emptied(_ entry: WALEntry) -> WALEntry {
+    private func emptied(_ entry: Entry) -> Entry {
         switch EntryContent(entry) {
         case .v2Keys: return entry
         case .v3 where hasV3Keys: return entry
-        case .v3, .cluster, .nothing, .unknown: return WALEntry(term: entry.term, index: entry.index, kind: .normal, data: Bytes())
+        case .v3, .cluster, .nothing, .unknown: return Entry(term: entry.term, index: entry.index, kind: .normal, data: Bytes())
         }
     }
 

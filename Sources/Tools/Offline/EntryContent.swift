@@ -15,7 +15,7 @@ package enum EntryContent {
     /// No request of etcd.
     case unknown
 
-    package init(_ entry: WALEntry) {
+    package init(_ entry: Entry) {
         guard entry.kind == .normal else {
             self = .cluster
             return

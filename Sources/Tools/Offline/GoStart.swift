@@ -23,7 +23,7 @@ package struct GoStart {
     /// Changes nothing. Throws if no `.snap` file can help.
     package init(of release: Version, in directory: DataDirectory, _ backend: borrowing Backend) throws {
         let recovered = try MemberFiles(directory.path, log: directory.log).readLog()
-        let entries: [WALEntry] = recovered.log.entries
+        let entries: [Entry] = recovered.log.entries
         let base: WALSnapshot = recovered.log.snapshot
         let applied: LogIndex = backend.appliedIndex
         let retry: String = "Start the member, wait until it is healthy, stop it with SIGTERM, and try again"
@@ -62,13 +62,13 @@ package struct GoStart {
             Logger.tool.warn("write-ahead log", ["notice": .string(notice)])
         }
         let isRecorded: Bool = recovered.log.snapshot.index == snapshot.index
-        let state: WALHardState = recovered.log.state.confirming(snapshot.index)
+        let state: HardState = recovered.log.state.confirming(snapshot.index)
         var log = try WALWriter(recovered)
         try directory.snapshots.save(snapshot)
         if !isRecorded { try log.save(snapshot.record, state) }
     }
 
-    private static func canReplay(_ entry: WALEntry, _ release: Version) -> Bool {
+    private static func canReplay(_ entry: Entry, _ release: Version) -> Bool {
         switch EntryContent(entry) {
         case .nothing, .v3: true
         case .unknown: false
@@ -78,7 +78,7 @@ package struct GoStart {
     }
 
     /// The version that the entry gives to the cluster, or to a downgrade.
-    private static func version(in entry: WALEntry) -> Version? {
+    private static func version(in entry: Entry) -> Version? {
         guard entry.kind == .normal else { return nil }
         let data = entry.data.span
         guard let request = try? Etcdserverpb.InternalRaftRequest.View(decoding: data) else {

@@ -107,7 +107,7 @@ struct LogTail {
         var base = names.reversed().lazy.compactMap { try? snapshots?.load($0).get() }.first
         let after = base?.index ?? .zero
         let log = try LogSurvey(directory, from: after, needlessThrough: start)
-        var entries: [WALEntry] = []
+        var entries: [Entry] = []
         try log.forEach { entry, fate in
             guard fate != .replaced, entry.index > after else { return true }
             if let last = entries.last, last.index.next != entry.index { entries.removeAll() }

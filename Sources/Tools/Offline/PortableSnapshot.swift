@@ -1,7 +1,6 @@
 import CommandLine
 import EtcdBase
 import EtcdPlatform
-import Glibc
 import Storage
 
 /// A file that a user names where etcd takes a snapshot or a member's `db`, as a bbolt file.
@@ -50,7 +49,7 @@ package final class PortableSnapshot {
     /// By way of a copy: opening a database makes a file beside it, and converts one of an earlier format.
     private static func convert(_ file: String, in folder: String, to path: String) throws {
         let source = try FileDescriptor(file)
-        guard flock(source.descriptor, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
+        guard source.lockAgainstMembers() else {
             throw ToolError("a member runs on \(file). Stop it, or use etcdctl snapshot save, which copies the data of a running member")
         }
         let copy = folder + "/lmdb"

@@ -305,8 +305,8 @@ package struct SnapshotRestore {
         state.vote = first.id
         let snapshot = RaftSnapshot(
             index: state.commit, term: state.term,
-            configuration: ConfigurationState(
-                voters: founders.filter { !$0.isLearner }.map(\.id.rawValue), learners: founders.filter(\.isLearner).map(\.id.rawValue)),
+            configuration: ConfState(
+                voters: founders.filter { !$0.isLearner }.map(\.id), learners: founders.filter(\.isLearner).map(\.id)),
             data: v2)
         // Clients such as Patroni refuse a term that falls under one cluster id. The first election reaches the snapshot's, and a bump covers later ones.
         state.term = Term(min(max(term.rawValue, 2), 1 << 60) - 1 + min(revisionBump, 10_000))

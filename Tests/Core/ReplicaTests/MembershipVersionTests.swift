@@ -65,7 +65,7 @@ private func says(_ text: String) -> PeerAnswer { .body(Bytes("{\"etcdserver\":\
         try cluster.restart(cluster[2])
         cluster.elect()
         let path = "/0/members/2/attributes"
-        func isBare(_ entry: WALEntry) -> Bool {
+        func isBare(_ entry: Entry) -> Bool {
             guard let request = try? Etcdserverpb.Request(decoding: entry.data.span) else { return false }
             return request.method == "PUT" && request.path == path && request.val == #"{"name":"m2","clientURLs":["http://m2:2379"]}"#
         }

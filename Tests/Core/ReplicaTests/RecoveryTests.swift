@@ -45,14 +45,14 @@ struct RecoveryTests {
         var found = FoundLog(founders: founders, me: MemberID(1))
         let third = ClusterMember(id: MemberID(3), name: "", peerURLs: ["http://m3:2380"])
         let change = ConfigurationChange([.init(.addVoter, third.id)], context: Bytes(third.json))
-        found.entries.append(WALEntry(term: Term(5), index: LogIndex(3), kind: .configurationChange, data: change.encodedV1()))
-        found.state = WALHardState(term: Term(4), vote: MemberID(2), commit: LogIndex(2))
+        found.entries.append(Entry(term: Term(5), index: LogIndex(3), kind: .configurationChange, data: change.encodedV1()))
+        found.state = HardState(term: Term(4), vote: MemberID(2), commit: LogIndex(2))
         let log = found.withoutDatabase()
         #expect(log.remotes.map(\.peerURLs) == (founders + [third]).map(\.peerURLs))
         #expect(log.retained?.last == LogPosition(index: LogIndex(3), term: Term(5)) && log.entries.isEmpty && log.snapshot == nil)
         // The vote was in an earlier term than the last entry.
-        #expect(log.state == WALHardState(term: Term(5)))
+        #expect(log.state == HardState(term: Term(5)))
         found.state.term = Term(5)
-        #expect(found.withoutDatabase().state == WALHardState(term: Term(5), vote: MemberID(2)))
+        #expect(found.withoutDatabase().state == HardState(term: Term(5), vote: MemberID(2)))
     }
 }

@@ -57,10 +57,7 @@ struct SingleMember: ~Copyable {
         let change = ConfigurationChange([.init(.addVoter, id)], context: Bytes(founder.json))
         let log = log ?? [Entry(term: Term(1), index: LogIndex(1), kind: .configurationChange, data: change.encodedV1())]
         let state = state ?? HardState(term: Term(1), commit: LogIndex(1))
-        let found = FoundLog(
-            entries: log.map {
-                WALEntry(term: $0.term, index: $0.index, kind: WALEntryKind(rawValue: $0.kind.rawValue)!, data: $0.data)
-            }, state: WALHardState(term: state.term, vote: state.vote, commit: state.commit), memberID: id, clusterID: ClusterID(1))
+        let found = FoundLog(entries: log, state: state, memberID: id, clusterID: ClusterID(1))
         let recovered = try Replica.recover(
             configuration, from: found, engine: engine ?? .memory(disk), places: .init(database: "database", log: "log"), wallMilliseconds: 0,
             random: RandomSource(seed: 1), now: now)

@@ -15,9 +15,9 @@ struct DurableLogTests {
 
     private func unsynced(_ entries: (UInt64, UInt64)...) -> [(LogIndex, Term)] { entries.map { (LogIndex($0), Term($1)) } }
 
-    private func found(_ terms: UInt64..., behind base: UInt64 = 0) -> [WALEntry] {
+    private func found(_ terms: UInt64..., behind base: UInt64 = 0) -> [Entry] {
         terms.enumerated().map { place, term in
-            WALEntry(term: Term(term), index: LogIndex(base + UInt64(place) + 1), kind: .normal, data: Bytes())
+            Entry(term: Term(term), index: LogIndex(base + UInt64(place) + 1), kind: .normal, data: Bytes())
         }
     }
 

@@ -78,7 +78,7 @@ struct FoundBugTests {
             limits.segmentBytes = 1024
             let log = try VirtualLog.create(
                 on: disk, limits: limits, metadata: WALMetadata(memberID: MemberID(1), clusterID: ClusterID(2)), entries: [],
-                state: WALHardState()
+                state: HardState()
             ) { (site) throws(Stop) in if site == .cutAfterRename { throw .crash } }
             func add(_ log: VirtualLog, _ index: UInt64) throws(Stop) {
                 log.add(.init(term: Term(1), index: LogIndex(index), data: Bytes([UInt8](repeating: 1, count: 1000))))

@@ -25,10 +25,10 @@ import Testing
                     let metadata = WALMetadata(memberID: MemberID(try #require(ids).0), clusterID: ClusterID(try #require(ids).1))
                     encoder.append(.metadata, data: WALEncoder.message(metadata).span, to: &output)
                 case .entry:
-                    let entry = WALEntry(decoding: data)
+                    let entry = Entry(decoding: data)
                     encoder.append([try #require(entry)], to: &output)
                 case .state:
-                    let state = WALHardState(decoding: data.span)
+                    let state = HardState(decoding: data.span)
                     encoder.append(try #require(state), to: &output)
                 case .snapshot:
                     let snapshot = WALSnapshot(decoding: data.span)
@@ -70,7 +70,7 @@ import Testing
 
         let log = try memory.log(from: WALSnapshot(index: snapshot.index, term: snapshot.term))
         #expect(log.snapshot.configuration == snapshot.configuration)
-        #expect(log.metadata.memberID.rawValue == snapshot.configuration.voters[0])
+        #expect(log.metadata.memberID == snapshot.configuration.voters[0])
         #expect(log.entries == all.entries.filter { $0.index > snapshot.index })
         #expect(!log.entries.isEmpty)
         #expect(log.state == all.state)

@@ -66,12 +66,12 @@ struct WALMemory {
     }
 }
 
-func entry(_ index: UInt64, term: UInt64 = 1, kind: WALEntryKind = .normal, _ text: String = "x") -> WALEntry {
-    WALEntry(term: Term(term), index: LogIndex(index), kind: kind, data: Bytes(text))
+func entry(_ index: UInt64, term: UInt64 = 1, kind: EntryKind = .normal, _ text: String = "x") -> Entry {
+    Entry(term: Term(term), index: LogIndex(index), kind: kind, data: Bytes(text))
 }
 
-func state(_ commit: UInt64, term: UInt64 = 1) -> WALHardState {
-    WALHardState(term: Term(term), vote: MemberID(0x9A3F_0000_1234_5678), commit: LogIndex(commit))
+func state(_ commit: UInt64, term: UInt64 = 1) -> HardState {
+    HardState(term: Term(term), vote: MemberID(0x9A3F_0000_1234_5678), commit: LogIndex(commit))
 }
 
 func bytes(hex text: String) -> [UInt8] {

@@ -26,11 +26,11 @@ import Testing
             encoder.append([entry(1), entry(2), entry(3), entry(4)], to: &buffer)
             encoder.append([entry(2, term: 3), entry(3, term: 3)], to: &buffer)
             encoder.append(state(3, term: 3), to: &buffer)
-            encoder.append(WALSnapshot(index: LogIndex(3), term: Term(3), configuration: ConfigurationState(voters: [1])), to: &buffer)
+            encoder.append(WALSnapshot(index: LogIndex(3), term: Term(3), configuration: ConfState(voters: [MemberID(1)])), to: &buffer)
         }
         let log = try memory.log(from: WALSnapshot(index: LogIndex(3), term: Term(3)))
         #expect(log.entries.isEmpty)
-        #expect(log.snapshot.configuration?.voters == [1])
+        #expect(log.snapshot.configuration?.voters == [MemberID(1)])
     }
 
     @Test func `a snapshot from the leader replaces a log that disagrees with it`() throws {
@@ -133,6 +133,6 @@ import Testing
         }
         let log = try memory.log()
         #expect(log.entries == [entry(1, "")])
-        #expect(log.state == WALHardState(term: Term(1), vote: .zero, commit: LogIndex(1)))
+        #expect(log.state == HardState(term: Term(1), vote: .zero, commit: LogIndex(1)))
     }
 }

@@ -7,12 +7,12 @@ import Testing
 
 /// Whether a database can be made again from a log alone.
 @Suite struct WholeLogTests {
-    private func founding(_ index: UInt64) -> WALEntry {
-        WALEntry(term: Term(1), index: LogIndex(index), kind: .configurationChange, data: Bytes("founder"))
+    private func founding(_ index: UInt64) -> Entry {
+        Entry(term: Term(1), index: LogIndex(index), kind: .configurationChange, data: Bytes("founder"))
     }
 
     /// A log with these entries, a snapshot at `index`, and the entries after it.
-    private func isWhole(_ entries: [WALEntry], snapshotAt index: UInt64, term: UInt64 = 1, then later: [WALEntry] = []) throws -> Bool {
+    private func isWhole(_ entries: [Entry], snapshotAt index: UInt64, term: UInt64 = 1, then later: [Entry] = []) throws -> Bool {
         let directory = try TemporaryDirectory()
         let path = directory.path + "/wal"
         var log = try WALWriter.create(path, metadata: testMetadata, entries: entries, state: logState(index))

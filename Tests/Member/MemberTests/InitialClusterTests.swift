@@ -57,7 +57,7 @@ import Testing
 
     @Test func `the others are asked in the order of their addresses`() throws {
         let flags = try configuration("--name=b", "--initial-cluster=\(three)")
-        #expect(try InitialCluster(flags).otherURLs(flags) == ["http://127.0.0.1:42380", "http://127.0.0.1:42580"])
+        #expect(try InitialCluster(flags).otherURLs == ["http://127.0.0.1:42380", "http://127.0.0.1:42580"])
     }
 }
 

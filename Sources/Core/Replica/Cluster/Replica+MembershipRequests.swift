@@ -104,7 +104,7 @@ extension MembershipChange {
 }
 
 extension ClusterMember {
-    var message: Etcdserverpb.Member {
+    package var message: Etcdserverpb.Member {
         var message = Etcdserverpb.Member()
         message.id = id.rawValue
         message.name = name

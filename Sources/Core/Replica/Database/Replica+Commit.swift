@@ -90,8 +90,13 @@ extension Replica {
         else { return }
         // The file shortens the log, from which v2 keys of a Go member's directory could be had until now.
         state.keepV2()
+        #if PLANTED_BUGS
+            let members: ConfState = PlantedBug.isActive(.snapshotWithoutMembers) ? ConfState() : raft.confState
+        #else
+            let members: ConfState = raft.confState
+        #endif
         let snapshot = RaftSnapshot(
-            index: state.applied, term: state.appliedTerm, configuration: ConfigurationState(raft.confState),
+            index: state.applied, term: state.appliedTerm, configuration: members,
             data: state.v2Snapshot(bytesMax: configuration.ownV2SnapshotBytesMax).bytes)
         // Without an open batch, everything is in earlier ones, which may not be committed yet. The next entry is soon enough.
         guard let batch = sealOpenBatch(isFinal: true, into: &effects) else { return }
@@ -129,20 +134,5 @@ extension Replica {
             count += 1
         }
         return configuration.catchUpEntries
-    }
-}
-
-extension ConfigurationState {
-    init(_ state: ConfState) {
-        #if PLANTED_BUGS
-            if PlantedBug.isActive(.snapshotWithoutMembers) {
-                self.init()
-                return
-            }
-        #endif
-        self.init(
-            voters: state.voters.map(\.rawValue), learners: state.learners.map(\.rawValue),
-            votersOutgoing: state.votersOutgoing.map(\.rawValue), learnersNext: state.learnersNext.map(\.rawValue),
-            autoLeave: state.autoLeave)
     }
 }

@@ -27,16 +27,16 @@ extension FoundLog {
         return term == backend.appliedTerm ? nil : "entry \(index) has term \(term) in the log, and \(backend.appliedTerm) in the database"
     }
 
-    private func entry(at index: LogIndex) -> WALEntry? {
+    private func entry(at index: LogIndex) -> Entry? {
         guard index > base.index, index.rawValue - base.index.rawValue <= UInt64(entries.count) else { return nil }
         return entries[Int(index.rawValue - base.index.rawValue) - 1]
     }
 
     /// The members that the `.snap` file and the entries up to this index and term name.
     private func memberIDs(through index: LogIndex = LogIndex(.max), term: Term = Term(.max)) -> Set<MemberID> {
-        var ids = Set(((snapshot?.configuration.voters ?? []) + (snapshot?.configuration.learners ?? [])).map { MemberID($0) })
+        var ids = Set((snapshot?.configuration.voters ?? []) + (snapshot?.configuration.learners ?? []))
         for entry in entries where entry.kind != .normal && entry.index <= index && entry.term <= term {
-            let change = try? ConfigurationChange(decoding: entry.data, kind: EntryKind(entry.kind))
+            let change = try? ConfigurationChange(decoding: entry.data, kind: entry.kind)
             ids.formUnion(change?.changes.map(\.member) ?? [])
         }
         return ids

@@ -8,11 +8,11 @@ import StoreV2
 /// leader's snapshot. What it has promised by its votes and acknowledgements still binds it.
 extension FoundLog {
     package func withoutDatabase() -> FoundLog {
-        let retained = RetainedLog(base: base, entries: entries.map(Entry.init))
+        let retained = RetainedLog(base: base, entries: entries)
         // A member that has an entry of a term is in that term. A vote in it would be on disk.
         let isLater = retained.last.term > state.term
         var log = FoundLog(
-            state: WALHardState(term: isLater ? retained.last.term : state.term, vote: isLater ? .zero : state.vote), memberID: memberID,
+            state: HardState(term: isLater ? retained.last.term : state.term, vote: isLater ? .zero : state.vote), memberID: memberID,
             clusterID: clusterID, remotes: members)
         log.retained = retained
         return log
@@ -26,7 +26,7 @@ extension FoundLog {
             membership = Membership(clusterID: clusterID, v2Files: tree.files(below: "/0"))
         }
         for entry in entries where entry.kind != .normal {
-            guard let change = try? ConfigurationChange(decoding: entry.data, kind: EntryKind(entry.kind)) else { continue }
+            guard let change = try? ConfigurationChange(decoding: entry.data, kind: entry.kind) else { continue }
             while let part = change.takeover.flatMap(membership.nextChange) { membership.apply(part) }
             guard change.changes.count == 1, let logged = LoggedChange(change.changes[0], context: change.context),
                 membership.refusal(of: logged, maxLearners: .max) == nil

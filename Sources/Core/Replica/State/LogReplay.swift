@@ -41,10 +41,9 @@ package struct LogReplay: ~Copyable {
     /// Applies the certain entries, or all of them, and commits the result.
     package mutating func run(takesUncommitted: Bool) throws(BackendError) {
         certain = state.applied
-        for stored in log.entries {
-            if stored.index == certain.next, isCertain(stored.index) { certain = stored.index }
-            guard takesUncommitted || stored.index == certain else { break }
-            let entry = Entry(stored)
+        for entry in log.entries {
+            if entry.index == certain.next, isCertain(entry.index) { certain = entry.index }
+            guard takesUncommitted || entry.index == certain else { break }
             if entry.kind == .normal { applyRequest(entry) } else { applyConfigurationChange(entry) }
             if let fault = state.store.backend.fault { throw fault }
             state.advance(to: entry)

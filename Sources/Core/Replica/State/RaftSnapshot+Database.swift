@@ -11,8 +11,8 @@ extension RaftSnapshot {
         if !v2.isStored { v2.describe(membership) }
         var text = ByteBuffer()
         v2.writeSnapshot(withKeys: false, into: &text)
-        let configuration = ConfigurationState(
-            voters: membership.sorted.filter { !$0.isLearner }.map(\.id.rawValue), learners: membership.sorted.filter(\.isLearner).map(\.id.rawValue))
+        let configuration = ConfState(
+            voters: membership.sorted.filter { !$0.isLearner }.map(\.id), learners: membership.sorted.filter(\.isLearner).map(\.id))
         self.init(index: index, term: term, configuration: configuration, data: Bytes(text.freeze()))
     }
 }

@@ -11,8 +11,8 @@ package struct FoundLog: Sendable {
     /// The `.snap` file after which the log begins. Nil if it begins at index 0.
     package var snapshot: RaftSnapshot?
     /// The entries after `snapshot`, without a gap.
-    package var entries: [WALEntry]
-    package var state: WALHardState
+    package var entries: [Entry]
+    package var state: HardState
     package var memberID: MemberID
     package var clusterID: ClusterID
     /// The members of a running cluster that this one joins. It connects to them until the log has named them.
@@ -21,7 +21,7 @@ package struct FoundLog: Sendable {
     package internal(set) var retained: RetainedLog?
 
     package init(
-        snapshot: RaftSnapshot? = nil, entries: [WALEntry] = [], state: WALHardState = WALHardState(), memberID: MemberID,
+        snapshot: RaftSnapshot? = nil, entries: [Entry] = [], state: HardState = HardState(), memberID: MemberID,
         clusterID: ClusterID, remotes: [ClusterMember] = []
     ) {
         self.snapshot = snapshot
@@ -37,11 +37,11 @@ package struct FoundLog: Sendable {
         let founders = founders.sorted { $0.id < $1.id }
         let entries = founders.enumerated().map { position, member in
             let change = ConfigurationChange([.init(.addVoter, member.id)], context: Bytes(member.json))
-            return WALEntry(
+            return Entry(
                 term: Term(1), index: LogIndex(UInt64(position + 1)), kind: .configurationChange, data: change.encodedV1())
         }
         self.init(
-            entries: entries, state: WALHardState(term: Term(1), vote: .zero, commit: LogIndex(UInt64(entries.count))), memberID: me,
+            entries: entries, state: HardState(term: Term(1), vote: .zero, commit: LogIndex(UInt64(entries.count))), memberID: me,
             clusterID: Identity.cluster(founders: founders.map(\.id)))
     }
 
@@ -183,31 +183,8 @@ extension RecoveredState {
     init(_ found: FoundLog, inDatabase consistentIndex: LogIndex) {
         self.init(
             hardState: HardState(term: found.state.term, vote: found.state.vote, commit: max(found.state.commit, consistentIndex)),
-            confState: ConfState(found.snapshot?.configuration), base: found.base,
-            entries: found.entries.map(Entry.init), applied: found.base.index)
+            confState: found.snapshot?.configuration ?? ConfState(), base: found.base,
+            entries: found.entries, applied: found.base.index)
         retained = found.retained
-    }
-}
-
-extension Entry {
-    init(_ entry: WALEntry) { self.init(term: entry.term, index: entry.index, kind: EntryKind(entry.kind), data: entry.data) }
-}
-
-extension EntryKind {
-    init(_ kind: WALEntryKind) {
-        switch kind {
-        case .normal: self = .normal
-        case .configurationChange: self = .configurationChange
-        case .configurationChangeV2: self = .configurationChangeV2
-        }
-    }
-}
-
-extension ConfState {
-    init(_ stored: ConfigurationState?) {
-        self.init(
-            voters: (stored?.voters ?? []).map { MemberID($0) }, learners: (stored?.learners ?? []).map { MemberID($0) },
-            votersOutgoing: (stored?.votersOutgoing ?? []).map { MemberID($0) },
-            learnersNext: (stored?.learnersNext ?? []).map { MemberID($0) }, autoLeave: stored?.autoLeave ?? false)
     }
 }

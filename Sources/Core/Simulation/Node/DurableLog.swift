@@ -32,7 +32,7 @@ package struct DurableLog {
     /// as many of the `unsynced` entries, in the order in which they were written, as reached the disk. Returns nil if they
     /// agree. An entry may have replaced one of a later term: the leader of a still later term had it from an earlier one (Raft,
     /// figure 8).
-    package func difference(from entries: [WALEntry], behind snapshot: WALSnapshot, unsynced: [(LogIndex, Term)]) -> String? {
+    package func difference(from entries: [Entry], behind snapshot: WALSnapshot, unsynced: [(LogIndex, Term)]) -> String? {
         var expected = self
         // A snapshot from the leader replaced a log that had a different entry at its index.
         if let term = expected[snapshot.index], term != snapshot.term { expected.restart(after: snapshot.index) }
@@ -45,7 +45,7 @@ package struct DurableLog {
     }
 
     /// Compares the entries after both beginnings.
-    private func difference(from entries: [WALEntry], behind start: LogIndex) -> String? {
+    private func difference(from entries: [Entry], behind start: LogIndex) -> String? {
         let end = entries.last?.index ?? start
         guard max(last, start) == end else { return "with a log that ends at \(end); up to \(last) was durable" }
         for entry in entries where entry.index > base {

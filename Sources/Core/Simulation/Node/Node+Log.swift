@@ -102,7 +102,7 @@ extension Node {
             try log.write()
             try log.sync()
             try passes(.snapshotAfterRecord)
-            durableState = HardState(term: log.state.term, vote: log.state.vote, commit: log.state.commit)
+            durableState = log.state
             try purge(log, through: snapshot.index)
             post(.snapshotSaved(snapshot.index))
             return false

@@ -56,7 +56,7 @@ extension Node {
         world.checkRecovered(self, found.log)
         unsynced = []
         durable.restart(after: found.log.snapshot.index)
-        durableState = HardState(term: found.log.state.term, vote: found.log.state.vote, commit: found.log.state.commit)
+        durableState = found.log.state
         for entry in found.log.entries { durable.append(entry.index, entry.term) }
         return FoundLog(
             snapshot: found.snapshot, entries: found.log.entries, state: found.log.state, memberID: memberID, clusterID: clusterID)

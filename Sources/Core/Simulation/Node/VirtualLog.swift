@@ -19,14 +19,14 @@ final class VirtualLog {
     /// The segments on the disk, ascending; the last one is written to. Invariant: not empty.
     private var segments: [WALSegmentName]
     private var offset: Int
-    private(set) var state: WALHardState
+    private(set) var state: HardState
     private var lastIndex: LogIndex
     private var isPrepared = false
     private static let preparedName = "0.tmp"
 
     private init(
         _ disk: VirtualDisk, _ limits: WALLimits, metadataBytes: Bytes, encoder: WALEncoder, segments: [WALSegmentName], offset: Int,
-        state: WALHardState, lastIndex: LogIndex, _ passes: @escaping Passes
+        state: HardState, lastIndex: LogIndex, _ passes: @escaping Passes
     ) {
         self.disk = disk
         self.limits = limits
@@ -41,7 +41,7 @@ final class VirtualLog {
 
     /// Creates a new log, which is durable on return.
     static func create(
-        on disk: VirtualDisk, limits: WALLimits, metadata: WALMetadata, entries: [WALEntry], state: WALHardState,
+        on disk: VirtualDisk, limits: WALLimits, metadata: WALMetadata, entries: [Entry], state: HardState,
         _ passes: @escaping Passes
     ) throws(Stop) -> VirtualLog {
         let name = WALSegmentName(sequence: 0, index: .zero)
@@ -81,13 +81,12 @@ final class VirtualLog {
 
     func add(_ entry: Entry) {
         encoder.append(
-            term: entry.term, index: entry.index, kind: WALEntryKind(rawValue: entry.kind.rawValue) ?? .normal, data: entry.data.span,
+            term: entry.term, index: entry.index, kind: entry.kind, data: entry.data.span,
             to: &pending)
         lastIndex = entry.index
     }
 
     func add(_ newState: HardState) {
-        let newState = WALHardState(term: newState.term, vote: newState.vote, commit: newState.commit)
         guard !newState.isEmpty else { return }
         encoder.append(newState, to: &pending)
         state = newState

@@ -15,9 +15,9 @@ package struct RecoveredLog: Sendable {
     package var metadata: WALMetadata
     /// The metadata record as it is on disk; later segments must repeat the same bytes.
     package var metadataBytes: Bytes
-    package var state: WALHardState
+    package var state: HardState
     /// Entries from `snapshot.index` + 1 on, without gap.
-    package var entries: [WALEntry]
+    package var entries: [Entry]
     package var tail: Tail
     /// Of a log that was read from index 0: whether it has every change of the data since the cluster began. It has not if there was data when it
     /// began, as in a directory that was restored from a backup, or if a leader's snapshot took the place of entries.

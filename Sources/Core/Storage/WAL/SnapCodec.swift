@@ -1,13 +1,14 @@
 import EtcdBase
+import EtcdWire
 
 /// A raft snapshot, as a .snap file holds it: the v2 store's JSON, and the membership at one index.
 package struct RaftSnapshot: Hashable, Sendable {
     package var index: LogIndex
     package var term: Term
-    package var configuration: ConfigurationState
+    package var configuration: ConfState
     package var data: Bytes
 
-    package init(index: LogIndex, term: Term, configuration: ConfigurationState, data: Bytes) {
+    package init(index: LogIndex, term: Term, configuration: ConfState, data: Bytes) {
         self.index = index
         self.term = term
         self.configuration = configuration
@@ -40,32 +41,15 @@ package enum SnapCodec {
     }
 
     package static func encode(_ snapshot: RaftSnapshot) -> ByteBlock {
-        let configurationSize = snapshot.configuration.encodedSize
-        var metadata = ByteBuffer()
-        metadata.append(0x0A)
-        metadata.append(varint: UInt64(configurationSize))
-        snapshot.configuration.encode(into: &metadata)
-        metadata.append(0x10)
-        metadata.append(varint: snapshot.index.rawValue)
-        metadata.append(0x18)
-        metadata.append(varint: snapshot.term.rawValue)
-
-        var message = ByteBuffer(capacity: snapshot.data.count + metadata.count + 16)
-        if !snapshot.data.isEmpty {
-            message.append(0x0A)
-            message.append(varint: UInt64(snapshot.data.count))
-            message.append(snapshot.data.span)
+        let metadata: Raftpb.SnapshotMetadata = .with {
+            ($0.confState, $0.index, $0.term) = (snapshot.configuration.wire, snapshot.index.rawValue, snapshot.term.rawValue)
         }
-        message.append(0x12)
-        message.append(varint: UInt64(metadata.count))
-        message.append(metadata.span)
-
+        var message = ByteBuffer(capacity: snapshot.data.count + metadata.encodedSize + 16)
+        message.field(0x0A, span: snapshot.data.span)
+        message.field(0x12, always: metadata)
         var file = ByteBuffer(capacity: message.count + 16)
-        file.append(0x08)
-        file.append(varint: UInt64(CRC32C.checksum(message.span)))
-        file.append(0x12)
-        file.append(varint: UInt64(message.count))
-        file.append(message.span)
+        file.field(0x08, always: UInt64(CRC32C.checksum(message.span)))
+        file.field(0x12, always: message.span)
         return file.freeze()
     }
 
@@ -93,33 +77,21 @@ package enum SnapCodec {
     }
 
     private static func decode(_ message: Bytes) -> RaftSnapshot? {
-        var snapshot = RaftSnapshot(index: .zero, term: .zero, configuration: ConfigurationState(), data: Bytes())
+        var snapshot = RaftSnapshot(index: .zero, term: .zero, configuration: ConfState(), data: Bytes())
         var position = 0
         while position < message.count {
             guard let field = ProtobufField.next(in: message.span, at: &position), field.wire == .bytes else { return nil }
             let inner = message.slice(Int(field.range.offset), count: field.range.count)
             switch field.number {
             case 1: snapshot.data = inner
-            case 2: guard decodeMetadata(inner, into: &snapshot) else { return nil }
+            case 2:
+                guard let metadata = try? Raftpb.SnapshotMetadata(decoding: inner) else { return nil }
+                (snapshot.index, snapshot.term, snapshot.configuration) = (
+                    LogIndex(metadata.index), Term(metadata.term), ConfState(metadata.confState)
+                )
             default: return nil
             }
         }
         return snapshot
-    }
-
-    private static func decodeMetadata(_ message: Bytes, into snapshot: inout RaftSnapshot) -> Bool {
-        var position = 0
-        while position < message.count {
-            guard let field = ProtobufField.next(in: message.span, at: &position) else { return false }
-            switch (field.number, field.wire) {
-            case (1, .bytes):
-                guard let state = ConfigurationState(decoding: message.span.subscripted(field.range)) else { return false }
-                snapshot.configuration = state
-            case (2, .varint): snapshot.index = LogIndex(field.value)
-            case (3, .varint): snapshot.term = Term(field.value)
-            default: return false
-            }
-        }
-        return true
     }
 }

@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdWire
 
 /// Writes log records in etcd's frame into a buffer and maintains the running checksum (formats.md §2.1, §2.2).
 ///
@@ -16,7 +17,7 @@ package struct WALEncoder: Sendable {
     package init(continuing sum: UInt32 = 0) { self.sum = sum }
 
     /// A type-2 record. This is the hot path: one pass copies the data, one computes the checksum, and nothing else is allocated.
-    package mutating func append(term: Term, index: LogIndex, kind: WALEntryKind, data: RawSpan, to buffer: inout ByteBuffer) {
+    package mutating func append(term: Term, index: LogIndex, kind: EntryKind, data: RawSpan, to buffer: inout ByteBuffer) {
         let count = data.byteCount
         let dataField = count == 0 ? 0 : 1 + varintSize(UInt64(count)) + count
         let entrySize = 4 + varintSize(term.rawValue) + varintSize(index.rawValue) + dataField
@@ -38,7 +39,7 @@ package struct WALEncoder: Sendable {
     }
 
     /// Appends the records with which a new log begins.
-    package mutating func appendStart(metadata: Bytes, entries: [WALEntry], state: WALHardState, to buffer: inout ByteBuffer) {
+    package mutating func appendStart(metadata: Bytes, entries: [Entry], state: HardState, to buffer: inout ByteBuffer) {
         appendChecksum(to: &buffer)
         append(.metadata, data: metadata.span, to: &buffer)
         append(WALSnapshot(), to: &buffer)
@@ -46,12 +47,12 @@ package struct WALEncoder: Sendable {
         append(state, to: &buffer)
     }
 
-    package mutating func append(_ entries: [WALEntry], to buffer: inout ByteBuffer) {
+    package mutating func append(_ entries: [Entry], to buffer: inout ByteBuffer) {
         for entry in entries { append(term: entry.term, index: entry.index, kind: entry.kind, data: entry.data.span, to: &buffer) }
     }
 
     /// A type-3 record; nothing for an empty state.
-    package mutating func append(_ state: WALHardState, to buffer: inout ByteBuffer) {
+    package mutating func append(_ state: HardState, to buffer: inout ByteBuffer) {
         guard !state.isEmpty else { return }
         append(.state, data: Self.message([state.term.rawValue, state.vote.rawValue, state.commit.rawValue]).span, to: &buffer)
     }
@@ -73,17 +74,10 @@ package struct WALEncoder: Sendable {
 
     /// A type-5 record.
     package mutating func append(_ snapshot: WALSnapshot, to buffer: inout ByteBuffer) {
-        var message = ByteBuffer()
-        message.append(0x08)
-        message.append(varint: snapshot.index.rawValue)
-        message.append(0x10)
-        message.append(varint: snapshot.term.rawValue)
-        if let configuration = snapshot.configuration {
-            message.append(0x1A)
-            message.append(varint: UInt64(configuration.encodedSize))
-            configuration.encode(into: &message)
+        let message: Walpb.Snapshot = .with {
+            ($0.index, $0.term, $0.confState) = (snapshot.index.rawValue, snapshot.term.rawValue, snapshot.configuration?.wire)
         }
-        append(.snapshot, data: message.span, to: &buffer)
+        append(.snapshot, data: message.encoded().span, to: &buffer)
     }
 
     /// A type-4 record: opens a segment with the sum so far.

@@ -25,8 +25,8 @@ package struct WALRecovery: ~Copyable {
     /// Records read from the current segment; the first two have fixed types.
     private var recordsInSegment = 0
     private var metadataBytes: Bytes?
-    private var state = WALHardState()
-    private var entries: [WALEntry] = []
+    private var state = HardState()
+    private var entries: [Entry] = []
     private var snapshotFound = false
     private var hasAllChanges = true
     private var recordedTerm: Term?
@@ -135,10 +135,10 @@ package struct WALRecovery: ~Copyable {
         switch type {
         case .checksum: return nil
         case .entry:
-            guard let entry = WALEntry(decoding: data) else { return .damaged(.badContent(.entry)) }
+            guard let entry = Entry(decoding: data) else { return .damaged(.badContent(.entry)) }
             return apply(entry)
         case .state:
-            guard let state = WALHardState(decoding: data.span) else { return .damaged(.badContent(.state)) }
+            guard let state = HardState(decoding: data.span) else { return .damaged(.badContent(.state)) }
             self.state = state
             return nil
         case .metadata:
@@ -174,7 +174,7 @@ package struct WALRecovery: ~Copyable {
         return entries.contains { $0.index <= record.index && $0.kind == .normal }
     }
 
-    private mutating func apply(_ entry: WALEntry) -> WALError.Problem? {
+    private mutating func apply(_ entry: Entry) -> WALError.Problem? {
         guard entry.index > snapshot.index else {
             // Writing an entry removes all that followed it (Raft §5.3).
             entries.removeAll()

@@ -66,13 +66,7 @@ final class MemberConsole: TimerHandler {
     }
 
     private static func view(_ status: ReplicaStatus) -> ClusterDesk.ServingMember.View {
-        let members = status.members.map { member in
-            Etcdserverpb.Member.with {
-                ($0.id, $0.name, $0.isLearner) = (member.id.rawValue, member.name, member.isLearner)
-                ($0.peerURLs, $0.clientURLs) = (member.peerURLs, member.clientURLs)
-                ($0.site, $0.neverLeads) = (member.site, member.neverLeads)
-            }
-        }
+        let members: [Etcdserverpb.Member] = status.members.map(\.message)
         return (members, status.leader.rawValue, status.term.rawValue)
     }
 

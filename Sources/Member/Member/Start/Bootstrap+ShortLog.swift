@@ -35,7 +35,7 @@ extension Bootstrap {
         var wal: WALWriter = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
         try directory.snapshots.save(snapshot)
         try wal.save(
-            snapshot.record, WALHardState(term: max(term, log.state.term), vote: term > log.state.term ? .zero : log.state.vote, commit: index))
+            snapshot.record, HardState(term: max(term, log.state.term), vote: term > log.state.term ? .zero : log.state.vote, commit: index))
         logger.warn(
             "the log ends before the database, from which this member goes on; later writes are lost",
             ["log-index": .uint(log.lastIndex.rawValue), "database-index": .uint(index.rawValue)])

@@ -142,7 +142,7 @@ struct Bootstrap<Peers: RemotePeers> {
     /// Returns a text about each address that belongs to another cluster.
     private func refuseSecondBootstrap(of cluster: InitialCluster) throws(StartError) -> [String] {
         var others: [String] = []
-        for url in cluster.otherURLs(flags) {
+        for url in cluster.otherURLs {
             guard case .success(let running) = RemoteCluster.ask(url, peers, .seconds(1)) else { continue }
             // A founder of the same cluster that has only just started does not know any member yet.
             guard !running.members.isEmpty || running.id != cluster.id else { continue }

@@ -14,22 +14,21 @@ struct ForcedCluster: Equatable {
     /// The member's id, or a new one if it had been removed: no member takes such an id again.
     let me: MemberID
     /// Appended to the log.
-    let added: [WALEntry]
-    let state: WALHardState
+    let added: [Entry]
+    let state: HardState
 
     /// `removed`: as the database has them.
     init(
-        _ former: MemberID, peerURLs: [String], configuration: ConfigurationState?, base: LogIndex, entries: [WALEntry], state: WALHardState,
+        _ former: MemberID, peerURLs: [String], configuration: ConfState?, base: LogIndex, entries: [Entry], state: HardState,
         removed: Set<MemberID> = [], spareID: MemberID = .zero
     ) throws(StartError) {
         var isRemoved = removed.contains(former)
-        var voters = Set((configuration?.voters ?? []).map { MemberID($0) })
-        var learners = Set((configuration?.learners ?? []).map { MemberID($0) })
-        for id in (configuration?.votersOutgoing ?? []) + (configuration?.learnersNext ?? []) { learners.insert(MemberID(id)) }
+        var voters = Set(configuration?.voters ?? [])
+        var learners = Set(configuration.map { $0.learners + $0.votersOutgoing + $0.learnersNext } ?? [])
         for entry in entries where entry.kind != .normal {
             let change: ConfigurationChange
             do throws(RaftError) {
-                change = try ConfigurationChange(decoding: entry.data, kind: EntryKind(rawValue: entry.kind.rawValue)!)
+                change = try ConfigurationChange(decoding: entry.data, kind: entry.kind)
             } catch {
                 throw StartError("log entry \(entry.index) holds a configuration change that cannot be read: \(error)")
             }
@@ -67,11 +66,11 @@ struct ForcedCluster: Equatable {
         let term = max(state.term, Term(1))
         let last = max(entries.last?.index ?? base, state.commit)
         added = changes.enumerated().map { position, change in
-            WALEntry(
+            Entry(
                 term: term, index: LogIndex(last.rawValue + UInt64(position) + 1), kind: .configurationChange, data: change.encodedV1())
         }
         // The lost members may have held further elections, and clients such as Patroni refuse a term that falls under one cluster id.
-        self.state = WALHardState(term: Term(term.rawValue + 1000), vote: .zero, commit: added.last?.index ?? last)
+        self.state = HardState(term: Term(term.rawValue + 1000), vote: .zero, commit: added.last?.index ?? last)
     }
 
     private static func promotion(of id: MemberID) -> Bytes { Bytes("{\"id\":\(id.rawValue),\"peerURLs\":null,\"isPromote\":true}") }

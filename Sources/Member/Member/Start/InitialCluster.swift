@@ -44,7 +44,7 @@ struct InitialCluster: Equatable {
     }
 
     /// The others' addresses, in the order in which they are asked.
-    func otherURLs(_ flags: EtcdConfiguration) -> [String] {
+    var otherURLs: [String] {
         members.filter { $0.id != me.id }.flatMap(\.peerURLs).sorted()
     }
 }

@@ -28,7 +28,7 @@ struct JoinDecision<Peers: RemotePeers> {
         let cluster: RemoteCluster
         do throws(StartError) {
             cluster = try RemoteCluster.fetch(
-                from: local.otherURLs(flags), expecting: local.members.count, through: peers, timeout: timeout, logger: logger)
+                from: local.otherURLs, expecting: local.members.count, through: peers, timeout: timeout, logger: logger)
         } catch {
             throw StartError("cannot fetch cluster info from peer urls: \(error.description)")
         }

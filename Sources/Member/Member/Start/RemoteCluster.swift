@@ -52,22 +52,11 @@ struct RemoteCluster: Equatable {
             guard answer.status == 200 else { return .failure(RemoteFailure(description: "HTTP status \(answer.status)")) }
             guard let id = answer.clusterID else { return .failure(RemoteFailure(description: "no cluster id in the answer")) }
             do throws(JSONError) {
-                return .success(RemoteCluster(id: id, members: try [ClusterMember](json: answer.body.span)))
+                return .success(RemoteCluster(id: id, members: try [ClusterMember](membersJSON: answer.body.span)))
             } catch {
                 return .failure(RemoteFailure(description: "the list of members cannot be read: \(error)"))
             }
         }
-    }
-}
-
-extension [ClusterMember] {
-    /// The body of GET /members (http.tsv), ascending by id.
-    init(json text: RawSpan) throws(JSONError) {
-        var reader = try JSONReader(text)
-        self.init()
-        guard try reader.beginList() else { return }
-        while try reader.nextElement() { append(ClusterMember(try MemberDescription(reading: &reader))) }
-        sort { $0.id < $1.id }
     }
 }
 

@@ -5,6 +5,7 @@ import EtcdBase
 import EtcdPlatform
 import EtcdWire
 import MemberFlags
+import Replica
 import Service
 
 /// How a member without data joins a cluster in which nobody has announced it (`--join`): it asks the members to add it, as a learner.
@@ -188,12 +189,6 @@ struct SelfAnnouncement<Peers: RemotePeers> {
 
 extension RemoteCluster {
     init(_ listing: MemberListing) {
-        let members = listing.members.map { (listed: Etcdserverpb.Member) -> ClusterMember in
-            var member: ClusterMember = ClusterMember(
-                id: MemberID(listed.id), name: listed.name, peerURLs: listed.peerURLs, clientURLs: listed.clientURLs, isLearner: listed.isLearner)
-            member.site = listed.site
-            return member
-        }
-        self.init(id: listing.clusterID, members: members.sorted { $0.id < $1.id })
+        self.init(id: listing.clusterID, members: listing.members.map(ClusterMember.init).sorted { $0.id < $1.id })
     }
 }

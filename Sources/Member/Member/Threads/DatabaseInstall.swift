@@ -1,3 +1,4 @@
+import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
@@ -137,7 +138,7 @@ enum ReceivedDatabase {
     }
 
     static func path(in directory: String, index: LogIndex) -> String {
-        let digits = index.rawValue.hex16
+        let digits = GoText.hex(index.rawValue, width: 16)
         return "\(directory)/\(digits).snap.db"
     }
 }
@@ -145,11 +146,4 @@ enum ReceivedDatabase {
 extension IndexLoader {
     /// With a seed that clients cannot know, so that they cannot choose keys with the same hash.
     static var seeded: IndexLoader { IndexLoader(hashSeed: Entropy.number()) }
-}
-
-extension UInt64 {
-    fileprivate var hex16: String {
-        let text = String(self, radix: 16)
-        return String(repeating: "0", count: 16 - text.count) + text
-    }
 }

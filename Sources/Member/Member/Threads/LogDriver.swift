@@ -195,10 +195,7 @@ struct LogDriver: ~Copyable {
     }
 
     private mutating func add(_ write: LogWrite, _ entries: [Entry], to group: inout Group) {
-        for entry in entries {
-            wal.add(
-                term: entry.term, index: entry.index, kind: WALEntryKind(rawValue: entry.kind.rawValue)!, data: entry.data.span)
-        }
+        for entry in entries { wal.add(term: entry.term, index: entry.index, kind: entry.kind, data: entry.data.span) }
         if let state = write.hardState { group.state = state }
         group.mustSync = group.mustSync || write.mustSync
         group.number = write.number
@@ -208,7 +205,7 @@ struct LogDriver: ~Copyable {
     /// A failure above has ended the thread before any message leaves that claims what is not durable.
     private mutating func finish(_ group: inout Group) throws(WALFileError) {
         if group.number != .zero {
-            try wal.save(group.state.map { WALHardState(term: $0.term, vote: $0.vote, commit: $0.commit) }, sync: group.mustSync)
+            try wal.save(group.state, sync: group.mustSync)
             hasWritten = true
             noteTimes()
         }
@@ -246,7 +243,7 @@ struct LogDriver: ~Copyable {
             try ReceivedDatabase.keep(database, index: snapshot.index, in: snapshots.directory)
             metrics.disk.saved(try snapshots.save(snapshot))
         } catch { throw .file(error) }
-        try wal.save(snapshot.record, WALHardState(term: state.term, vote: state.vote, commit: state.commit))
+        try wal.save(snapshot.record, state)
         logger.info(
             "saved the leader's snapshot",
             ["snapshot-index": .uint(snapshot.index.rawValue), "snapshot-term": .uint(snapshot.term.rawValue)])

@@ -56,8 +56,7 @@ enum PeerHeaders {
 
     static func incarnation(_ identity: PeerIdentity) -> [(name: String, value: String)] {
         guard identity.incarnation != 0 else { return [] }
-        let digits = String(identity.incarnation, radix: 16)
-        return [(incarnationName, String(repeating: "0", count: 16 - digits.count) + digits)]
+        return [(incarnationName, Incarnations.hex16(identity.incarnation))]
     }
 
     /// The number in a request or response, if there is one.

@@ -121,54 +121,13 @@ extension RaftpbCodec {
                 let tag = try cursor.tag(span)
                 switch tag.number {
                 case 1: snapshot.data = slice(try cursor.range(span, tag))
-                case 2: snapshot.metadata = try metadata(try cursor.nested(try cursor.range(span, tag)))
+                case 2:
+                    let wire: Raftpb.SnapshotMetadata = try .init(decoding: span, try cursor.range(span, tag))
+                    snapshot.metadata = SnapshotMetadata(index: LogIndex(wire.index), term: Term(wire.term), confState: ConfState(wire.confState))
                 default: try cursor.skip(span, tag)
                 }
             }
             return snapshot
         }
-
-        private func metadata(_ start: FieldCursor) throws(WireError) -> SnapshotMetadata {
-            let span = bytes.span
-            var cursor = start
-            var metadata = SnapshotMetadata()
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: metadata.confState = try confState(try cursor.nested(try cursor.range(span, tag)))
-                case 2: metadata.index = LogIndex(try cursor.number(span, tag))
-                case 3: metadata.term = Term(try cursor.number(span, tag))
-                default: try cursor.skip(span, tag)
-                }
-            }
-            return metadata
-        }
-
-        private func confState(_ start: FieldCursor) throws(WireError) -> ConfState {
-            let span = bytes.span
-            var cursor = start
-            var state = ConfState()
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.numbers(span, tag) { state.voters.append(MemberID($0)) }
-                case 2: try cursor.numbers(span, tag) { state.learners.append(MemberID($0)) }
-                case 3: try cursor.numbers(span, tag) { state.votersOutgoing.append(MemberID($0)) }
-                case 4: try cursor.numbers(span, tag) { state.learnersNext.append(MemberID($0)) }
-                case 5: state.autoLeave = try cursor.number(span, tag) != 0
-                default: try cursor.skip(span, tag)
-                }
-            }
-            return state.sorted
-        }
-    }
-}
-
-extension ConfState {
-    /// With each list ascending, as the rest of the program expects; Go members write them in any order.
-    fileprivate var sorted: ConfState {
-        ConfState(
-            voters: voters.sorted(), learners: learners.sorted(), votersOutgoing: votersOutgoing.sorted(),
-            learnersNext: learnersNext.sorted(), autoLeave: autoLeave)
     }
 }

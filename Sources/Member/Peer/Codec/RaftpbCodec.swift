@@ -24,7 +24,8 @@ package enum RaftpbCodec {
         if let snapshot = message.snapshot {
             out.append(0x4A)
             out.append(varint: UInt64(size(snapshot)))
-            encode(snapshot, into: &out)
+            out.field(0x0A, span: snapshot.data.span)
+            out.field(0x12, always: wire(snapshot.metadata))
         }
         out.field(0x50, always: fields.reject ? 1 : 0)
         out.field(0x58, always: fields.rejectHint)
@@ -67,33 +68,10 @@ package enum RaftpbCodec {
     }
 
     private static func size(_ snapshot: Snapshot) -> Int {
-        let metadata = size(snapshot.metadata)
-        return (snapshot.data.isEmpty ? 0 : FieldSize.of(0x0A, byteCount: snapshot.data.count)) + FieldSize.of(0x12, byteCount: metadata)
+        (snapshot.data.isEmpty ? 0 : FieldSize.of(0x0A, byteCount: snapshot.data.count)) + FieldSize.of(0x12, always: wire(snapshot.metadata))
     }
 
-    private static func encode(_ snapshot: Snapshot, into out: inout ByteBuffer) {
-        if !snapshot.data.isEmpty { out.field(0x0A, always: snapshot.data.span) }
-        out.append(0x12)
-        out.append(varint: UInt64(size(snapshot.metadata)))
-        let state = snapshot.metadata.confState
-        out.append(0x0A)
-        out.append(varint: UInt64(size(state)))
-        for id in state.voters { out.field(0x08, always: id.rawValue) }
-        for id in state.learners { out.field(0x10, always: id.rawValue) }
-        for id in state.votersOutgoing { out.field(0x18, always: id.rawValue) }
-        for id in state.learnersNext { out.field(0x20, always: id.rawValue) }
-        out.field(0x28, always: state.autoLeave ? 1 : 0)
-        out.field(0x10, always: snapshot.metadata.index.rawValue)
-        out.field(0x18, always: snapshot.metadata.term.rawValue)
-    }
-
-    private static func size(_ metadata: SnapshotMetadata) -> Int {
-        FieldSize.of(0x0A, byteCount: size(metadata.confState)) + FieldSize.of(0x10, always: metadata.index.rawValue)
-            + FieldSize.of(0x18, always: metadata.term.rawValue)
-    }
-
-    private static func size(_ state: ConfState) -> Int {
-        let ids = state.voters + state.learners + state.votersOutgoing + state.learnersNext
-        return ids.reduce(2) { $0 + 1 + varintSize($1.rawValue) }
+    private static func wire(_ metadata: SnapshotMetadata) -> Raftpb.SnapshotMetadata {
+        .with { ($0.confState, $0.index, $0.term) = (metadata.confState.wire, metadata.index.rawValue, metadata.term.rawValue) }
     }
 }

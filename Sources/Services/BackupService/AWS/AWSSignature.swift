@@ -1,4 +1,5 @@
 import CEtcdOpenSSL
+import CommandLine
 import EtcdBase
 import Storage
 
@@ -45,12 +46,7 @@ struct AWSSignature: Sendable {
         return mark
     }
 
-    static func hex(_ bytes: [UInt8]) -> String {
-        let digits = Array("0123456789abcdef".utf8)
-        var text: [UInt8] = []
-        for byte in bytes { text += [digits[Int(byte >> 4)], digits[Int(byte & 15)]] }
-        return String(decoding: text, as: UTF8.self)
-    }
+    static func hex(_ bytes: [UInt8]) -> String { bytes.map { GoText.hex(UInt64($0), width: 2) }.joined() }
 
     /// A query as it is signed and sent: sorted, and every character encoded that may be.
     static func encoded(_ query: [(String, String)]) -> String {

@@ -51,9 +51,8 @@ private final class MD5 {
     func base64() -> String {
         var digest = [UInt8](repeating: 0, count: 16)
         unsafe _ = EVP_DigestFinal_ex(context, &digest, nil)
-        // Four characters for three bytes, and a zero at the end.
-        var text = [UInt8](repeating: 0, count: 25)
-        let count = unsafe EVP_EncodeBlock(&text, digest, Int32(digest.count))
-        return String(decoding: text.prefix(Int(count)), as: UTF8.self)
+        var text: ByteBuffer = ByteBuffer()
+        Base64.encode(digest, into: &text)
+        return String(decoding: text.span.array, as: UTF8.self)
     }
 }

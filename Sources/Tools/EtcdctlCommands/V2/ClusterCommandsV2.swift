@@ -61,13 +61,7 @@ enum ClusterCommandsV2 {
     private static func health(_ client: KeysClient) throws(KeysError) -> Bool {
         var request = KeysCall("GET", "/health")
         request.takesAnyStatus = true
-        return try MemberV2.read(try client.send(request).body) { reader throws(JSONError) in
-            var isHealthy = false
-            var seen: UInt64 = 0
-            try reader.open()
-            while try reader.next("health", &seen) != nil { isHealthy = try reader.string() == "true" }
-            return isHealthy
-        }
+        return try MemberV2.read(try client.send(request).body) { reader throws(JSONError) in try MemberV2.field("health", &reader) == "true" }
     }
 
     // MARK: Members
@@ -152,9 +146,7 @@ enum ClusterCommandsV2 {
             }
             let client = try context.client()
             let (id, addresses) = (context.arguments[0], context.arguments[1].split(separator: ",").map(String.init))
-            _ = try plain { () throws(KeysError) in
-                try context.ask(client, KeysCall("PUT", "/v2/members/" + id, body: urls(addresses)), [204])
-            }
+            try context.change(client, KeysCall("PUT", "/v2/members/" + id, body: urls(addresses)), [204])
             Terminal.print("Updated member with ID \(id) in cluster\n")
         }
     }

@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
@@ -24,16 +25,32 @@ struct MemberV2 {
 
     static func list(_ context: ContextV2, _ client: KeysClient) throws(KeysError) -> [MemberV2] {
         let body = try context.ask(client, KeysCall("GET", "/v2/members"), [200])
-        return try read(body) { reader throws(JSONError) in
-            var members: [MemberV2] = []
+        return try elements(of: "members", in: body) { reader throws(JSONError) in try MemberV2(reading: &reader) }
+    }
+
+    /// The elements of a list that is a field of the answer.
+    static func elements<Element>(
+        of list: StaticString, in body: Bytes, _ one: (inout JSONReader) throws(JSONError) -> Element
+    ) throws(KeysError) -> [Element] {
+        try read(body) { reader throws(JSONError) -> [Element] in
+            var found: [Element] = []
             var seen: UInt64 = 0
             try reader.open()
-            while try reader.next("members", &seen) != nil {
+            while try reader.next(list, &seen) != nil {
                 guard try reader.beginList() else { continue }
-                while try reader.nextElement() { members.append(try MemberV2(reading: &reader)) }
+                while try reader.nextElement() { found.append(try one(&reader)) }
             }
-            return members
+            return found
         }
+    }
+
+    /// Reads an object for the text of one field; empty if it has none.
+    static func field(_ name: StaticString, _ reader: inout JSONReader) throws(JSONError) -> String {
+        var text: String = ""
+        var seen: UInt64 = 0
+        try reader.open()
+        while try reader.next(name, &seen) != nil { text = try reader.string() ?? "" }
+        return text
     }
 
     /// Reads an answer that is JSON.
@@ -46,18 +63,17 @@ struct MemberV2 {
 
     /// The text of an error in an answer about members, users or roles.
     static func message(_ body: Bytes) -> String? {
-        let text = try? read(body) { reader throws(JSONError) in
-            var text = ""
-            var seen: UInt64 = 0
-            try reader.open()
-            while try reader.next("message", &seen) != nil { text = try reader.string() ?? "" }
-            return text
-        }
+        let text = try? read(body) { reader throws(JSONError) in try field("message", &reader) }
         return text?.isEmpty == false ? text : nil
     }
 }
 
 extension ContextV2 {
+    /// A request whose answer only has to have a `good` status. Its failure ends the tool.
+    func change(_ client: KeysClient, _ request: KeysCall, _ good: [Int]) throws(ExitError) {
+        _ = try ClusterCommandsV2.plain { () throws(KeysError) in try ask(client, request, good) }
+    }
+
     /// A request that is not about keys. An answer with another status is an error with the server's own text.
     func ask(_ client: KeysClient, _ request: KeysCall, _ good: [Int]) throws(KeysError) -> Bytes {
         limit(client)

@@ -37,17 +37,6 @@ enum RoleCommandsV2 {
         }
     }
 
-    private static func request(_ method: String, _ name: String, _ write: ((inout JSONWriter) -> Void)? = nil) -> KeysCall {
-        guard let write else { return KeysCall(method, "/v2/auth/roles/" + name) }
-        let body = Output.json { json in
-            json.open()
-            json.field("role", always: name)
-            write(&json)
-            json.close()
-        }
-        return KeysCall(method, "/v2/auth/roles/" + name, body: .json(body))
-    }
-
     private static func name(_ context: ContextV2) throws(ExitError) -> String {
         guard context.arguments.count == 1 else { throw ClusterCommandsV2.refusal("Please provide a role name") }
         return context.arguments[0]
@@ -58,8 +47,10 @@ enum RoleCommandsV2 {
             let context = ContextV2(invocation)
             let name = try name(context)
             let client = try context.client()
-            if (try? context.ask(client, request("GET", name), [200])) != nil { throw ClusterCommandsV2.refusal("Role \(name) already exists") }
-            _ = try ClusterCommandsV2.plain { () throws(KeysError) in try context.ask(client, request("PUT", name) { _ in }, [200, 201]) }
+            if (try? context.ask(client, UserCommandsV2.request("GET", "role", name), [200])) != nil {
+                throw ClusterCommandsV2.refusal("Role \(name) already exists")
+            }
+            try context.change(client, UserCommandsV2.request("PUT", "role", name) { _ in }, [200, 201])
             Terminal.print("Role \(name) created\n")
         }
     }
@@ -69,30 +60,22 @@ enum RoleCommandsV2 {
             let context = ContextV2(invocation)
             let name = try name(context)
             let client = try context.client()
-            let role = try ClusterCommandsV2.plain { () throws(KeysError) in try Role(try context.ask(client, request("GET", name), [200])) }
+            let role = try ClusterCommandsV2.plain { () throws(KeysError) in
+                try Role(try context.ask(client, UserCommandsV2.request("GET", "role", name), [200]))
+            }
             func lines(_ patterns: [String]) -> String { patterns.map { "\t\($0)\n" }.joined() }
             Terminal.print("Role: \(role.name)\nKV Read:\n\(lines(role.read))KV Write:\n\(lines(role.write))")
         }
     }
 
-    private static var list: Command {
-        Command("list", "Print the names of all roles") { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
-            guard context.arguments.isEmpty else { throw ClusterCommandsV2.refusal("No arguments accepted") }
-            let client = try context.client()
-            let roles = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try UserCommandsV2.names(of: "roles", "role", in: try context.ask(client, KeysCall("GET", "/v2/auth/roles"), [200]))
-            }
-            Terminal.print(roles.map { $0 + "\n" }.joined())
-        }.countingItsArguments
-    }
+    private static var list: Command { UserCommandsV2.listing("roles", "role") }
 
     private static var remove: Command {
         Command("remove <role>", "Remove a role") { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             let name = try name(context)
             let client = try context.client()
-            _ = try ClusterCommandsV2.plain { () throws(KeysError) in try context.ask(client, request("DELETE", name), [200, 201]) }
+            try context.change(client, UserCommandsV2.request("DELETE", "role", name), [200, 201])
             Terminal.print("Role \(name) removed\n")
         }
     }
@@ -121,8 +104,8 @@ enum RoleCommandsV2 {
             let name = try name(context)
             let client = try context.client()
             let (before, after) = try ClusterCommandsV2.plain { () throws(KeysError) in
-                let before = try Role(try context.ask(client, request("GET", name), [200]))
-                let changing = request("PUT", name) { json in
+                let before = try Role(try context.ask(client, UserCommandsV2.request("GET", "role", name), [200]))
+                let changing = UserCommandsV2.request("PUT", "role", name) { json in
                     json.name(change)
                     json.open()
                     json.name("kv")

@@ -21,9 +21,7 @@ enum UserCommandsV2 {
             let context = ContextV2(invocation)
             guard context.arguments.isEmpty else { throw ClusterCommandsV2.refusal("No arguments accepted") }
             let client = try context.client()
-            _ = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try context.ask(client, KeysCall(method, "/v2/auth/enable"), [200, 201])
-            }
+            try context.change(client, KeysCall(method, "/v2/auth/enable"), [200, 201])
             Terminal.print(done + "\n")
         }.countingItsArguments
     }
@@ -43,24 +41,24 @@ enum UserCommandsV2 {
         }
     }
 
-    private static func request(_ method: String, _ name: String, _ write: ((inout JSONWriter) -> Void)? = nil) -> KeysCall {
-        guard let write else { return KeysCall(method, "/v2/auth/users/" + name) }
+    /// `kind` is "user" or "role".
+    static func request(_ method: String, _ kind: String, _ name: String, _ write: ((inout JSONWriter) -> Void)? = nil) -> KeysCall {
+        let path: String = "/v2/auth/\(kind)s/\(name)"
+        guard let write else { return KeysCall(method, path) }
         let body = Output.json { json in
             json.open()
-            json.field("user", always: name)
+            json.field(kind, always: name)
             write(&json)
             json.close()
         }
-        return KeysCall(method, "/v2/auth/users/" + name, body: .json(body))
+        return KeysCall(method, path, body: .json(body))
     }
 
     private static var add: Command {
         named("add <user>", "Add a user", text: "The password is asked for, unless it is given as name:password.") {
             context, client, argument throws(ExitError) in
             let (name, password) = CommandContext.login(argument, "", question: "New password: ")
-            _ = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try context.ask(client, request("PUT", name) { $0.field("password", string: password) }, [200, 201])
-            }
+            try context.change(client, request("PUT", "user", name) { $0.field("password", string: password) }, [200, 201])
             Terminal.print("User \(name) created\n")
         }
     }
@@ -68,7 +66,7 @@ enum UserCommandsV2 {
     private static var get: Command {
         named("get <user>", "Print a user and its roles") { context, client, name throws(ExitError) in
             let roles = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try names(of: "roles", "role", in: try context.ask(client, request("GET", name), [200]))
+                try names(of: "roles", "role", in: try context.ask(client, request("GET", "user", name), [200]))
             }
             // As many further blanks as there are roles, as in etcd's tool (v2.md §10).
             let blanks = String(repeating: " ", count: roles.count)
@@ -76,45 +74,30 @@ enum UserCommandsV2 {
         }
     }
 
-    private static var list: Command {
-        Command("list", "Print the names of all users") { invocation throws(ExitError) in
+    private static var list: Command { listing("users", "user") }
+
+    static func listing(_ plural: StaticString, _ kind: StaticString) -> Command {
+        Command("list", "Print the names of all \(plural)") { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             guard context.arguments.isEmpty else { throw ClusterCommandsV2.refusal("No arguments accepted") }
             let client = try context.client()
-            let users = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try names(of: "users", "user", in: try context.ask(client, KeysCall("GET", "/v2/auth/users"), [200]))
+            let found = try ClusterCommandsV2.plain { () throws(KeysError) in
+                try names(of: plural, kind, in: try context.ask(client, KeysCall("GET", "/v2/auth/\(plural)"), [200]))
             }
-            Terminal.print(users.map { $0 + "\n" }.joined())
+            Terminal.print(found.map { $0 + "\n" }.joined())
         }.countingItsArguments
     }
 
     /// The names in a list of objects, or of texts.
-    static func names(of list: StaticString, _ name: StaticString, in body: Bytes) throws(KeysError) -> [String] {
-        func read(_ one: (inout JSONReader) throws(JSONError) -> String) throws(KeysError) -> [String] {
-            try MemberV2.read(body) { reader throws(JSONError) in
-                var names: [String] = []
-                var seen: UInt64 = 0
-                try reader.open()
-                while try reader.next(list, &seen) != nil {
-                    guard try reader.beginList() else { continue }
-                    while try reader.nextElement() { names.append(try one(&reader)) }
-                }
-                return names
-            }
-        }
-        if let texts = try? read({ reader throws(JSONError) in try reader.string() ?? "" }) { return texts }
-        return try read { reader throws(JSONError) in
-            var text = ""
-            var seen: UInt64 = 0
-            try reader.open()
-            while try reader.next(name, &seen) != nil { text = try reader.string() ?? "" }
-            return text
-        }
+    private static func names(of list: StaticString, _ name: StaticString, in body: Bytes) throws(KeysError) -> [String] {
+        let texts: [String]? = try? MemberV2.elements(of: list, in: body) { reader throws(JSONError) -> String in try reader.string() ?? "" }
+        if let texts { return texts }
+        return try MemberV2.elements(of: list, in: body) { reader throws(JSONError) in try MemberV2.field(name, &reader) }
     }
 
     private static var remove: Command {
         named("remove <user>", "Remove a user") { context, client, name throws(ExitError) in
-            _ = try ClusterCommandsV2.plain { () throws(KeysError) in try context.ask(client, request("DELETE", name), [200, 201]) }
+            try context.change(client, request("DELETE", "user", name), [200, 201])
             Terminal.print("User \(name) removed\n")
         }
     }
@@ -132,9 +115,7 @@ enum UserCommandsV2 {
                 throw ClusterCommandsV2.refusal("Please provide a username")
             }
             let client = try context.client()
-            _ = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try context.ask(client, request("PUT", name) { $0.field(change, list: roles) }, [200])
-            }
+            try context.change(client, request("PUT", "user", name) { $0.field(change, list: roles) }, [200])
             Terminal.print("User \(name) updated\n")
         }
     }
@@ -144,9 +125,7 @@ enum UserCommandsV2 {
             let password = Terminal.askPassword("New password: ")
             // The request would leave it out, and change nothing.
             guard !password.isEmpty else { throw ClusterCommandsV2.refusal("The new password is empty; type one, or give it on standard input") }
-            _ = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try context.ask(client, request("PUT", name) { $0.field("password", string: password) }, [200])
-            }
+            try context.change(client, request("PUT", "user", name) { $0.field("password", string: password) }, [200])
             Terminal.print("Password updated\n")
         }
     }

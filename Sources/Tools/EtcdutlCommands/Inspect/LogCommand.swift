@@ -64,11 +64,11 @@ enum LogCommand {
         }
     }
 
-    private static func cells(_ entry: WALEntry, _ fate: LogSurvey.Fate, _ request: LoggedRequest) -> [ReportCell] {
+    private static func cells(_ entry: Entry, _ fate: LogSurvey.Fate, _ request: LoggedRequest) -> [ReportCell] {
         [.unsigned(entry.index.rawValue), .unsigned(entry.term.rawValue), .text(fate.rawValue), .text(request.type), request.user, request.details]
     }
 
-    private static func line(_ entry: WALEntry, _ fate: LogSurvey.Fate, _ request: LoggedRequest) -> String {
+    private static func line(_ entry: Entry, _ fate: LogSurvey.Fate, _ request: LoggedRequest) -> String {
         var line = String(entry.index.rawValue) + " term=" + String(entry.term.rawValue)
         if fate != .committed { line += " (\(fate.rawValue))" }
         if !request.user.isNone { line += " user=" + request.user.text }

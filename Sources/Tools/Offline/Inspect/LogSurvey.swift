@@ -13,7 +13,7 @@ package struct LogSurvey {
 
     package private(set) var member = MemberID.zero
     package private(set) var cluster = ClusterID.zero
-    package private(set) var state = WALHardState()
+    package private(set) var state = HardState()
     package private(set) var lastIndex = LogIndex.zero
     /// Of the newest snapshot that the log confirms.
     package private(set) var snapshotIndex = LogIndex.zero
@@ -71,11 +71,11 @@ package struct LogSurvey {
     /// Calls `body` with the entries in the order in which they were written, until it returns false.
     ///
     /// `applied`: the database's index. What it has applied is committed, although the log may say so only with its next write.
-    package func forEach(applied: LogIndex = .zero, _ body: (WALEntry, Fate) throws(ToolError) -> Bool) throws(ToolError) {
+    package func forEach(applied: LogIndex = .zero, _ body: (Entry, Fate) throws(ToolError) -> Bool) throws(ToolError) {
         var records = LogRecords(directory, segments)
         var (number, cut) = (0, 0)
         while number < entryCount, let (type, data) = try records.next(skipsDamage: true) {
-            guard type == .entry, let entry = WALEntry(decoding: data) else { continue }
+            guard type == .entry, let entry = Entry(decoding: data) else { continue }
             while cut < cuts.count, cuts[cut].before <= number { cut += 1 }
             let isReplaced = cut < cuts.count && cuts[cut].index <= entry.index
             guard try body(entry, isReplaced ? .replaced : entry.index <= max(state.commit, applied) ? .committed : .uncommitted) else { return }
@@ -91,12 +91,12 @@ package struct LogSurvey {
             guard let owner = try? Etcdserverpb.Metadata(decoding: data) else { return false }
             (member, cluster) = (MemberID(owner.nodeID), ClusterID(owner.clusterID))
         case .entry:
-            guard let entry = WALEntry(decoding: data) else { return false }
+            guard let entry = Entry(decoding: data) else { return false }
             if entry.index <= lastIndex { cut(from: entry.index) }
             append(entry.index, entry.term)
             entryCount += 1
         case .state:
-            guard let next = WALHardState(decoding: data.span) else { return false }
+            guard let next = HardState(decoding: data.span) else { return false }
             state = next
             confirmSnapshot()
         case .snapshot:

@@ -94,7 +94,7 @@ package struct RejoiningData {
             if let base {
                 try SnapFiles(member + "/snap").save(base)
                 var log = try WALWriter.create(member + "/wal", metadata: metadata)
-                try log.save(base.record, WALHardState(term: base.term, vote: .zero, commit: base.index))
+                try log.save(base.record, HardState(term: base.term, vote: .zero, commit: base.index))
             } else {
                 try Backend.open(path: database, mapBytes: 1 << 20).makeWriter().sync()
                 _ = try WALWriter.create(member + "/wal", metadata: metadata)

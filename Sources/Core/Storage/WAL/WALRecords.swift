@@ -1,32 +1,6 @@
 import EtcdBase
 
-/// What an entry's data is (formats.md §2.7). The raw value is the one on disk.
-@frozen
-@usableFromInline
-package enum WALEntryKind: UInt8, Sendable {
-    case normal = 0
-    case configurationChange = 1
-    case configurationChangeV2 = 2
-}
-
-/// One Raft entry as the log on disk holds it.
-@usableFromInline
-package struct WALEntry: Hashable, Sendable {
-    package var term: Term
-    package var index: LogIndex
-    package var kind: WALEntryKind
-    /// Points into the block the entry was read from or will be written from.
-    package var data: Bytes
-
-    package init(term: Term, index: LogIndex, kind: WALEntryKind, data: Bytes) {
-        self.term = term
-        self.index = index
-        self.kind = kind
-        self.data = data
-    }
-}
-
-extension WALEntry {
+extension Entry {
     /// raftpb.Entry as etcd writes it; nil for anything else. With its type byte damaged, a hard state (term, vote, commit) would
     /// look like an entry without data of kind 1 or 2 (kind, term, index). An entry of kind 1 always has data. An entry of kind 2
     /// without data (it leaves a joint configuration) is recognised by its term: in a hard state, a member's id would be there.
@@ -49,10 +23,27 @@ extension WALEntry {
             default: return nil
             }
         }
-        guard term > 0, index > 0, kind <= 2, let entryKind = WALEntryKind(rawValue: UInt8(kind)) else { return nil }
+        guard term > 0, index > 0, kind <= 2, let entryKind = EntryKind(rawValue: UInt8(kind)) else { return nil }
         if data.isEmpty, entryKind == .configurationChange || entryKind == .configurationChangeV2 && term >> 32 != 0 { return nil }
         self.init(
             term: Term(term), index: LogIndex(index), kind: entryKind,
             data: data.isEmpty ? Bytes() : bytes.slice(Int(data.offset), count: data.count))
+    }
+}
+
+extension HardState {
+    /// An empty state is never written.
+    package var isEmpty: Bool { self == HardState() }
+
+    /// The state to write before a snapshot's record, which counts only if the state calls its index committed. The term and the vote
+    /// remain the last saved ones, and the commit index refers to no entry that is not in the log.
+    package func confirming(_ snapshot: LogIndex) -> HardState {
+        HardState(term: term, vote: vote, commit: Swift.max(commit, snapshot))
+    }
+
+    /// raftpb.HardState; nil for anything else. A state is written only when there is a term.
+    package init?(decoding span: RawSpan) {
+        guard let (term, vote, commit) = ProtobufField.scalars(in: span, fields: 3), term > 0 else { return nil }
+        self.init(term: Term(term), vote: MemberID(vote), commit: LogIndex(commit))
     }
 }

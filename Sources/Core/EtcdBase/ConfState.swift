@@ -1,7 +1,5 @@
-import EtcdBase
-
 /// The cluster's members as raftpb.ConfState lists them in snapshots and in the store. Each list is ascending.
-package struct ConfState: Sendable, Equatable {
+package struct ConfState: Sendable, Hashable {
     package var voters: [MemberID]
     package var learners: [MemberID]
     /// The voters of the previous configuration while the configuration is joint; empty otherwise.

@@ -1,6 +1,4 @@
-import EtcdBase
-
-/// What an entry's data is (raftpb.EntryType).
+/// What an entry's data is (raftpb.EntryType). The raw value is the one on disk.
 @frozen
 package enum EntryKind: UInt8, Sendable {
     case normal = 0
@@ -12,7 +10,7 @@ package enum EntryKind: UInt8, Sendable {
 
 /// One entry of the replicated log. Its (index, term) identifies its data permanently (Log Matching, Raft §5.3).
 @frozen
-package struct Entry: Sendable, Equatable {
+package struct Entry: Sendable, Hashable {
     package var term: Term
     package var index: LogIndex
     package var kind: EntryKind
@@ -28,7 +26,7 @@ package struct Entry: Sendable, Equatable {
     }
 
     /// Upper bound of the encoded raftpb.Entry without its data: three tagged varints and the data's tag and length.
-    static let overheadBytes = 30
+    @inlinable package static var overheadBytes: Int { 30 }
 }
 
 /// A position in the log: an entry's index and term. (0, 0) is the position before the first entry.

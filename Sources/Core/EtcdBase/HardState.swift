@@ -1,7 +1,6 @@
-import EtcdBase
-
 /// The state besides the log that must survive a crash (Raft §5.1, raftpb.HardState).
-package struct HardState: Sendable, Equatable {
+@usableFromInline
+package struct HardState: Sendable, Hashable {
     package var term: Term
     /// The candidate that this member voted for in `term`; zero if none.
     package var vote: MemberID

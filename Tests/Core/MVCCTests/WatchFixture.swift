@@ -165,7 +165,8 @@ struct WatchFixture: ~Copyable {
     }
 
     mutating func slice() {
-        if let handedOut = beginSlice() { endSlice(handedOut) }
+        var handedOut = beginSlice()
+        while let slice = handedOut { handedOut = endSlice(slice) }
     }
 
     /// Returns the slice if it is for a reader.
@@ -174,10 +175,11 @@ struct WatchFixture: ~Copyable {
         return hub.catchUp(store: store, into: &outputs)
     }
 
-    mutating func endSlice(_ slice: HistorySlice, isRun: Bool = true) {
+    /// Returns the next one.
+    mutating func endSlice(_ slice: HistorySlice, isRun: Bool = true) -> HistorySlice? {
         if isRun { slice.run() }
         hub.sliceReturned()
-        precondition(beginSlice() == nil)
+        return beginSlice()
     }
 
     /// Runs slices until all watchers have caught up.

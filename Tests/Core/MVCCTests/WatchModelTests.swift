@@ -24,7 +24,8 @@ import Testing
         #expect(isIdle)
         f.cancel(1, 0)
         f.create(1, "b") { $0.startRevision = 2 }
-        f.endSlice(try #require(handedOut))
+        let next = f.endSlice(try #require(handedOut))
+        #expect(next == nil)
         f.catchUp()
         let values = f.take(1).flatMap(\.events).map { $0.kv?.value }
         #expect(values == [Array("only".utf8)])
@@ -106,13 +107,13 @@ struct WatchModelRun: ~Copyable {
     }
 
     private mutating func slice() {
-        if let slice = handedOut.take() { return f.endSlice(slice, isRun: chance(90)) }
+        if let slice = handedOut.take() { return handedOut = f.endSlice(slice, isRun: chance(90)) }
         if chance(50) { f.commit() }
         handedOut = f.beginSlice()
     }
 
     mutating func finish() {
-        if handedOut != nil { slice() }
+        while handedOut != nil { slice() }
         publish()
         for _ in 0..<5000 {
             f.catchUp()

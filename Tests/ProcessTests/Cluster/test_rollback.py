@@ -162,7 +162,7 @@ def test_at_3_6_the_first_v2_write_waits_for_a_silent_member_and_ends_the_rollba
     silent.start()
     cluster.wait_health()
     assert "m1, m2, m3 is possible, to etcd 3.6" in etcdctl(leader, "cluster", "status")
-    until(lambda: http(asked.endpoint + "/v2/keys/missing", method="DELETE")[0] == 404, asked.log)
+    assert http(asked.endpoint + "/v2/keys/missing", method="DELETE")[0] == 404
     until(lambda: "m1, m2, m3 is not possible, because the v2 API" in etcdctl(leader, "cluster", "status"), leader.log)
 
 

@@ -29,7 +29,8 @@ extension WatchHub {
         if let first = scratch.servedStreams.first { queue(first) }
         scratch.candidates.removeAll(keepingCapacity: true)
         scratch.servedStreams.removeAll(keepingCapacity: true)
-        return reading?.slice
+        // Otherwise a slice would take two turns, and watchers could fall behind the writes.
+        return returned != nil && hasWork ? catchUp(store: store, into: &outputs) : reading?.slice
     }
 
     /// The slice that `catchUp` has returned has run, or will not.

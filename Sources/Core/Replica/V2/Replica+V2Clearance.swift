@@ -40,8 +40,9 @@ extension Replica {
     mutating func isClearedForV2(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) -> Bool {
         let others = state.membership.members.keys.filter { $0 != configuration.memberID }.sorted()
         guard !others.isEmpty else { return true }
-        let isKnown = monitors.v2.asked?.version == state.membershipVersion
-        if isKnown, let asked = monitors.v2.asked, now - asked.at < V2Clearance.lifetime, v2Obstacle == nil { return true }
+        // A silent member may have started since the last round.
+        let isKnown = monitors.v2.asked?.version == state.membershipVersion && (silentForV2 == nil || monitors.v2.asked?.at == now)
+        if isKnown, let asked = monitors.v2.asked, now - asked.at < V2Clearance.lifetime { return true }
         if monitors.v2.round == nil {
             monitors.v2.round = .init(number: monitors.v2.nextNumber, waitingFor: Set(others))
             for member in others { monitors.calls.ask(member, .peerVersion, for: .v2(round: monitors.v2.nextNumber), into: &effects) }
@@ -51,13 +52,17 @@ extension Replica {
         return isKnown
     }
 
+    /// A member that has to answer before the first v2 write, and has not.
+    private var silentForV2: ClusterMember? {
+        guard configuration.bbolt != .off, state.renewsV2Directories, !state.v2.isStored else { return nil }
+        return state.membership.sorted.first { $0.id != configuration.memberID && $0.isStarted && monitors.v2.answers[$0.id] == nil }
+    }
+
     /// Why no v2 request may be written now.
     var v2Obstacle: V2Error? {
         let obstacle = state.membership.members.values.first { $0.endsOnV2 || monitors.v2.answers[$0.id] == false }
         guard let member = obstacle?.id else {
-            guard configuration.bbolt != .off, state.renewsV2Directories, !state.v2.isStored else { return nil }
-            let silent = state.membership.sorted.first { $0.id != configuration.memberID && $0.isStarted && monitors.v2.answers[$0.id] == nil }
-            return silent.map {
+            return silentForV2.map {
                 V2Error(
                     .raftInternal, "member \($0.id.hex) does not answer, and may run a Go etcd of 3.6 or later, which would end; start or remove it")
             }

@@ -74,6 +74,8 @@ extension HTTPServer {
     /// Ends a call in the middle of a message.
     package func breakOff(_ handle: StreamHandle) {
         guard let stream = self.stream(handle), !stream.ended, let connection = stream.connection else { return }
+        // The message is whole, and is still being compressed.
+        guard stream.isServed || stream.gzip == nil else { return }
         stream.ended = true
         endService(of: stream, code: GRPCCode.internal)
         guard case .http2(let session) = connection.state else { return connection.close() }

@@ -10,7 +10,7 @@ extension JSONReader {
         var (seen, hasOneof): (UInt64, Bool) = (0, false)
         while let place = try next(schema.spellings, &seen) {
             let field: MessageSchema.Field = schema.fields[place]
-            if field.presence == .oneof, hasOneof { throw duplicate() }
+            if field.presence == .oneof, hasOneof, upcoming() != UInt8(ascii: "n") { throw duplicate() }
             guard field.isList else {
                 if try value(of: field, into: &out), field.presence == .oneof { hasOneof = true }
                 continue

@@ -73,6 +73,12 @@ import Testing
         #expect(throws: JSONError.self) { try put(#"{"prev_kv":true,"prevKv":true}"#) }
     }
 
+    @Test func `null for another field of a oneof changes nothing`() throws {
+        for json in [#"{"value":"YQ==","version":null}"#, #"{"version":null,"value":"YQ=="}"#] {
+            #expect(try Etcdserverpb.Compare(json: Array(json.utf8)).targetUnion == .value([97]))
+        }
+    }
+
     @Test func `syntax errors have the gateway's texts`() {
         for (json, message) in [
             ("{bad", "invalid character 'b' looking for beginning of object key string"), ("", "unexpected EOF"),

@@ -1,6 +1,8 @@
 """A member whose database is damaged or missing gets another by itself, and loses nothing that it has acknowledged."""
 
+import contextlib
 import random
+import re
 import shutil
 import signal
 
@@ -260,6 +262,20 @@ def everything(server) -> list:
     return found
 
 
+def check_salvaged(server, expected: list, compacted: int) -> None:
+    """A lost earlier version ends the history before `compacted`. All later revisions are as they were."""
+    with contextlib.closing(Client(server.address)) as client:
+        last = client.call("Range", key=b"\0").header.revision
+        for revision, rows in zip((last, last // 2 + 1, 110), expected[:3], strict=True):
+            if revision < compacted:
+                with pytest.raises(grpc.RpcError, match="has been compacted"):
+                    client.call("Range", key=b"\0", range_end=b"\0", revision=revision)
+            else:
+                found = client.call("Range", key=b"\0", range_end=b"\0", revision=revision)
+                assert [(row.key, row.value, row.mod_revision, row.lease) for row in found.kvs] == rows
+        assert client.call("LeaseTimeToLive", ID=7, keys=True).keys == expected[3]
+
+
 @pytest.mark.parametrize("log", ["whole", "without its beginning"])
 def test_no_random_damage_gives_a_wrong_value(stopped, tmp_path, log):
     fill(stopped.start())
@@ -286,6 +302,10 @@ def test_no_random_damage_gives_a_wrong_value(stopped, tmp_path, log):
             assert log != "whole" and stopped.process.returncode == 1, f"{number}: {done}: {stopped.log_tail()}"
             assert "etcdutl snapshot restore BACKUP" in stopped.log(), f"{number}: {done}: {stopped.log_tail()}"
             continue
-        assert everything(stopped) == expected, f"{number}: {done}: {stopped.log_tail()}"
+        if salvaged := re.search(r'"compacted-to":([1-9]\d*)', stopped.log()):
+            assert log != "whole", f"{number}: {done}: {stopped.log_tail()}"
+            check_salvaged(stopped, expected, int(salvaged[1]))
+        else:
+            assert everything(stopped) == expected, f"{number}: {done}: {stopped.log_tail()}"
         stopped.kill()
     assert refused if log != "whole" else True, "no damage was found"

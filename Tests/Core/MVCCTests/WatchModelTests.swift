@@ -13,6 +13,18 @@ import Testing
         run.finish()
     }
 
+    @Test func `a watcher that is further ahead does not starve one on its stream`() throws {
+        var limits = WatchLimits()
+        (limits.sliceRows, limits.eventBytesPerCall) = (2, 1)
+        var f = try WatchFixture(limits)
+        for key in ["b", "a", "b", "b", "b"] { try f.put(key, "v") }
+        f.create(1, "a") { $0.startRevision = 2 }
+        f.create(1, "b") { $0.startRevision = 6 }
+        for _ in 0..<10 { f.slice() }
+        let revisions = f.take(1).flatMap(\.events).compactMap { $0.kv?.modRevision }
+        #expect(revisions == [3, 6])
+    }
+
     @Test func `a reader reads the history of a watcher that is far behind, and its successor in the slot gets none of it`() throws {
         var f = try WatchFixture()
         for number in 0..<100 { try f.put("a", "\(number)") }

@@ -147,7 +147,7 @@ extension WatchHub {
     }
 
     private mutating func deliverSlice(_ rows: borrowing ChangeSet, _ store: borrowing Store, into outputs: inout WatchOutputs) {
-        guard !scratch.touched.isEmpty else { return }
+        guard let lastMain = rows.changes.last?.revision.main else { return }
         scratch.beginDelivery(changes: rows.changes.count)
         let bytesMax = outputs.events.count + limits.eventBytesPerCall
         for place in scratch.touched.indices {
@@ -156,6 +156,9 @@ extension WatchHub {
             var watcher = selectors.records[Int(selector)].firstInSlice
             while watcher != Self.none {
                 let record = watchers[Int(watcher)]
+                defer { watcher = record.nextInSlice }
+                // Events that nobody gets must not use up the bytes of this call, or no watcher might ever get on.
+                guard record.next <= lastMain else { continue }
                 let variant = record.options.variant
                 if !sets[variant].isMade, outputs.events.count < bytesMax {
                     sets[variant] = makeSet(selector, variant: variant, rows, store, into: &outputs)
@@ -174,7 +177,6 @@ extension WatchHub {
                 } else if hasEvents {
                     deliver(watcher, set, from: mark, revision: published, into: &outputs)
                 }
-                watcher = record.nextInSlice
             }
             forgetMatches(of: selector)
         }

@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 
+from etcdtest.slowdisk import injected
 from etcdtest.waiting import until
 from test_full_disk import small_disk
 
@@ -47,3 +48,16 @@ def test_the_next_segment_does_not_take_all_of_the_freed_space(clusters):
         until(lambda: member.answer("Put", key=b"after") and list(member.data.glob("member/wal/*1-*.wal")), member.log)
         for _ in range(20):
             until(lambda: member.put(b"after", b"x" * 100_000), member.log)
+
+
+def test_writes_that_wait_for_the_database_count_as_used_space(clusters):
+    cluster = clusters("ours", start=False)
+    [member] = cluster.members
+    with small_disk(member.data, 300), contextlib.closing(member):
+        cluster.start()
+        fill(member.data / "other", leaving=24 << 20)
+        with injected([member], "pwrite64,pwritev,writev", "delay_enter=60s", f"--trace-path={member.data}/member/snap/lmdb"):
+            codes = [member.answer("Put", key=b"k/%d" % number, value=b"x" * 500_000).code for number in range(60)]
+        assert "RESOURCE_EXHAUSTED" in codes
+        member.call("HashKV")
+        assert member.call("Range", key=b"k/", range_end=b"k0", count_only=True).count == codes.count("OK") > 10

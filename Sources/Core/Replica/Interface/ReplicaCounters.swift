@@ -111,6 +111,7 @@ extension Replica {
 
     package var applyExpected: Interval { configuration.applyExpected }
     package var heartbeatInterval: Interval { configuration.tick }
+    package var uncommittedDatabaseBytes: Int { state.store.backend.uncommittedBytes }
 
     /// The hosts with the most open watches.
     package func busiestWatchers(max: Int) -> [(host: String, use: WatchUse)] { Array(watches.hub.hosts.prefix(max)) }

@@ -190,15 +190,17 @@ package struct Backend: ~Copyable {
         usage = reader.usage
     }
 
+    package var uncommittedBytes: Int { sealedBytes + openByteCount }
+
     /// The store's size on disk, including what is not committed yet.
-    package var sizeBytes: Int64 { usage.size + Int64(sealedBytes + openByteCount) }
+    package var sizeBytes: Int64 { usage.size + Int64(uncommittedBytes) }
 
     /// What counts for the quota, so that data which fits it in etcd does so here. Free pages do not count, since writes of
     /// the same kind use them again: long rows and LMDB each have their own.
     package var dataBytes: Int64 { max(0, sizeInUseBytes - usage.overhead) }
 
     /// The part of `sizeBytes` that holds data.
-    package var sizeInUseBytes: Int64 { usage.inUse + Int64(sealedBytes + openByteCount) }
+    package var sizeInUseBytes: Int64 { usage.inUse + Int64(uncommittedBytes) }
 
     /// Views of the database that are open now, here and on the background thread.
     package var openReaders: Int { reader.openReaders }

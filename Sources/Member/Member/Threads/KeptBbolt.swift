@@ -33,7 +33,7 @@ final class KeptBbolt {
 
     private var path: String { directory + "/db" }
     private var temporary: String { directory + "/tmp-db" }
-    private var spareBytes: Int64 { ((try? Files.freeBytes(directory)) ?? .max) - Self.freeBytesMin }
+    private var spareBytes: Int64 { (SpaceGuard(directory).room(in: directory) ?? .max) - Self.freeBytesMin }
     var isRewriting: Bool { successor != nil }
     var deadline: Instant { isRewriting ? nextSlice : .distantFuture }
 

@@ -200,6 +200,7 @@ struct ReplicaDriver: ~Copyable {
         if effects.hasSiteMemory { save(effects.siteMemory.take()) }
         if let status = effects.status.take() { publish(status) }
         noteSlowness(now: now)
+        SpaceGuard.uncommittedBytes.store(replica.uncommittedDatabaseBytes, ordering: .relaxed)
         carryOut(backlog)
         if !effects.reads.isEmpty { startReads(inbox) }
         replica.isBacklogged = backlog.isFull

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdPlatform
+import Synchronization
 
 /// Watches the room on the file systems of the log and the database, so that writes are refused, with the space alarm, before
 /// either fails for want of it (ARCHITECTURE §6). Log thread.
@@ -9,6 +10,8 @@ struct SpaceGuard {
     /// A check after so many bytes, or after so long.
     private static let stepBytes: Int64 = 1 << 20
     static let interval = Interval.milliseconds(500)
+    /// Applied writes that the database has not committed yet. They count as used space. The replica's turn sets them.
+    static let uncommittedBytes: Atomic<Int> = Atomic(0)
 
     private let directory: String
     private var writtenBytes: Int64 = 0
@@ -32,9 +35,12 @@ struct SpaceGuard {
     }
 
     /// Whether so much may be reserved ahead without taking what writes need next.
-    func hasRoom(for bytes: Int) -> Bool {
-        guard let free = try? Files.freeBytes(directory) else { return true }
-        return free >= Int64(bytes) + 2 * Self.reserveBytes
+    func hasRoom(for bytes: Int) -> Bool { room(in: directory) ?? .max >= Int64(bytes) + 2 * Self.reserveBytes }
+
+    /// What is free once the database has caught up. Nil: the file system does not tell.
+    func room(in place: String) -> Int64? {
+        let uncommitted: Int = place == data ?? directory ? Self.uncommittedBytes.load(ordering: .relaxed) : 0
+        return (try? Files.freeBytes(place)).map { $0 - Int64(uncommitted) }
     }
 
     /// Notes a write. When it is time to look at the disk again, returns how much must be free.
@@ -52,7 +58,7 @@ struct SpaceGuard {
     mutating func look(for needed: Int64) -> Bool? {
         let wasLow = isLow
         let found = [directory, data].compactMap { $0 }.first { place in
-            guard let free = try? Files.freeBytes(place) else { return place == lowDirectory }
+            guard let free = room(in: place) else { return place == lowDirectory }
             // Removed files return their space little by little. While they do, half is enough until the next look.
             let isReturning = place == (data ?? directory) && SpaceReturn.isRunning
             return free < (wasLow ? 2 * needed : isReturning ? needed / 2 : needed)

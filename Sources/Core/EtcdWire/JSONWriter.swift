@@ -141,15 +141,21 @@ package struct JSONWriter: ~Copyable {
     package mutating func openList() { begin(UInt8(ascii: "[")) }
     package mutating func closeList() { end(UInt8(ascii: "]")) }
 
+    /// Also an empty one. With a name it is a field.
+    package mutating func list<Row>(_ name: String? = nil, values rows: [Row], _ value: (Row, inout JSONWriter) -> Void) {
+        if let name { self.name(name) }
+        openList()
+        for row in rows { value(row, &self) }
+        closeList()
+    }
+
     /// An object for each row.
     package mutating func list<Row>(_ rows: [Row], _ fields: (Row, inout JSONWriter) -> Void) {
-        openList()
-        for row in rows {
-            open()
-            fields(row, &self)
-            close()
+        list(values: rows) { row, json in
+            json.open()
+            fields(row, &json)
+            json.close()
         }
-        closeList()
     }
 
     package mutating func list<Row>(_ name: String, _ rows: [Row], _ fields: (Row, inout JSONWriter) -> Void) {
@@ -157,13 +163,7 @@ package struct JSONWriter: ~Copyable {
         list(rows, fields)
     }
 
-    /// Also an empty one.
-    package mutating func list(_ name: String, texts: [String]) {
-        self.name(name)
-        openList()
-        for text in texts { value(text) }
-        closeList()
-    }
+    package mutating func list(_ name: String, texts: [String]) { list(name, values: texts) { $1.value($0) } }
 
     // Fields
 

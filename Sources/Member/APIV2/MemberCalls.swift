@@ -45,10 +45,7 @@ package struct MemberCalls {
         if name.isEmpty {
             return MessageAnswer.json { json in
                 json.open()
-                json.name("members")
-                json.openList()
-                for member in members { Self.write(member, to: &json) }
-                json.closeList()
+                json.list("members", values: members) { Self.write($0, to: &$1) }
                 json.close()
             }
         }

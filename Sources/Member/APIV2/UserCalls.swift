@@ -100,9 +100,7 @@ package struct UserCalls {
             if listed.isEmpty {
                 json.literal("null")
             } else {
-                json.openList()
-                for (user, roles) in listed { Self.write(user, roles, to: &json) }
-                json.closeList()
+                json.list(values: listed) { Self.write($0.0, $0.1, to: &$1) }
             }
             json.close()
         }
@@ -116,10 +114,7 @@ package struct UserCalls {
         json.open()
         json.field("user", always: user.name)
         if !roles.isEmpty {
-            json.name("roles")
-            json.openList()
-            for role in roles { role.write(to: &json) }
-            json.closeList()
+            json.list("roles", values: roles) { $0.write(to: &$1) }
         }
         json.close()
     }
@@ -183,10 +178,7 @@ package struct UserCalls {
         let roles = ([RoleRecord.root] + (try dialogue.roles().values)).sorted { $0.name < $1.name }
         return MessageAnswer.json { json in
             json.open()
-            json.name("roles")
-            json.openList()
-            for role in roles { role.write(to: &json) }
-            json.closeList()
+            json.list("roles", values: roles) { $0.write(to: &$1) }
             json.close()
         }
     }

@@ -46,9 +46,7 @@ package struct KeysNode: Equatable, Sendable {
         json.field("value", always: value)
         json.name("nodes")
         if let nodes {
-            json.openList()
-            for node in nodes { node.write(&json) }
-            json.closeList()
+            json.list(values: nodes) { $0.write(&$1) }
         } else {
             json.literal("null")
         }

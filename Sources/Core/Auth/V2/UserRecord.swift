@@ -80,8 +80,6 @@ package struct UserRecord: Equatable, Sendable {
     static func write(_ name: String, _ list: [String]?, to json: inout JSONWriter) {
         json.name(name)
         guard let list else { return json.literal("null") }
-        json.openList()
-        for element in list { json.value(element) }
-        json.closeList()
+        json.list(values: list) { $1.value($0) }
     }
 }

@@ -92,19 +92,15 @@ extension Replica {
         json.open()
         json.field("watches", always: Int64(watches.hub.watcherCount))
         json.field("clients", always: Int64(clients.count))
-        json.name("busiest")
-        json.openList()
-        for (client, use) in clients.prefix(Self.listedClientsMax) {
-            json.open()
+        json.list("busiest", Array(clients.prefix(Self.listedClientsMax))) { row, json in
+            let (client, use) = row
             json.field("client", always: client.host)
             json.field("user", always: client.user)
             json.field("streams", always: Int64(use.streams))
             json.field("watches", always: Int64(use.watches))
             json.field("slow_watches", always: Int64(use.slowWatches))
             json.field("pending_events", always: Int64(use.pendingEvents))
-            json.close()
         }
-        json.closeList()
         json.close()
         responses.answer(request.ticket, text: json.take().string + "\n")
     }

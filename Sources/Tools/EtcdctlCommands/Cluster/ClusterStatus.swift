@@ -85,10 +85,7 @@ enum ClusterStatus {
             json.field("unknown_voters", always: Int64(health.voters(.unknown)))
             json.field("may_fail", always: Int64(health.mayFail))
             health.sites().writeFields(&json)
-            json.name("members")
-            json.openList()
-            for member in health.members { write(member, &json) }
-            json.closeList()
+            json.list("members", values: health.members) { write($0, &$1) }
             json.close()
         }
     }
@@ -104,10 +101,7 @@ enum ClusterStatus {
         json.field("reachable", always: member.isReachable)
         json.name("caught_up")
         json.literal(member.isCaughtUp.map { "\($0)" } ?? "null")
-        json.name("problems")
-        json.openList()
-        for problem in member.problems { json.value(problem) }
-        json.closeList()
+        json.list("problems", texts: member.problems)
         json.close()
     }
 }

@@ -49,18 +49,13 @@ enum MemberList {
             json.field("revision", int64: response.header?.revision ?? 0)
             json.field("raft_term", uint64: response.header?.raftTerm ?? 0)
             json.close()
-            json.name("members")
-            json.openList()
-            for member in response.members {
-                json.open()
+            json.list("members", response.members) { member, json in
                 json.field("ID", always: GoText.hex(member.id))
                 json.field("name", string: member.name)
                 json.field("peerURLs", list: member.peerURLs)
                 json.field("clientURLS", list: member.clientURLs)
                 json.field("isLearner", bool: member.isLearner)
-                json.close()
             }
-            json.closeList()
             json.close()
         }
     }

@@ -94,10 +94,7 @@ enum TxnCommand {
         json.field("header", message: response.header)
         json.field("succeeded", bool: response.succeeded)
         if !response.responses.isEmpty {
-            json.name("responses")
-            json.openList()
-            for item in response.responses {
-                json.open()
+            json.list("responses", response.responses) { item, json in
                 json.name("Response")
                 if case .responseTxn(let inner)? = item.response {
                     json.open()
@@ -107,9 +104,7 @@ enum TxnCommand {
                 } else {
                     json.value(item)
                 }
-                json.close()
             }
-            json.closeList()
         }
         json.close()
     }

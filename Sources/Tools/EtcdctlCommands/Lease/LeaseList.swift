@@ -20,14 +20,7 @@ enum LeaseList {
                     Output.json { json in
                         json.open()
                         Output.members(response.header, &json)
-                        json.name("leases")
-                        json.openList()
-                        for lease in response.leases {
-                            json.open()
-                            json.field("id", always: lease.id)
-                            json.close()
-                        }
-                        json.closeList()
+                        json.list("leases", response.leases) { $1.field("id", always: $0.id) }
                         json.close()
                     }
                 }, protobuf: { (response.header ?? .init()).encoded().array }, ids: .leases)

@@ -47,9 +47,7 @@ enum LeaseTimeToLive {
             if response.keys.isEmpty {
                 json.literal("null")
             } else {
-                json.openList()
-                for key in response.keys { json.value(key) }
-                json.closeList()
+                json.list(values: response.keys) { $1.value($0) }
             }
             json.close()
         }

@@ -86,17 +86,12 @@ enum DuCommand {
             json.field("count", always: usage.count)
             json.field("more", always: usage.more)
             json.field("partial", always: usage.partial)
-            json.name("children")
-            json.openList()
-            for child in usage.children {
-                json.open()
+            json.list("children", usage.children) { child, json in
                 json.usageField("name", bytes: child.name)
                 json.field("is_prefix", always: child.isPrefix)
                 json.field("keys", always: child.keys)
                 json.field("size", always: child.size)
-                json.close()
             }
-            json.closeList()
             json.close()
             json.endLine()
         }

@@ -43,16 +43,12 @@ extension SummedTraffic {
             json.field("estimated", always: isEstimated)
             json.field("partial", always: isPartial)
             for list in lists.indices {
-                json.name(Self.listNames[list].all)
-                json.openList()
-                for (name, numbers) in rows(list, order: view.order, limit: view.limit) {
-                    json.open()
+                json.list(Self.listNames[list].all, Array(rows(list, order: view.order, limit: view.limit))) { row, json in
+                    let (name, numbers) = row
                     json.usageField("name", bytes: name.bytes)
                     json.field("is_prefix", always: name.isPrefix)
                     for (column, count) in zip(Self.columns, numbers.counts) { json.field(column, always: count) }
-                    json.close()
                 }
-                json.closeList()
             }
             json.close()
             json.endLine()

@@ -60,10 +60,7 @@ final class WatchPrinter: WatchReceiver {
         Output.json { json in
             json.open()
             json.field("Header", always: response.header ?? .init())
-            json.name("Events")
-            json.openList()
-            for event in response.events { json.value(event) }
-            json.closeList()
+            json.list("Events", values: response.events) { $1.value($0) }
             json.field("CompactRevision", always: response.compactRevision)
             json.field("Canceled", always: response.canceled)
             json.field("Created", always: response.created)

@@ -131,9 +131,7 @@ enum ReportCell: Sendable {
         case .either(_, let cell): cell.write(&json)
         case .bytes(let bytes): json.value(bytes)
         case .list(let cells):
-            json.openList()
-            for cell in cells { cell.write(&json) }
-            json.closeList()
+            json.list(values: cells) { $0.write(&$1) }
         case .object(let fields):
             json.open()
             for (name, cell) in fields {

@@ -75,13 +75,15 @@ extension WALWriter {
 
     /// Creates the next segment in advance, with a first block that is on the disk, so that a cut neither allocates space nor waits for
     /// the file system's journal to note it. A failure (disk full) is harmless: the log then continues in the present segment.
-    package mutating func prepareNextSegment() throws(FileError) {
+    ///
+    /// Only a caller that knows of enough room lets it reserve the space. A reservation that fails has taken all free space meanwhile.
+    package mutating func prepareNextSegment(reserves: Bool = true) throws(FileError) {
         guard !isPrepared, !hasFailed else { return }
         let path = "\(directory)/\(preparations % 2).tmp"
         let file = try FileDescriptor(path, [.write, .create, .truncate])
         guard try file.lockExclusively() else { throw FileError("lock", path, code: EAGAIN) }
         do {
-            try file.allocate(limits.segmentBytes)
+            if reserves { try file.allocate(limits.segmentBytes) } else { try file.truncate(to: limits.segmentBytes) }
             let firstBlock = [UInt8](repeating: 0, count: Swift.min(4096, limits.segmentBytes))
             try file.write(firstBlock.rawSpan, at: 0)
             if isSyncing { try file.sync() }
@@ -100,7 +102,7 @@ extension WALWriter {
     mutating func cut() throws(FileError) {
         let names: FileDescriptor
         do throws(FileError) {
-            try prepareNextSegment()
+            try prepareNextSegment(reserves: false)
             // Nothing that follows opens a file.
             names = try FileDescriptor(directory, .directory)
         } catch {

@@ -60,10 +60,9 @@ package struct WALWriter: ~Copyable, @unchecked Sendable {
         let end = recovered.log.tail.offset
         try asLogWork { () throws(FileError) in
             try tail.file.zeroData(from: end)
-            // Only a repaired segment has lost its reserved space. On a full disk it continues without: nothing fails until a
-            // write does.
-            do throws(FileError) { try tail.file.allocate(Swift.max(limits.segmentBytes, end)) } catch {
-                guard error.isDiskFull else { throw error }
+            // The segment may lack its reserved space. On a nearly full disk it continues without, since the database needs what is left.
+            if (try? Files.freeBytes(recovered.directory)) ?? .max >= 2 * limits.segmentBytes {
+                do throws(FileError) { try tail.file.allocate(Swift.max(limits.segmentBytes, end)) } catch { if !error.isDiskFull { throw error } }
             }
             if !unsafeNoSync {
                 try tail.file.sync()

@@ -107,11 +107,7 @@ struct LogDriver: ~Copyable {
         if space.isLow { watchSpace([]) }
         if isShort, !wal.needsPreparation { swap(&receivers, &self.receivers) } else { wakeReceivers() }
         guard !hasEnded else { return nil }
-        if exchange(&purgedAtSegment, with: wal.sequence) != wal.sequence {
-            purge()
-            // What is reserved for the new segment must not be what stops writes: only later entries let the old one go.
-            if !space.hasRoom(for: 0) { try? wal.giveBack(WALLimits().segmentBytes / 2) }
-        }
+        if exchange(&purgedAtSegment, with: wal.sequence) != wal.sequence { purge() }
         if wal.needsPreparation, space.hasRoom(for: WALLimits().segmentBytes) { prepare() }
         let now = Clock.now
         if hasWritten { (looksAt, writesBackAt) = (now + lookInterval, writesBackAt ?? now + lookInterval) }
@@ -274,7 +270,7 @@ struct LogDriver: ~Copyable {
         }
     }
 
-    /// Without room for the next segment the present one goes on growing: only a write that fails is fatal.
+    /// The log also works without reserved space: only a write that fails is fatal.
     private mutating func prepare() {
         do throws(FileError) { try wal.prepareNextSegment() } catch {
             guard let leftOut = failedPreparations.admit(now: Clock.now) else { return }

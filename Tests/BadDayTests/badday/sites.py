@@ -231,7 +231,9 @@ class Takeover(Operation):
 
         assert world.verdict.eventually(Rule.SERVING, "the standby takes over", complaint)
         first = world.wait(lambda: self.leaps()[self.new], f"the revisions of site {self.new} leap")
-        promised = [int(text) + 1 for one in outcomes if one.status == 0 for text in re.findall(r"all writes up to revision (\d+)", one.output)]
+        # A command's last plan is the one that it has carried out.
+        plans = [re.findall(r"all writes up to revision (\d+)", one.output) for one in outcomes if one.status == 0]
+        promised = [int(revisions[-1]) + 1 for revisions in plans if revisions]
         world.record.gap, self.is_done = range(max([world.record.gap.start, *promised]), first), True
         world.wait(lambda: world.look() and {voter.site for voter in world.voters} == {self.new}, f"all voters are at site {self.new}")
         recovering.check(world, "the takeover")

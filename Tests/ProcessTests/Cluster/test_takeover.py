@@ -329,3 +329,20 @@ def test_a_database_on_another_file_system_is_kept_there_and_a_snapshot_keeps_th
     restored.start()
     assert member.revision == revision + 5
     assert restored.join("ours", learner=True).get(b"k", serializable=True) == b"v"
+
+
+def test_a_member_that_its_peers_cannot_connect_to_does_not_hold_up_a_takeover(apart):
+    apart.east[0].put(b"k", b"v")
+    apart.settle()
+    lose(apart.east)
+    # Of members with equal logs, the command asks this one first.
+    hidden, *others = sorted(apart.west, key=lambda member: member.id)
+    for other in others:
+        apart.network.cut(other, hidden, "ipproto", "tcp", "dport", hidden.peer_url.rpartition(":")[2])
+        apart.network.cut(hidden, other, "ipproto", "tcp", "sport", hidden.peer_url.rpartition(":")[2])
+    assert "The cluster runs at site west" in apart.take_over(others, "west")
+    others[0].put(b"after")
+    apart.network.heal()
+    until(lambda: hidden.answer("Range", key=b"after", timeout=2).code == "OK", hidden.log_tail)
+    assert hidden.call("Range", key=b"k").kvs[0].value == b"v"
+    apart.cluster.same_hash()

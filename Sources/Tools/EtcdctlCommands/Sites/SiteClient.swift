@@ -28,6 +28,8 @@ final class SiteClient {
     let given: [Endpoint]
     private let login: (user: String, password: String)
     private var chosen: Endpoint?
+    /// The members that were asked without success, the latest last.
+    private var passedOver: [Endpoint] = []
 
     static let pollTimeout: Interval = .seconds(2)
 
@@ -84,6 +86,8 @@ final class SiteClient {
 
     static func mayPass(_ error: ClientError) -> Bool { [GRPCCode.aborted, GRPCCode.unavailable, GRPCCode.deadlineExceeded].contains(error.code) }
 
+    func passOver() { if let endpoint = chosen.take() { passedOver.append(endpoint) } }
+
     private func choose(at site: String?) throws(ExitError) -> Endpoint {
         if let chosen { return chosen }
         func suits(_ one: Found) -> Bool { !one.state.shutOut && !one.state.lacksData && (site == nil || member(one.state.id).site == site) }
@@ -91,7 +95,8 @@ final class SiteClient {
         // A member that is behind may not know all others of its site.
         if site != nil { pollBriefly() }
         // Any other member says why it is not possible.
-        let all: [Found] = found.values.sorted { ($1.state.appliedIndex, $0.state.id) < ($0.state.appliedIndex, $1.state.id) }
+        func turn(_ one: Found) -> Int { passedOver.lastIndex(of: one.endpoint) ?? -1 }
+        let all: [Found] = found.values.sorted { (turn($0), $1.state.appliedIndex, $0.state.id) < (turn($1), $0.state.appliedIndex, $1.state.id) }
         let endpoint: Endpoint = (all.first(where: suits) ?? all.first { member($0.state.id).site == site } ?? all[0]).endpoint
         chosen = endpoint
         return endpoint

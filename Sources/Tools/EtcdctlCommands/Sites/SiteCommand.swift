@@ -55,18 +55,28 @@ enum SiteCommand {
             ]
         ) { (invocation: Invocation) throws(ExitError) -> Void in
             let (site, client): (String, SiteClient) = try begin(invocation)
-            var request: Sitepb.SiteRequest = .with { ($0.site, $0.force, $0.dryRun) = (site, invocation.bool("force"), true) }
-            let plan: Sitepb.SiteResponse = try client.insist(.siteTakeOver, request, at: site, until: Clock.now + client.patience)
-            let warning: String = try checkOtherSites(than: site, client)
-            client.print(plan.text + warning)
-            try StandardStreams.checkOutput()
-            if plan.done { return }
-            if invocation.bool("dry-run") { return client.print("Dry run: nothing was changed.\n") }
-            if !invocation.bool("yes") { try Terminal.confirm("Take over at site \(site)?", otherwise: "take over") }
-            request.dryRun = false
-            do throws(ExitError) { client.print(try client.insist(.siteTakeOver, request, at: site, until: Clock.now + client.patience).text) } catch
-            {
-                throw SiteClient.failure("\(error.message). The takeover may have begun: run the same command again")
+            var request: Sitepb.SiteRequest = .with { ($0.site, $0.force) = (site, invocation.bool("force")) }
+            var left: Interval = client.patience
+            while true {
+                request.dryRun = true
+                let plan: Sitepb.SiteResponse = try client.insist(.siteTakeOver, request, at: site, until: Clock.now + client.patience)
+                let warning: String = try checkOtherSites(than: site, client)
+                client.print(plan.text + warning)
+                try StandardStreams.checkOutput()
+                if plan.done { return }
+                if invocation.bool("dry-run") { return client.print("Dry run: nothing was changed.\n") }
+                if !invocation.bool("yes") { try Terminal.confirm("Take over at site \(site)?", otherwise: "take over") }
+                request.dryRun = false
+                let (start, turn): (Instant, Interval) = (Clock.now, min(left, .seconds(3)))
+                do throws(ExitError) { return client.print(try client.insist(.siteTakeOver, request, at: site, until: start + turn).text) } catch {
+                    left = left - (Clock.now - start)
+                    guard Clock.now >= start + turn, left > .zero else {
+                        throw SiteClient.failure("\(error.message). The takeover may have begun: run the same command again")
+                    }
+                }
+                // The others ignore a member that they cannot connect to. A plan without it may lose more, so it is shown again.
+                client.print("The takeover may have begun, and is not complete. Another member is asked.\n")
+                client.passOver()
             }
         }
     }

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from etcdtest import ctl, paths, utl
+from etcdtest.cluster import PROGRAMS
 from etcdtest.pair import http
 from etcdtest.waiting import PATIENCE, until
 
@@ -22,9 +23,9 @@ def grown(clusters):
     return cluster
 
 
-def grow(cluster) -> list:
+def grow(cluster, kind="ours") -> list:
     for _ in range(2):
-        cluster.join("ours")
+        cluster.join(kind)
         cluster.wait_health()
     return cluster.members[-2:]
 
@@ -255,3 +256,38 @@ def test_a_member_that_was_removed_before_the_forced_start_makes_no_majority(thr
         member.spawn()
     until(lambda: all(not member.running() or "the cluster has no leader" in member.log() for member in (removed, second)), three.tails)
     assert until(lambda: first.get(b"k"), first.log) == b"v"
+
+
+@pytest.mark.parametrize("way", ["wiped", "forced"])
+def test_a_member_that_begins_anew_at_the_import_from_etcd_yields(clusters, way):
+    cluster = clusters("3.5.16", flags=["--strict-reconfig-check=false"])
+    first, others = cluster.members[0], grow(cluster, "3.5.16")
+    first.put(b"k", b"v")
+    cluster.same_hash()
+    cluster.stop()
+    for member in cluster.members:
+        member.binary, member.kind = PROGRAMS["ours"], "ours"
+    if way == "wiped":
+        first.forget()
+    else:
+        first.flags.append(FORCE)
+    for member in cluster.members:
+        member.spawn()
+    wait_fenced(first)
+    cluster.wait_health(others)
+    assert [member.get(b"k") for member in others] == [b"v"] * 2
+
+
+def test_a_forced_member_yields_to_a_new_majority_that_has_taken_writes(three):
+    first, *others = three.members
+    first.put(b"k", b"v")
+    three.stop()
+    for member in others:
+        member.forget()
+        member.spawn()
+    three.wait_health(others)
+    others[0].put(b"own")
+    first.flags.append(FORCE)
+    first.spawn()
+    wait_fenced(first)
+    others[1].put(b"after")

@@ -130,7 +130,8 @@ class Writer(threading.Thread):
 
     def compact(self, client) -> None:
         target = self.history.acknowledged_revision - self.random.choice([5, 50, 500])
-        if target <= self.history.compaction_requested:
+        # No read shows a compaction at revision 1.
+        if target <= max(1, self.history.compaction_requested):
             return
         self.history.compaction(target, acknowledged=False)
         try:

@@ -3,6 +3,7 @@
 `ROUNDS=n` sets the number of rounds. `SEED=n` repeats the choices of a run (but not the moment of each kill).
 """
 
+import contextlib
 import os
 import random
 import subprocess
@@ -130,8 +131,7 @@ class Writer(threading.Thread):
 
     def compact(self, client) -> None:
         target = self.history.acknowledged_revision - self.random.choice([5, 50, 500])
-        # No read shows a compaction at revision 1.
-        if target <= max(1, self.history.compaction_requested):
+        if target <= self.history.compaction_requested:
             return
         self.history.compaction(target, acknowledged=False)
         try:
@@ -196,7 +196,8 @@ def compact_revision(client: Client, current: int) -> int:
             except grpc.RpcError:
                 low = middle
         return high
-    return 0
+    # No read shows a compaction at revision 1.
+    return max(0, client.call("HashKV").compact_revision)
 
 
 def verify(server: Server, history: History) -> tuple[int, int, int]:
@@ -312,3 +313,15 @@ def restored_by_the_official_tools(server: Server, folder) -> None:
     finally:
         mirror.close()
         client.close()
+
+
+def test_a_compaction_at_the_first_revision_survives_kill_9(stopped):
+    stopped.start()
+    with contextlib.closing(Client(stopped.address)) as client:
+        revision = client.call("Put", key=b"k").header.revision
+        assert compact_revision(client, revision) == 0
+        client.call("Compact", revision=1)
+    stopped.kill()
+    stopped.start()
+    with contextlib.closing(Client(stopped.address)) as client:
+        assert compact_revision(client, revision) == 1

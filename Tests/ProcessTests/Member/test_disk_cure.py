@@ -76,4 +76,6 @@ def test_writes_that_wait_for_the_database_count_as_used_space(clusters):
             codes = [member.answer("Put", key=b"k/%d" % number, value=b"x" * 500_000).code for number in range(60)]
         assert "RESOURCE_EXHAUSTED" in codes
         member.call("HashKV")
-        assert member.call("Range", key=b"k/", range_end=b"k0", count_only=True).count >= codes.count("OK") > 10
+        acknowledged = {b"k/%d" % number for number, code in enumerate(codes) if code == "OK"}
+        assert len(acknowledged) > 10
+        assert acknowledged <= {row.key for row in member.call("Range", key=b"k/", range_end=b"k0", keys_only=True).kvs}

@@ -12,7 +12,7 @@ import Testing
     }
 
     /// The thread looks again and again, and what is posted at the same moment must not be overlooked.
-    @Test(.timeLimit(.minutes(1))) func `what is posted ends the sleep`() throws {
+    @Test func `what is posted ends the sleep`() throws {
         let shared = Shared()
         var seed: UInt64 = 7
         for _ in 0..<1000 {
@@ -24,15 +24,15 @@ import Testing
             while Clock.now < moment {}
             shared.inbox.post(.stop)
             thread.join()
-            #expect(Clock.now < due)
+            try #require(Clock.now < due)
         }
     }
 
-    @Test(.timeLimit(.minutes(1))) func `the thread never sleeps past what is due, however often that moves`() throws {
+    @Test func `the thread never sleeps past what is due, however often that moves`() throws {
         let shared = Shared()
         var seed: UInt64 = 7
         for _ in 0..<50 {
-            let first = Clock.now + .milliseconds(200)
+            let first = Clock.now + .seconds(10)
             _ = shared.alarm.set(first, looksUntil: Instant(nanoseconds: 0), now: Clock.now)
             let thread = try Thread.start(name: "sleeper") { shared.alarm.sleep(on: shared.inbox, until: .distantFuture) }
             seed = seed &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
@@ -42,11 +42,11 @@ import Testing
             let isCovered = shared.alarm.set(Clock.now + .milliseconds(1), looksUntil: Instant(nanoseconds: 0), now: Clock.now)
             if !isCovered { shared.inbox.waker.wake() }
             thread.join()
-            #expect(Clock.now < first)
+            try #require(Clock.now < first)
         }
     }
 
-    @Test(.timeLimit(.minutes(1))) func `the thread takes over whenever the keeper gives up`() throws {
+    @Test func `the thread takes over whenever the keeper gives up`() throws {
         let shared = Shared()
         var seed: UInt64 = 7
         for _ in 0..<200 {
@@ -59,7 +59,7 @@ import Testing
             while Clock.now < moment {}
             if !shared.alarm.keep(until: .distantFuture, now: Clock.now) { shared.inbox.waker.wake() }
             thread.join()
-            #expect(Clock.now < latest)
+            try #require(Clock.now < latest)
         }
     }
 

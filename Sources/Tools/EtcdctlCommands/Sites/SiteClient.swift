@@ -72,8 +72,8 @@ final class SiteClient {
         while true {
             let endpoint: Endpoint = try choose(at: site)
             do throws(ClientError) { return try call(method, request, at: endpoint) } catch {
-                if error.code != GRPCCode.aborted { chosen = nil }
                 guard Self.mayPass(error), Clock.now < deadline else { throw Self.failure(Self.text(error)) }
+                if error.code != GRPCCode.aborted { chosen = nil }
             }
             pause()
         }

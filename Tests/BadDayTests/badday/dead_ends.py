@@ -47,9 +47,10 @@ class FillQuota(Operation):
         world = self.world
         world.set_quota(1 << 30)
         for machine in world.machines:
-            if not machine.running() or machine.is_spoiled:
+            if not machine.running():
                 continue
-            if restarts and not machine.troubles:
+            # A spoiled member may turn out to be sound, and then stays.
+            if restarts and not (machine.troubles or machine.is_spoiled):
                 machine.kill()
                 machine.boot()
             else:

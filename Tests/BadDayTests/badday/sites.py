@@ -291,8 +291,9 @@ class TakeoverInterrupted(Takeover):
         if trap:
             command.reach(trap.has_sprung)
             command.kill()
-            # Another fault may change who leads.
-            assert trap.remove() or any(machine.troubles for machine in world.at(self.new)), f"{leader} has not come to sync {step}"
+            # strace counts for each thread, so the sync may be that of a write after the takeover. Another fault may change who leads.
+            world.wait(lambda: trap.has_sprung() or any(one.troubles for one in world.at(self.new)), f"{leader} comes to sync {step}")
+            trap.remove()
         elif step == "plan" and leader.is_healthy:
             command.reach(command.lines)
             leader.kill()

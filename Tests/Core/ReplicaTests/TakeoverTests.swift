@@ -54,6 +54,27 @@ import Testing
         #expect(found.version == 1 && found.modRevision > 1_000_000_000_000)
     }
 
+    @Test(arguments: [true, false])
+    func `the last write before one voter takes over is kept, or its holders are shut out`(survivorHasIt: Bool) throws {
+        let cluster = try twoSites()
+        let leader = cluster.elect()
+        let followers = east.subtracting([leader.id]).sorted()
+        let (survivor, other) = (followers[0].rawValue, followers[1].rawValue)
+        // No follower learns that the write is committed.
+        var awaited = Set(survivorHasIt ? followers : [followers[1]])
+        cluster.lets = { $0.from != leader.id || $0.kind == .append && awaited.remove($0.to) != nil }
+        _ = try #require(try cluster.call(leader, .put, put("k", "v"), Etcdserverpb.PutResponse.self))
+        for id in 1...UInt64(6) where id != survivor { cluster.crash(cluster[id]) }
+        cluster.lets = { _ in true }
+        cluster.advance(.seconds(3))
+        let request = Sitepb.SiteRequest.with { ($0.site, $0.force) = ("east", true) }
+        #expect(try cluster.call(cluster[survivor], .siteTakeOver, request, Sitepb.SiteResponse.self)?.done == true)
+        try cluster.restart(cluster[other])
+        cluster.advance(.seconds(3))
+        #expect(cluster[other].status.service.isFenced == !survivorHasIt)
+        #expect(try read(cluster, survivor, "k").map { $0.modRevision > 1_000_000_000_000 } == (survivorHasIt ? true : nil))
+    }
+
     @Test func `a takeover goes through its phases at its leader, at a follower and at the old site`() throws {
         let cluster = try twoSites()
         for id in east { cluster.crash(cluster[id.rawValue]) }

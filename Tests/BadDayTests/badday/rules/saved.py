@@ -20,7 +20,12 @@ def check(world: World) -> None:
     exports = sorted(world.directory.glob("lost-*.json"))
     exported = {(row["key"].encode(), row["value"].encode()) for path in exports for row in json.loads(path.read_text())["keys"]}
     verdict.note(f"{len(lost)} of {len(writes)} acknowledged writes are not in the cluster; {len(exports)} exports have {len(exported)} keys")
-    if evidence := lacking(lost, {key for key, value in exported if value == value_of(key)}):
+    saved = {key for key, value in exported if value == value_of(key)}
+    # An entry that the new site had, but did not know to be committed, is applied after the leap.
+    leaps = {key: revision // LEAP for key, revision, value in rows if value == value_of(key)}
+    moved = {write.key for write in lost if write.key not in saved and leaps.get(write.key, 0) > write.revision // LEAP}
+    verdict.note(f"{len(moved)} writes are in no export, and in the cluster after the leap")
+    if evidence := lacking(lost, saved | moved):
         verdict.violate(Rule.SAVED, "writes are neither in the cluster nor exported", f"the union of {[path.name for path in exports]} {evidence}")
     for machine, entry in world.listed.items():
         if machine.is_left_behind or machine.shut_out_with is not None:

@@ -32,7 +32,7 @@ import Testing
         let shared = Shared()
         var seed: UInt64 = 7
         for _ in 0..<50 {
-            let first = Clock.now + .seconds(10)
+            let first = Clock.now + .milliseconds(200)
             _ = shared.alarm.set(first, looksUntil: Instant(nanoseconds: 0), now: Clock.now)
             let thread = try Thread.start(name: "sleeper") { shared.alarm.sleep(on: shared.inbox, until: .distantFuture) }
             seed = seed &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407

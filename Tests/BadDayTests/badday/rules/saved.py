@@ -21,14 +21,15 @@ def check(world: World) -> None:
     exported = {(row["key"].encode(), row["value"].encode()) for path in exports for row in json.loads(path.read_text())["keys"]}
     verdict.note(f"{len(lost)} of {len(writes)} acknowledged writes are not in the cluster; {len(exports)} exports have {len(exported)} keys")
     saved = {key for key, value in exported if value == value_of(key)}
-    # An entry that the new site had, but did not know to be committed, is applied after the leap.
+    # An entry that the new site had, but did not know to be committed, is applied after the leap. Only fenced members have an export.
+    fenced = {entry.ID for machine, entry in world.listed.items() if machine.is_left_behind or machine.shut_out_with is not None}
     leaps = {key: revision // LEAP for key, revision, value in rows if value == value_of(key)}
-    moved = {write.key for write in lost if write.key not in saved and leaps.get(write.key, 0) > write.revision // LEAP}
+    moved = {write.key for write in lost if write.member not in fenced and leaps.get(write.key, 0) > write.revision // LEAP} - saved
     verdict.note(f"{len(moved)} writes are in no export, and in the cluster after the leap")
     if evidence := lacking(lost, saved | moved):
         verdict.violate(Rule.SAVED, "writes are neither in the cluster nor exported", f"the union of {[path.name for path in exports]} {evidence}")
     for machine, entry in world.listed.items():
-        if machine.is_left_behind or machine.shut_out_with is not None:
+        if entry.ID in fenced:
             own = [write for write in writes if write.member == entry.ID and write.revision // LEAP < answer.header.revision // LEAP]
             kept = {key for folder in machine.kept_folders for key in keys_in(world, folder)}
             if evidence := lacking(own, kept) if machine.kept_folders else "is missing":

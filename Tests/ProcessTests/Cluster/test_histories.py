@@ -87,6 +87,19 @@ def test_an_empty_member_serves_nothing_while_one_with_the_data_dials_it(grown):
     assert second.get(b"k", serializable=True) == b"v"
 
 
+@pytest.mark.parametrize("others", ["ours", "3.5.16"])
+def test_a_member_that_is_dialled_while_it_starts_does_not_take_its_peers_for_another_history(clusters, others):
+    cluster = clusters("ours", others, others, heartbeat=10, election=2000)
+    member, leader, _ = cluster.members
+    cluster.move_leader(leader)
+    for _ in range(20):
+        member.kill()
+        leader.put(b"k")
+        member.start()
+        member.put(b"k")
+        assert "diverged" not in member.log() and member.metric("etcd_swift_members_of_other_origin") == 0
+
+
 def test_a_copy_from_when_a_member_was_the_only_voter_yields_to_the_majority(clusters, tmp_path):
     cluster = clusters("ours", flags=["--strict-reconfig-check=false"])
     [first] = cluster.members

@@ -15,8 +15,9 @@ extension PeerTransport {
         let relation: Lineage.Relation = theirs.relation(to: own)
         let number: UInt64? = PeerHeaders.incarnation(request.header(PeerHeaders.incarnationName.lowercased()))
         let known: UInt64? = delegate.incarnation(of: id)
-        // A cluster of one adds its members itself, so whoever else dials it belongs to another history.
-        let isStranger: Bool = peers.isEmpty && !isJoining && !removed.contains(id)
+        // A cluster of one adds its members itself, so whoever else dials it belongs to another history. A member that starts has no peers either,
+        // until it has replayed its log, but it does not lead.
+        let isStranger: Bool = peers.isEmpty && delegate.isLeader && !removed.contains(id)
         var isOlder: Bool = isStranger && (relation == .beganEarlier || theirs.origin == 0 && own.origin != 0)
         guard isOlder || number != nil && known ?? number == number else { return }
         // It has accepted a member at this address before. A directory of etcd has no origin, and a forced start has removed its member.
@@ -29,7 +30,7 @@ extension PeerTransport {
         askState(of: id, at: PeerHeaders.urls(request.header("x-peerurls") ?? ""), number: number, theirs) { [isOlder, identity] state in
             if isOlder { return .older(state) }
             if relation == .supersedes { return .successor(state) }
-            // The lineage is the same also while this member replays its log, and while a copy of its cluster does.
+            // The lineage is the same also while a copy of this cluster replays its log.
             let listsAddress: Bool = state.listed.contains { $0.peerURLs.contains(where: identity.peerURLs.contains) }
             return listsAddress && state.leader != 0 && state.leader != identity.memberID.rawValue ? .older(state) : nil
         }

@@ -242,6 +242,7 @@ package struct Replica: ~Copyable {
             // It may have been given other data.
             if isUp, monitors.connectedSince[member] == nil { corruption.recheckSoon() }
             monitors.link(member, isUp: isUp, now: self.now)
+            if isUp { raft.reportConnected(member) }
             advanceFirstElection()
         case .appendsBegin(let member): appendsBegin(from: member)
         case .adopted(let origin):

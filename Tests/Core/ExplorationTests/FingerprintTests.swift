@@ -6,7 +6,7 @@ import Testing
     static let leftOut: [(reason: String, names: [String])] = [
         ("never changed by a step", ["configuration", "deferredLearners", "sendsDeferred", "report", "hasFollowerLowOnDisk"]),
         ("a timeout is a step of its own, and no scenario has the ticks for another", ["random", "electionTimeout"]),
-        ("read only by the replica", ["leaderMessages", "campaignedByTransfer"]),
+        ("read only by the replica", ["leaderMessages", "campaignedByTransfer", "heartbeatTicksLeft"]),
         ("of no effect after a step", ["messages", "readStates", "refusals", "ticked", "softStateTaken", "isStepConfirmed"]),
         ("follows from the rest, or from the writes under way", ["isTakingOver", "hardStateWrite"]),
         ("no scenario fills the window", ["inflight"]),

@@ -170,6 +170,58 @@ extension TestCluster {
         #expect(try cluster.version(of: "k") == 0 && cluster.version(of: "other") == 1)
     }
 
+    /// The leader changes, and `follower` gets the new one's entries, but its heartbeats only by POST.
+    private func changeLeader(of cluster: TestCluster) throws -> (leader: TestMember, follower: TestMember) {
+        let old = cluster.elect()
+        let follower = try #require(cluster.followers.last)
+        cluster.lets = { [unowned cluster] message in
+            guard message.kind == .heartbeat, message.to == follower.id else { return true }
+            follower.step(.posted([message]), now: cluster.now)
+            return false
+        }
+        cluster.kill(old)
+        let leader = cluster.elect()
+        try #require(leader !== follower)
+        try cluster.restart(old)
+        return (leader, follower)
+    }
+
+    @Test func `a write that comes before the leader's first heartbeat is not lost with that leader`() throws {
+        let cluster = try TestCluster()
+        let (leader, follower) = try changeLeader(of: cluster)
+        cluster.paused = [leader.id]
+        let ticket = cluster.send(follower, .put, put("k", "v"))
+        cluster.lets = { _ in true }
+        cluster.kill(leader)
+        #expect(try cluster.time { try isAnswered(ticket, at: follower) } <= .milliseconds(40))
+        #expect(try cluster.version(of: "k") == 1)
+    }
+
+    @Test func `a member that cannot dial its leader forwards writes after three heartbeat intervals`() throws {
+        let cluster = try TestCluster()
+        let (_, follower) = try changeLeader(of: cluster)
+        let ticket = cluster.send(follower, .put, put("k", "v"))
+        #expect(try cluster.time { try isAnswered(ticket, at: follower) } <= .milliseconds(330))
+    }
+
+    @Test func `a full disk raises no alarm before the leader's first heartbeat`() throws {
+        let cluster = try TestCluster()
+        let (leader, follower) = try changeLeader(of: cluster)
+        follower.step(.diskSpace(isLow: true), now: cluster.now)
+        let ticket = cluster.send(follower, .put, put("k", "v"))
+        cluster.lets = { _ in true }
+        cluster.advance(.milliseconds(110))
+        #expect(try isAnswered(ticket, at: follower) && leader.status.alarms.isEmpty)
+    }
+
+    @Test func `a member that starts does not wait for the next regular heartbeat`() throws {
+        let cluster = try TestCluster()
+        cluster.elect()
+        let follower = cluster.followers[0]
+        try cluster.restart(follower)
+        #expect(try isAnswered(cluster.send(follower, .put, put("k", "v")), at: follower))
+    }
+
     @Test func `a write that went to a leader without fences is not proposed again`() throws {
         let cluster = try TestCluster()
         cluster.hideFences()

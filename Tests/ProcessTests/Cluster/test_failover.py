@@ -4,6 +4,7 @@
 """
 
 import contextlib
+import threading
 import time
 
 import pytest
@@ -86,6 +87,26 @@ def test_writes_that_the_lost_leader_never_read_are_proposed_again_and_answered(
     assert leader.put(b"last").header.revision == before + 4
     assert [one.ID for one in leader.call("LeaseLeases").leases] == [2]
     cluster.same_hash()
+
+
+def test_a_write_at_a_member_that_has_just_started_is_not_lost_with_the_leader(clusters):
+    """The leader's first heartbeat comes by POST, because the member's own connections are slow to come up."""
+    cluster = clusters(*THREE, start=False, heartbeat=2000, election=10000)
+    with contextlib.closing(Links(cluster.members)) as links:
+        leader, follower = cluster.start().leader(), cluster.followers()[0]
+        follower.kill()
+        connects = threading.Event()
+        links.before[leader].stalls = (b"GET /raft/stream/", connects)
+        follower.spawn()
+        until(lambda: "elected leader" in follower.log(), follower.log)
+        connects.set()
+        follower.wait_ready()
+        before = follower.put(b"k").header.revision
+        leader.freeze()
+        put = begin(follower, "Put", key=b"k")
+        until(lambda: put.done() or follower.metric("etcd_server_proposals_pending") > 0, "the proposal")
+        leader.kill()
+        assert put.result().header.revision == before + 1
 
 
 # Elections

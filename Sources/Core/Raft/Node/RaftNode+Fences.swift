@@ -11,6 +11,21 @@ extension RaftNode {
     /// Whether the leader of the present term keeps the rule.
     package var leaderKeepsFences: Bool { role == .leader || lastFencedTerm == term }
 
+    /// There is a leader, and it has had the time to say that it keeps the rule.
+    package var leaderLacksFences: Bool { leader != .zero && !leaderKeepsFences && !awaitsHeartbeat }
+
+    /// It is not known yet whether the leader keeps the rule. The wait is bounded: no confirmed heartbeat reaches a member that cannot dial its leader.
+    package var awaitsHeartbeat: Bool { role != .leader && heartbeatTicksLeft > 0 }
+
+    /// At least two heartbeats are due within so many ticks.
+    static let heartbeatTicksMax: Int = 3
+
+    /// `member` has connected. It may have started anew, and then awaits a heartbeat.
+    package mutating func reportConnected(_ member: MemberID) {
+        guard role == .leader, member != id, let position = membership.position(of: member) else { return }
+        sendHeartbeat(position, context: Bytes())
+    }
+
     /// As `propose(batch:)`, with no fence between `index` and the entries. Requires `leaderKeepsFences`.
     package mutating func propose(batch: [Bytes], after index: LogIndex) throws(RaftError) -> Proposed {
         precondition(leaderKeepsFences)

@@ -93,6 +93,7 @@ extension RaftNode {
 
     mutating func handleHeartbeat(_ message: borrowing Message) {
         precondition(role == .follower)
+        if isStepConfirmed { heartbeatTicksLeft = 0 }
         if isStepConfirmed, let report = message.leaderReport { (lastFencedTerm, heldByAll) = (term, report.heldByAll) }
         #if PLANTED_BUGS
             if PlantedBug.isActive(.commitBeyondLogBelieved), message.commit > log.lastIndex { _ = log.commit(to: log.lastIndex) }

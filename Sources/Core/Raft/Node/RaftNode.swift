@@ -59,6 +59,8 @@ package struct RaftNode: ~Copyable {
     var lastFence = LogIndex.zero
     /// The last term whose leader, another member, has said that it keeps fences.
     package internal(set) var lastFencedTerm = Term.zero
+    /// For how many more ticks the leader's first confirmed heartbeat of this term is awaited.
+    var heartbeatTicksLeft: Int = RaftNode.heartbeatTicksMax
     /// Every member has the entries up to here, as of the last heartbeat in this term. Zero under a leader that does not tell.
     var heldByAll = LogIndex.zero
     /// Counts the messages of leaders, so that the caller can tell how long there has been none.
@@ -150,6 +152,7 @@ package struct RaftNode: ~Copyable {
     package mutating func tick() {
         ticked = true
         refusalsInTick = 0
+        if leader != .zero, heartbeatTicksLeft > 0 { heartbeatTicksLeft -= 1 }
         electionElapsed += 1
         retryReads()
         held.tick()
@@ -200,6 +203,7 @@ package struct RaftNode: ~Copyable {
             term = newTerm
             vote = .zero
             succession?.preferred = nil
+            heartbeatTicksLeft = Self.heartbeatTicksMax
         }
         leader = .zero
         electionElapsed = 0

@@ -43,9 +43,10 @@ extension Replica {
         for client in left { effects.responses[Int(client.loop)].audit?.end(client.ticket, code: 1) }
     }
 
-    /// The last applied entry. It has no term while a snapshot is on its way into the state, since the entries before that will never be applied here.
+    /// The last applied entry. It has no term while a proposal would be left in doubt: before the leader has said whether it keeps fences, and while a
+    /// snapshot is on its way into the state, since the entries before that will never be applied here.
     var positionOfProposals: LogPosition {
-        LogPosition(index: state.applied, term: isInstalling || snapshots.receiving.hasArrived ? .zero : state.appliedTerm)
+        LogPosition(index: state.applied, term: raft.awaitsHeartbeat || isInstalling || snapshots.receiving.hasArrived ? .zero : state.appliedTerm)
     }
 
     /// A message to or from `member` may be lost.

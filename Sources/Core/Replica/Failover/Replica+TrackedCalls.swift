@@ -23,7 +23,7 @@ extension Request {
 extension Replica {
     var callWindow: TrackedCalls.Window {
         // Between two leaders calls are accepted, and refused at the next fence.
-        let isOpen = raft.leaderKeepsFences || raft.leader == .zero || state.appliedTerm != raft.term
+        let isOpen = !raft.leaderLacksFences || state.appliedTerm != raft.term
         return TrackedCalls.Window(lastFence: fences.last, applied: state.applied, isOpen: isOpen)
     }
 

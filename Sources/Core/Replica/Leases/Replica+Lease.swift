@@ -10,7 +10,7 @@ import Storage
 extension Replica {
     /// This member has led, and its successor may still ask for the deadlines.
     package var owesLeaseDeadlines: Bool {
-        state.lessor.hasFormerDeadlines && state.lessor.count > 0 && !leaseLeadership.hasToldDeadlines && raft.leaderKeepsFences
+        state.lessor.hasFormerDeadlines && state.lessor.count > 0 && !leaseLeadership.hasToldDeadlines && !raft.leaderLacksFences
     }
 
     /// The deadlines of leases may still be brought forward. Until then this leader neither tells them nor hands them on.

@@ -31,7 +31,7 @@ extension SpaceTracking {
     /// The member was removed, or belongs to the cluster from which the data was restored. An operator may name any number, and CORRUPT names 0 if
     /// nobody knows whose data is wrong. The leader ends such an alarm, or all members if the leader is etcd.
     private func isOfFormerMember(_ alarm: Alarms.Alarm, _ raft: borrowing RaftNode, _ state: borrowing ReplicatedState) -> Bool {
-        guard raft.isLeader || !raft.leaderKeepsFences, state.membership[alarm.member] == nil else { return false }
+        guard raft.isLeader || raft.leaderLacksFences, state.membership[alarm.member] == nil else { return false }
         return state.membership.removed.contains(alarm.member) || !state.heldAlarms.contains(alarm) && alarm.member != .zero
     }
 
@@ -48,9 +48,7 @@ extension SpaceTracking {
     mutating func watchDisks(_ raft: borrowing RaftNode, _ state: inout ReplicatedState, now: Instant) {
         let isLow = raft.report.isDiskLow
         // A leader that is etcd gets no reports, and so leaves the alarm to each voter.
-        state.isDiskLow =
-            isLow
-            && (state.alarms.isRaised(Alarms.noSpace) || raft.isOnlyVoter || !state.isLearner && raft.leader != .zero && !raft.leaderKeepsFences)
+        state.isDiskLow = isLow && (state.alarms.isRaised(Alarms.noSpace) || raft.isOnlyVoter || !state.isLearner && raft.leaderLacksFences)
         guard raft.isLeader, isLow || raft.hasFollowerLowOnDisk, !raft.isOnlyVoter, alarms.proposedUntil <= now else { return }
         let voters = raft.memberStatuses.filter { !$0.isLearner }
         let low = voters.filter { $0.id == state.configuration.memberID ? isLow : $0.report.isDiskLow }.map(\.id)

@@ -45,7 +45,8 @@ def test_the_next_segment_does_not_take_all_of_the_freed_space(clusters):
         fill(member.data / "other", leaving=75 << 20)
         assert any(member.answer("Put", key=b"k/%d" % number, value=b"x" * 100_000).code == "RESOURCE_EXHAUSTED" for number in range(800))
         member.call("Compact", revision=member.call("DeleteRange", key=b"k/", range_end=b"k0").header.revision)
-        until(lambda: member.answer("Put", key=b"after") and list(member.data.glob("member/wal/*1-*.wal")), member.log)
+        # Writes that wait for the database count as used space, so the refusal may have come before the segment was full.
+        until(lambda: member.answer("Put", key=b"after", value=b"x" * 100_000) and list(member.data.glob("member/wal/*1-*.wal")), member.log)
         for _ in range(20):
             until(lambda: member.put(b"after", b"x" * 100_000), member.log)
 

@@ -27,6 +27,15 @@ import Testing
         #expect(verdict(of: state(of: 1, among: [1]), meeting: others) == .goOn)
     }
 
+    @Test func `a removed member that still names a leader does not stop the last voter`() {
+        let (own, now) = (state(of: 1, among: [1]), Instant(nanoseconds: 0))
+        var disputes = Disputes(origin: nil, patience: .seconds(3))
+        disputes.note(Encounter(with: MemberID(2), .older(state(of: 2, among: [1, 2, 3]))), leader: MemberID(1), now: now)
+        #expect(disputes.verdict(own, .current) != .goOn)
+        disputes.age(removed: [MemberID(2), MemberID(3)], term: Term(3), now: now)
+        #expect(disputes.verdict(own, .current) == .goOn)
+    }
+
     @Test func `the majority goes on when it removes a forced member that it has just met`() {
         let now = Instant(nanoseconds: 0)
         var disputes = Disputes(origin: nil, patience: .seconds(3))

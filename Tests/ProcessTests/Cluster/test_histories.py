@@ -100,18 +100,20 @@ def test_a_member_that_is_dialled_while_it_starts_does_not_take_its_peers_for_an
         assert "diverged" not in member.log() and member.metric("etcd_swift_members_of_other_origin") == 0
 
 
-def test_a_copy_from_when_a_member_was_the_only_voter_yields_to_the_majority(clusters, tmp_path):
-    cluster = clusters("ours", flags=["--strict-reconfig-check=false"])
+@pytest.mark.parametrize("kind", ["ours", "3.5.16"])
+def test_a_copy_from_when_a_member_was_the_only_voter_yields_to_the_majority(clusters, tmp_path, kind):
+    cluster = clusters(kind, flags=["--strict-reconfig-check=false"])
     [first] = cluster.members
     first.put(b"k", b"old")
     first.stop()
     image = shutil.copytree(first.data, tmp_path / "image")
     first.start()
-    others = grow(cluster)
+    others = grow(cluster, kind)
     first.kill()
     until(lambda: others[0].put(b"k", b"new"), cluster.tails)
     first.forget()
     shutil.move(image, first.data)
+    first.binary, first.kind = PROGRAMS["ours"], "ours"
     first.spawn()
     wait_fenced(first)
     assert others[0].get(b"k") == b"new"
@@ -285,6 +287,23 @@ def test_a_member_that_begins_anew_at_the_import_from_etcd_yields(clusters, way)
     else:
         first.flags.append(FORCE)
     for member in cluster.members:
+        member.spawn()
+    wait_fenced(first)
+    cluster.wait_health(others)
+    assert [member.get(b"k") for member in others] == [b"v"] * 2
+
+
+def test_a_member_that_etcd_has_forced_yields_after_the_import(clusters):
+    cluster = clusters("3.5.16", "3.5.16", "3.5.16")
+    first, *others = cluster.members
+    first.put(b"k", b"v")
+    cluster.same_hash()
+    cluster.stop()
+    first.flags.append(FORCE)
+    first.start().stop()
+    first.flags.remove(FORCE)
+    for member in cluster.members:
+        member.binary, member.kind = PROGRAMS["ours"], "ours"
         member.spawn()
     wait_fenced(first)
     cluster.wait_health(others)

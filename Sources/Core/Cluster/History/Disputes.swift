@@ -44,6 +44,8 @@ package struct Disputes: Sendable {
     private var claims: [MemberID: Record] = [:]
     /// Peers of an older or a younger history.
     private var rivals: [MemberID: Record] = [:]
+    /// As of the last `age`.
+    private var removed: Set<MemberID> = []
     /// A leader without a quorum steps down within this time.
     private let patience: Interval
 
@@ -95,6 +97,7 @@ package struct Disputes: Sendable {
 
     /// Forgets the peers that have ceased to repeat their word, what removed members have said, and contradictions of other terms than `term`.
     package mutating func age(removed: Set<MemberID>, term: Term, now: Instant) {
+        self.removed = removed
         origins = origins.filter { !removed.contains($0.key) }
         rivals = rivals.filter { peer, record in
             // The word of an older history stays: a forced start has removed all of its members.
@@ -158,6 +161,8 @@ package struct Disputes: Sendable {
                         + "it as a member, says \(place)",
                     with: own.listed.filter { !theirs.counts($0) }.map(\.id))
             }
+            // A member that was removed may name its former leader for a moment. A forced start of etcd looks like such removals.
+            if own.rewoundAt == 0, removed.contains(peer) { continue }
             // A leader's word does not prove a majority yet, but a single voter has nobody to set against it.
             guard own.blank && !theirs.blank || theirs.leader != 0 && own.hasQuorum(of: { $0.id == own.id }) else { continue }
             verdict = .diverged(

@@ -17,8 +17,8 @@ extension PeerTransport {
         let known: UInt64? = delegate.incarnation(of: id)
         // A cluster of one adds its members itself, so whoever else dials it belongs to another history. A member that starts has no peers either,
         // until it has replayed its log, but it does not lead.
-        let isStranger: Bool = peers.isEmpty && delegate.isLeader && !removed.contains(id)
-        var isOlder: Bool = isStranger && (relation == .beganEarlier || theirs.origin == 0 && own.origin != 0)
+        let isAlone: Bool = peers.isEmpty && delegate.isLeader
+        var isOlder: Bool = isAlone && !removed.contains(id) && (number == nil || relation == .beganEarlier || theirs.origin == 0 && own.origin != 0)
         guard isOlder || number != nil && known ?? number == number else { return }
         // It has accepted a member at this address before. A directory of etcd has no origin, and a forced start has removed its member.
         if !isOlder, let expected = PeerHeaders.incarnation(request.header(PeerHeaders.expectedName.lowercased())) {
@@ -26,13 +26,14 @@ extension PeerTransport {
                 relation == .beganEarlier
                 || known == nil && (expected != identity.incarnation || removed.contains(id) && own.isRewound(since: theirs))
         }
-        guard isOlder || relation == .supersedes || isStranger && relation == .same else { return }
+        guard isOlder || relation == .supersedes || isAlone && relation == .same else { return }
         askState(of: id, at: PeerHeaders.urls(request.header("x-peerurls") ?? ""), number: number, theirs) { [isOlder, identity] state in
             if isOlder { return .older(state) }
             if relation == .supersedes { return .successor(state) }
-            // The lineage is the same also while a copy of this cluster replays its log.
+            // The lineage is the same also while a copy of this cluster replays its log, and for a member that was removed.
             let listsAddress: Bool = state.listed.contains { $0.peerURLs.contains(where: identity.peerURLs.contains) }
-            return listsAddress && state.leader != 0 && state.leader != identity.memberID.rawValue ? .older(state) : nil
+            let hasOtherLeader: Bool = state.leader != 0 && state.leader != identity.memberID.rawValue
+            return listsAddress && hasOtherLeader && state.members.contains(state.id) ? .older(state) : nil
         }
     }
 

@@ -92,6 +92,8 @@ def test_a_member_that_is_dialled_while_it_starts_does_not_take_its_peers_for_an
     cluster = clusters("ours", others, others, heartbeat=10, election=2000)
     member, leader, _ = cluster.members
     cluster.move_leader(leader)
+    # The leader's frequent heartbeats meet each start. The member's own interval is how long it waits for its connections.
+    member.flags.append("--heartbeat-interval=400")
     for _ in range(20):
         member.kill()
         leader.put(b"k")

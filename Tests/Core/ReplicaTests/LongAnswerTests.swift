@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdWire
+import MVCC
 import Raft
 import Testing
 
@@ -139,6 +140,26 @@ import Testing
         #expect(messages.compactMap { $0.rangeResponse?.kvs.count }.reduce(0, +) == 50)
         #expect(messages.last?.rangeResponse?.count == 50)
         #expect(messages.dropLast().allSatisfy { $0.rangeResponse?.header == nil })
+    }
+
+    /// With parts of one byte, each row fills a message. Keys of other revisions follow the range's last key.
+    @Test(arguments: [1, 500, 100_000], [false, true])
+    func theLastKeyOfAStreamComesWithTheCount(partBytes: Int, isPast: Bool) throws {
+        var member = try filled(part: partBytes)
+        member.send(.deleteRange, PB.DeleteRangeRequest.with { ($0.key, $0.rangeEnd) = (Array("key50".utf8), [0]) })
+        let revision = member.replica.state.store.currentRevision
+        for number in isPast ? 60..<70 : 0..<0 { member.send(.put, put(number, "new")) }
+        for (limit, keysOnly) in [0, 1, 5, 20, 40, 41].flatMap({ [($0, false), ($0, true)] }) {
+            var request = all
+            (request.revision, request.limit, request.keysOnly) = (revision, Int64(limit), keysOnly)
+            let ticket = member.send(.rangeStream, request)
+            for _ in 0..<41 { member.signal(.partTaken, ticket: ticket) }
+            let parts = try member.stream(ticket, PB.RangeStreamResponse.self).compactMap(\.rangeResponse)
+            let wanted = limit == 0 ? 40 : min(limit, 40)
+            #expect(parts.flatMap(\.kvs).map(\.key) == (10..<10 + wanted).map { Array("key\($0)".utf8) })
+            let last = try #require(parts.last { !$0.kvs.isEmpty })
+            #expect(last.count == 40 && last.more == (wanted < 40) && last.header != nil, "limit \(limit)")
+        }
     }
 
     @Test func aClientWithManyLongAnswersDoesNotHoldUpAnother() throws {

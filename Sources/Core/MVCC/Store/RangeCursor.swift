@@ -40,8 +40,8 @@ package struct RangeCursor {
     package private(set) var count: Int
     /// Keys of the range. Nil: yet to be counted, which a request needs only if its limit leaves rows out.
     private(set) var total: Int?
-    /// Keys behind the limit that were counted so far. Nil: none was looked at.
-    private(set) var countedRest: Int?
+    /// Keys from `start` on that were counted so far, and where the counting goes on. Nil: none was looked at.
+    private(set) var countedRest: (keys: Int, next: Bytes)?
     private var isRangeOver = false
     /// The time that all this has taken, in rows.
     package private(set) var cost = 0
@@ -121,9 +121,15 @@ package struct RangeCursor {
 
     mutating func spent(_ rows: Int) { cost += max(1, rows) }
 
-    mutating func counted(_ rest: Int, isAll: Bool) {
-        countedRest = (countedRest ?? 0) + rest
-        if isAll { total = count + (countedRest ?? 0) }
+    /// `next`: where the counting goes on; nil at the end of the range.
+    mutating func counted(_ keys: Int, next: Bytes?) {
+        let rest: Int = (countedRest?.keys ?? 0) + keys
+        if let next {
+            countedRest = (rest, next)
+        } else {
+            total = count + rest
+            left = min(left, rest)
+        }
     }
 
     /// Appends what follows the rows.
@@ -150,7 +156,18 @@ extension Store {
             return RangeCursor(request, in: message, at: point, total: nil, sorter: RowSorter(request, at: point))
         }
         let range = BorrowedKeyRange(message.subscripted(request.key), message.subscripted(request.rangeEnd))
-        return RangeCursor(request, in: message, at: point, total: revision == currentRevision ? index.liveCount(range) : nil)
+        var cursor = RangeCursor(request, in: message, at: point, total: nil)
+        if revision == currentRevision { cursor.counted(index.liveCount(range), next: nil) }
+        return cursor
+    }
+
+    /// Counts some of the range's keys before its first row is read, and returns whether all are counted. Such a cursor is at its end with its last row,
+    /// even if keys behind the limit or keys of other revisions follow.
+    package func countAhead(_ cursor: inout RangeCursor, rowsMax: Int) throws(StoreError) -> Bool {
+        guard cursor.sorter == nil, cursor.total == nil else { return true }
+        guard cursor.revision >= prunedRevision else { throw .compacted }
+        countRest(&cursor, keysMax: rowsMax * Self.keysPerRow)
+        return cursor.total != nil
     }
 
     /// Visiting a key takes a small part of the time that reading its row takes.
@@ -272,15 +289,15 @@ extension Store {
         }
     }
 
-    /// Behind the limit, keys are only counted.
+    /// Counts the keys whose rows have not been taken.
     private func countRest(_ cursor: inout RangeCursor, keysMax: Int) {
-        let (start, end) = (cursor.start, cursor.end)
+        let (start, end) = (cursor.countedRest?.next ?? cursor.start, cursor.end)
         let range = BorrowedKeyRange(start.span, end.span)
         cursor.spent(keysMax / Self.keysPerRow)
         guard cursor.countedRest != nil else {
             var budget = AnswerBudget(bytes: .max, keys: keysMax)
             let rest = countBack(range, to: cursor.point.main, from: currentRevision, &budget)
-            return cursor.counted(rest ?? 0, isAll: rest != nil)
+            return cursor.counted(rest ?? 0, next: rest == nil ? start : nil)
         }
         var walk = index.walk(range)
         var last: KeyRef?
@@ -289,7 +306,7 @@ extension Store {
             (last, keys) = (ref, keys + 1)
             if ref.revision(at: cursor.point) != nil { count += 1 }
         }
-        if let last { cursor.pause(after: last.key) }
-        cursor.counted(count, isAll: walk.position == walk.end)
+        guard let last, walk.position != walk.end else { return cursor.counted(count, next: nil) }
+        cursor.counted(count, next: Bytes(last.key.array + [0]))
     }
 }

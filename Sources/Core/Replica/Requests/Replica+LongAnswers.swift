@@ -199,6 +199,12 @@ extension Replica {
     {
         var (answer, rows) = (answer, cursor)
         do throws(StoreError) {
+            // Kubernetes stops reading when its page is full, so the count has to be in the message with the last key.
+            guard try state.store.countAhead(&rows, rowsMax: rowsPerPiece) else {
+                answer.content = .stream(rows)
+                longAnswers.add(answer, goesOn: true)
+                return rows.cost - cursor.cost
+            }
             if let job = try state.store.beginJob(&rows, bytesMax: configuration.answerPartBytes, rowsMax: 2_000) {
                 answer.content = .stream(rows)
                 longAnswers.hand(job, of: answer, into: &effects)

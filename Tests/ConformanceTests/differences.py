@@ -75,6 +75,8 @@ DIFFERENCES = {
     "ids in JSON with --hex": Expected("etcdctl has texts in `member` commands alone, and jq rounds its numbers (etcd #9975)", int, str),
     "a defragmentation that takes more than a second": Expected(
         "ours shows progress on standard error", None, r"Defragmenting etcd member\[.*\]: \d+s so far.*\n"),
+    "a transaction that ends early": Expected(
+        "after EOF, ours says what is missing", None, r"Standard input ends before the empty line behind the .*\n"),
     "a snapshot saved as a directory": Expected(
         "ours refuses before the download", b"could not rename folder.part to folder (", b"folder is a directory"),
     "a password from an empty input": Expected("etcdctl makes a user with an empty password", (0, "User i created\n"), (128, "")),

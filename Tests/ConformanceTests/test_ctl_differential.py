@@ -60,6 +60,10 @@ def without_progress(text):
     return re.sub(DIFFERENCES["a defragmentation that takes more than a second"].ours, "", text)
 
 
+def without_missing_line(text):
+    return re.sub(DIFFERENCES["a transaction that ends early"].ours, "", text)
+
+
 S = Step
 ALL = ("simple", "json", "fields", "protobuf", "table")
 
@@ -97,7 +101,7 @@ STORIES = {
               'put t2 "two words" --lease=0\ndel t2 --prev-kv\nput "a\\nb" "c\\"d" --prev-kv\nget foo --keys-only\nget t --prefix --limit=1\n\n\n'),
             S("txn --hex", stdin='version("foo") < "1"\n\n\nget foo\n\n'), S("txn", stdin="\n\n\n"), S("txn -w json", stdin="\n\n\n")],
     "txn refused": [S("txn", stdin='bogus("foo") = "1"\n\n\n\n'), S("txn", stdin="\nput a 1\nput a 2\n\n\n"), S("txn", stdin="\nfrobnicate a\n\n\n"),
-                    S("txn extra"), S("txn", stdin=""), S("txn", stdin='ver("a") = "1"'), S("txn", stdin='ver("a") = "1"\n'),
+                    S("txn extra"), *[S("txn", stdin=text, change=without_missing_line) for text in ("", 'ver("a") = "1"', 'ver("a") = "1"\n')],
                     S("txn", stdin='mod("a") = "x"\n\n\n\n'), S("txn", stdin='val("a") = 1\n\n\n\n'), S("txn", stdin='mod("a" = 1\n\n\n\n'),
                     S("txn", stdin="nothing\n\n\n\n"), S("txn", stdin="\nput\n\n\n"), S("txn", stdin="\nput a\n\n\n"), S("txn", stdin="\ndel a b c\n\n\n")],
     "compaction": [S("put a 1"), S("put a 2"), S("put a 3"), S("compaction BASE+1"), S("compaction BASE+1"), S("compaction BASE+2 --physical -w fields"),

@@ -71,6 +71,32 @@ def test_a_transaction_takes_quoted_values_and_any_bytes(shared):
     assert [value(shared, key) for key in (b"t1", b"t2", b"t3")] == [b'{"city":"New Town"}', b"\xff\0", b"\xfe"]
 
 
+@pytest.mark.parametrize("blank", [b"    ", b"\t"])
+def test_a_transaction_may_be_indented_and_have_trailing_blanks(shared, blank):
+    lines = [b'create("absent") = "0"', b"", b"put indented %d" % len(blank), b"", b"", b""]
+    assert run(shared.address, "txn", text=b"\n".join(blank + line + blank for line in lines))[0] == 0
+    assert value(shared, b"indented") == b"%d" % len(blank)
+
+
+@pytest.mark.parametrize("text, block", [
+    (b"", "comparisons"), (b"\nput cut v\n", "requests for success"), (b"\nput cut v\n\n", "requests for failure")])
+def test_a_transaction_that_ends_early_names_the_missing_line(shared, text, block):
+    status, _, errors = run(shared.address, "txn", text=text)
+    assert (status, value(shared, b"cut")) == (3, None)
+    assert f"the empty line behind the {block}" in errors
+
+
+def test_a_negative_lease_id_is_accepted_as_it_is_printed(member, client):
+    client.call("LeaseGrant", ID=-5, TTL=600)
+    printed = run(member.address, "lease", "list")[1].split()[-1]
+    assert run(member.address, "put", "k", "v", "--lease", printed)[0] == 0
+    assert run(member.address, "txn", text=b'lease("k") = "%s"\n\n\n\n' % printed)[1] == b"SUCCESS\n"
+    for words in (["timetolive"], ["keep-alive", "--once"], ["revoke"]):
+        status, out, _ = run(member.address, "lease", *words, printed)
+        assert status == 0 and printed in out
+    assert not client.call("LeaseLeases").leases
+
+
 def test_a_transaction_does_not_wait_for_the_end_of_its_input(shared):
     with started(shared.address, "txn") as process:
         process.stdin.write(b"\nput open v\n\n\n")

@@ -62,7 +62,7 @@ enum PutCommand {
                 throw .arguments("put command needs 1 argument and input from stdin or 2 arguments")
             }
         }
-        do throws(GoTextError) { options.lease = try GoText.int(invocation.text("lease"), radix: 16) } catch {
+        do throws(GoTextError) { options.lease = try LeaseCommand.id(hex: invocation.text("lease")) } catch {
             throw .arguments("bad lease ID (\(error)), expecting ID in Hex")
         }
         return Request(key: ByteText.bytes(key), value: value, options: options)

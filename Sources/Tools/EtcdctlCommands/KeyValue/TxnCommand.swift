@@ -26,11 +26,11 @@ enum TxnCommand {
             let isInteractive = context.bool("interactive")
             func prompt(_ text: String) { if isInteractive { Terminal.print(text + "\n") } }
             prompt("compares:")
-            let comparisons = try block(&input).map(TxnText.comparison)
+            let comparisons = try block(of: "comparisons", &input).map(TxnText.comparison)
             prompt("success requests (get, put, del):")
-            let success = try block(&input).map(TxnText.operation)
+            let success = try block(of: "requests for success", &input).map(TxnText.operation)
             prompt("failure requests (get, put, del):")
-            let failure = try block(&input).map(TxnText.operation)
+            let failure = try block(of: "requests for failure", &input).map(TxnText.operation)
             if let text = try input.leftover() {
                 throw .input(
                     "\(GoText.quote(text)) follows the third empty line of standard input, which ends the transaction. Nothing was done; "
@@ -44,11 +44,15 @@ enum TxnCommand {
         }.countingItsArguments
     }
 
-    /// Reads lines up to an empty one.
-    private static func block(_ input: inout LineReader) throws(ExitError) -> [String] {
+    /// Reads lines up to an empty one. Input that ends before it may have been cut short.
+    private static func block(of content: String, _ input: inout LineReader) throws(ExitError) -> [String] {
         var lines: [String] = []
         while true {
-            guard let line = try input.next() else { throw .input("EOF") }
+            guard let line = try input.next() else {
+                throw .input(
+                    "EOF\nStandard input ends before the empty line behind the \(content). Nothing was done; "
+                        + "write three blocks, with one empty line behind each, also behind an empty block")
+            }
             if line.utf8.allSatisfy(Words.isBlank) { return lines }
             lines.append(line.utf8.last == UInt8(ascii: "\r") ? String(line.dropLast()) : line)
         }

@@ -7,7 +7,7 @@ enum TxnText {
     static func comparison(_ line: String) throws(ExitError) -> Comparison {
         let bytes = ByteText.bytes(line)
         guard let paren = bytes.firstIndex(of: UInt8(ascii: "(")) else { throw .input("malformed comparison: \(line)") }
-        let target = String(decoding: bytes[..<paren], as: UTF8.self)
+        let target = String(decoding: bytes[..<paren].drop(while: Words.isBlank), as: UTF8.self)
         var rest = bytes[(paren + 1)...]
         var (key, relation) = ([UInt8](), "")
         var value: [UInt8]?
@@ -42,17 +42,18 @@ enum TxnText {
     }
 
     private static func operand(_ target: String, _ value: [UInt8], _ line: String) throws(ExitError) -> Comparison.Operand {
-        func number(radix: Int) throws(ExitError) -> Int64 {
-            do throws(GoTextError) { return try GoText.int(String(decoding: value, as: UTF8.self), radix: radix) } catch {
+        func number() throws(ExitError) -> Int64 {
+            let text = String(decoding: value, as: UTF8.self)
+            do throws(GoTextError) { return target == "lease" ? try LeaseCommand.id(hex: text) : try GoText.int(text, radix: 10) } catch {
                 throw .input("invalid txn compare request: \(line)")
             }
         }
         switch target {
-        case "ver", "version": return .version(try number(radix: 10))
-        case "c", "create": return .createRevision(try number(radix: 10))
-        case "m", "mod": return .modRevision(try number(radix: 10))
+        case "ver", "version": return .version(try number())
+        case "c", "create": return .createRevision(try number())
+        case "m", "mod": return .modRevision(try number())
         case "val", "value": return .value(value)
-        case "lease": return .lease(try number(radix: 16))
+        case "lease": return .lease(try number())
         default: throw .input("malformed comparison: \(line) (unknown target \(target))")
         }
     }

@@ -93,7 +93,8 @@ extension JSONCall: CallTranslation {
     func send(_ call: TranslatedCall, _ message: Bytes, rest: Bytes?) -> Int {
         do throws(GRPCStatus) {
             let text = try part(message, rest: rest)
-            if !call.hasBegunResponse { call.beginResponse(fields) }
+            // Without this header, nginx holds the messages of a stream back until its buffer is full.
+            if !call.hasBegunResponse { call.beginResponse(fields, headers: [("X-Accel-Buffering", "no")]) }
             return call.write(message: text)
         } catch {
             call.refuse(error)

@@ -98,8 +98,8 @@ package struct TranslatedCall {
     package var hasBegunResponse: Bool { stream.headersSent }
 
     /// The head of a successful response of unknown length.
-    package func beginResponse(_ fields: ResponseFields) {
-        if let connection = stream.connection { server.begin(stream, connection, status: 200, headers: [], shared: fields) }
+    package func beginResponse(_ fields: ResponseFields, headers: [(String, String)] = []) {
+        if let connection = stream.connection { server.begin(stream, connection, status: 200, headers: headers, shared: fields) }
     }
 
     /// Adds to the response, which ends with this if the call has ended. Returns the stream's queued bytes.

@@ -33,7 +33,11 @@ package enum LogOutput: Sendable {
         case .journal:
             do throws(SystemError) { self = .journal(try Journal()) } catch { throw LogOutputError(name: name, reason: "\(error)") }
         case nil:
-            do throws(FileError) { self = .file(try RollingFile(name, rules, permissions: 0o640)) } catch {
+            do throws(FileError) {
+                // As in etcd, only a rotated log gets its folder made.
+                if rules != nil { try Files.makeDirectories(Files.directory(of: name), permissions: 0o755) }
+                self = .file(try RollingFile(name, rules, permissions: 0o640))
+            } catch {
                 throw LogOutputError(name: name, reason: "\(error)")
             }
         }

@@ -71,7 +71,7 @@ public final class EtcdClient {
 
     private var ownFields: GRPCMetadata {
         var fields = GRPCMetadata()
-        for (name, value) in metadata.sorted(by: { $0.key < $1.key }) { fields.append(name, value) }
+        for (name, value) in metadata.ordered(by: { $0.key < $1.key }) { fields.append(name, value) }
         return fields
     }
 

@@ -66,7 +66,7 @@ package struct TransportURL: Hashable, Sendable {
             let url = try TransportURL(String(part))
             if !urls.contains(url) { urls.append(url) }
         }
-        return urls.sorted { $0.text < $1.text }
+        return urls.ordered { $0.text < $1.text }
     }
 }
 

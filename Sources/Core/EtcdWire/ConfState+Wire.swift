@@ -3,7 +3,7 @@ import EtcdBase
 extension ConfState {
     package init(_ wire: Raftpb.ConfState) {
         // Go members write the lists in any order.
-        func ids(_ list: [UInt64]) -> [MemberID] { list.sorted().map { MemberID($0) } }
+        func ids(_ list: [UInt64]) -> [MemberID] { list.ordered().map { MemberID($0) } }
         self.init(
             voters: ids(wire.voters), learners: ids(wire.learners), votersOutgoing: ids(wire.votersOutgoing), learnersNext: ids(wire.learnersNext),
             autoLeave: wire.autoLeave)

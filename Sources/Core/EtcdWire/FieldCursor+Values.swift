@@ -18,11 +18,13 @@ extension FieldCursor {
         E(rawValue: Int32(truncatingIfNeeded: try number(span, tag)))
     }
 
+    @inline(never)
     package mutating func bytes(_ span: RawSpan, _ tag: FieldTag) throws(WireError) -> [UInt8] {
         span.subscripted(try range(span, tag)).array
     }
 
     /// Invalid UTF-8 is repaired: etcd's Go code accepts any bytes in a string, and a Swift string can't hold them.
+    @inline(never)
     package mutating func string(_ span: RawSpan, _ tag: FieldTag) throws(WireError) -> String {
         unsafe span.subscripted(try range(span, tag)).withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) }
     }
@@ -34,7 +36,7 @@ extension FieldCursor {
 
     package mutating func message<M: WireMessage>(_ span: RawSpan, _ tag: FieldTag, into message: inout M?) throws(WireError) {
         var inner = try nested(try range(span, tag))
-        if message == nil { message = M() }
+        if case .none = message { message = M() }
         try message!.merge(&inner, span)
     }
 

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// The fields of a message, by which its encoding is translated to JSON and back.
 package struct MessageSchema: Sendable {
     struct Field: Sendable {
@@ -31,6 +33,7 @@ package struct MessageSchema: Sendable {
     /// In ascending order of their numbers.
     let fields: [Field]
 
+    @inline(never)
     init(_ spellings: StaticString, _ fields: [Field]) {
         (self.spellings, self.fields) = (spellings, fields)
         names = spellings.description.split(separator: ",").map { String($0.prefix { $0 != "|" }) }

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Character classes and escapes.
 extension RegexpSyntax {
     private static let controlEscapes: [Unicode.Scalar: UInt32] = ["a": 7, "t": 9, "n": 10, "v": 11, "f": 12, "r": 13]

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// A parsed file in the language of Go's text/template, with the templates that it defines. `GoExecutor` runs it.
 package final class GoProgram {
     /// The strings that the file spells out. Unlike the data they are no secret, so a message may show them.

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// What a key tells of its object: `/registry/[GROUP/]RESOURCE/[NAMESPACE/]NAME`, where `--etcd-prefix` may replace `/registry`.
 struct KubernetesKey {
     /// The kinds of built-in resources, whose folder is their plural in lower case.

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 
 /// Writes YAML with the indentation, the quotes and the line breaks that kubectl has, so that the two can be compared with diff(1).
 struct KubernetesYAML {

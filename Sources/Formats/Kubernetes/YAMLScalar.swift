@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 
 /// Decides whether a line of printable text needs quotes in YAML 1.1, which is what Kubernetes reads.
 enum YAMLScalar {

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// The values without quotes or brackets: booleans, numbers, dates and times.
 extension TOMLScanner {
     private typealias Bytes = ArraySlice<UInt8>

@@ -12,7 +12,7 @@ package struct MemberCalls {
     package var leader: MemberID
 
     package init(members: [ClusterMember], removed: [MemberID], leader: MemberID) {
-        self.members = members.sorted { $0.id.rawValue < $1.id.rawValue }
+        self.members = members.ordered { $0.id.rawValue < $1.id.rawValue }
         self.removed = removed
         self.leader = leader
     }
@@ -20,7 +20,7 @@ package struct MemberCalls {
     /// The addresses for clients, in one line of text.
     package func machines(method: String) -> PlainAnswer {
         guard ["GET", "HEAD"].contains(method) else { return MessageAnswer.methodNotAllowed(["GET", "HEAD"]) }
-        let urls = members.flatMap(\.clientURLs).sorted()
+        let urls = members.flatMap(\.clientURLs).ordered()
         return PlainAnswer(status: 200, headers: [("Content-Type", "text/plain; charset=utf-8")], body: Bytes(urls.joined(separator: ", ")))
     }
 
@@ -127,6 +127,6 @@ package struct MemberCalls {
         } catch {
             throw .refused(400, error.reason)
         }
-        return urls.sorted()
+        return urls.ordered()
     }
 }

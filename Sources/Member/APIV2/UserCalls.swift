@@ -91,7 +91,7 @@ package struct UserCalls {
     private func listUsers(_ dialogue: inout Dialogue) throws(Interruption) -> PlainAnswer {
         let users = (try dialogue.node("/users")?.nodes ?? []).compactMap { try? UserRecord(json: Bytes($0.text).span).withRootRole() }
         let known = try dialogue.roles()
-        let listed = users.sorted { $0.name < $1.name }.map { user in
+        let listed = users.ordered { $0.name < $1.name }.map { user in
             (user, (user.roles ?? []).compactMap { Self.role($0, of: known) })
         }
         return MessageAnswer.json { json in
@@ -175,7 +175,7 @@ package struct UserCalls {
     }
 
     private func listRoles(_ dialogue: inout Dialogue) throws(Interruption) -> PlainAnswer {
-        let roles = ([RoleRecord.root] + (try dialogue.roles().values)).sorted { $0.name < $1.name }
+        let roles = ([RoleRecord.root] + (try dialogue.roles().values)).ordered { $0.name < $1.name }
         return MessageAnswer.json { json in
             json.open()
             json.list("roles", values: roles) { $0.write(to: &$1) }

@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdPlatform
 import Storage
 
@@ -18,7 +19,7 @@ package enum LostDatabaseFiles {
     /// The databases in `directory` that may have intact rows, the best first: the present one, then those that were put aside, the newest first.
     package static func candidates(in directory: String) -> [String] {
         let aside: [String] = ((try? Files.list(directory)) ?? []).filter { $0.hasPrefix("lmdb.damaged") }.map { "\(directory)/\($0)" }
-        let all: [String] = [directory + "/lmdb"] + aside.sorted { Files.stamp($0)?.modified ?? 0 > Files.stamp($1)?.modified ?? 0 }
+        let all: [String] = [directory + "/lmdb"] + aside.ordered { Files.stamp($0)?.modified ?? 0 > Files.stamp($1)?.modified ?? 0 }
         return all.filter { Files.stamp($0)?.bytes ?? 0 > 0 }
     }
 

@@ -40,7 +40,7 @@ package struct SnapFiles: Sendable {
     }
 
     /// All .snap files, oldest first.
-    package func names() throws(FileError) -> [SnapName] { try Files.list(directory).compactMap { SnapName(fileName: $0) }.sorted() }
+    package func names() throws(FileError) -> [SnapName] { try Files.list(directory).compactMap { SnapName(fileName: $0) }.ordered() }
 
     /// Loads the snapshot in the file, or returns why the file is not valid.
     package func load(_ name: SnapName) throws(FileError) -> Result<RaftSnapshot, SnapCodec.Failure> {

@@ -81,12 +81,12 @@ package struct WALReader {
         self.limits = limits
         self.use = use
         self.notice = notice
-        names = try asLogWork { () throws(FileError) in try Files.list(directory).compactMap { WALSegmentName(fileName: $0) }.sorted() }
+        names = try asLogWork { () throws(FileError) in try Files.list(directory).compactMap { WALSegmentName(fileName: $0) }.ordered() }
     }
 
     private mutating func recover(_ snapshots: SnapFiles) throws(WALFileError) -> Recovered {
         let recorded = try adoptRecorded(into: snapshots)
-        let candidates = try asLogWork { () throws(FileError) in Set(try snapshots.names() + (recorded.map { [$0.name] } ?? [])).sorted() }
+        let candidates = try asLogWork { () throws(FileError) in Set(try snapshots.names() + (recorded.map { [$0.name] } ?? [])).ordered() }
         var unconfirmed: [SnapName] = []
         for name in candidates.reversed() {
             guard let snapshot = try recorded?.name == name ? recorded : load(name, from: snapshots) else { continue }

@@ -133,7 +133,7 @@ extension WALWriter {
     /// locked them. Returns the removed names.
     package func purge(kept: Int) throws(FileError) -> [String] {
         guard kept > 0 else { return [] }
-        let names = try Files.list(directory).compactMap { WALSegmentName(fileName: $0) }.sorted()
+        let names = try Files.list(directory).compactMap { WALSegmentName(fileName: $0) }.ordered()
         var removed: [String] = []
         for name in names.dropLast(kept) where name < segments[0].name {
             let path = "\(directory)/\(name)"

@@ -40,7 +40,7 @@ struct KeysRegistry: FounderRegistry {
         }
         do throws(KeysError) {
             let list = try ask(.get("", sorted: true, quorum: true))
-            let nodes = (list.node.nodes ?? []).filter { !$0.isDirectory && !Self.name($0).hasPrefix("_") }.sorted {
+            let nodes = (list.node.nodes ?? []).filter { !$0.isDirectory && !Self.name($0).hasPrefix("_") }.ordered {
                 $0.createdIndex < $1.createdIndex
             }
             return FounderList(

@@ -51,7 +51,7 @@ struct StoreRegistry: FounderRegistry {
             throw .final("discovery: size key is bad: \(sizeKey) is \"\(text)\", not a number of members; correct it")
         }
         let found = try attempt { () throws(ClientError) in try client.get(members) }
-        let entries = found.keyValues.sorted { $0.createRevision < $1.createRevision }.map { pair in
+        let entries = found.keyValues.ordered { $0.createRevision < $1.createRevision }.map { pair in
             FounderList.Entry(
                 id: String(decoding: pair.key, as: UTF8.self).split(separator: "/").last.map(String.init) ?? "",
                 value: String(decoding: pair.value, as: UTF8.self))

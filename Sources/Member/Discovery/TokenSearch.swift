@@ -17,7 +17,7 @@ struct TokenSearch<Registry: FounderRegistry> {
     let logger: Logger
 
     func run() throws(DiscoveryError) -> [EtcdConfiguration.Member] {
-        let urls = flags.advertisePeerURLs.map(\.text).sorted()
+        let urls = flags.advertisePeerURLs.map(\.text).ordered()
         let me = FounderList.Entry(id: id, value: urls.map { "\(flags.name)=\($0)" }.joined(separator: ","))
         var shown: [FounderList.Entry] = []
         return try repeating { () throws(RegistryFailure) in try step(me, &shown) }

@@ -34,13 +34,13 @@ extension Member {
         let before = Dictionary(uniqueKeysWithValues: changeable.map { ($0, earlierValues[$0] ?? latest.setting($0).value) })
         let wanted = before.filter { $0.value != settings.setting($0.key).value }
         earlierValues = wanted.filter { rejected.contains($0.key) }
-        let changed = wanted.keys.filter { !rejected.contains($0) }.sorted()
+        let changed = wanted.keys.filter { !rejected.contains($0) }.ordered()
         let later = settings.differences(from: started).filter { !changeable.contains($0) }
         // What is said here is written if either level allows it.
         logger.level = min(logger.level, new.log.level)
         logger.info("read the settings again", ["changed": .strings(changed)])
         if !earlierValues.isEmpty {
-            logger.warn("these settings are not in force until their TLS files can be used", ["flags": .strings(earlierValues.keys.sorted())])
+            logger.warn("these settings are not in force until their TLS files can be used", ["flags": .strings(earlierValues.keys.ordered())])
         }
         if !later.isEmpty { logger.warn("these settings have changed too, and need a restart", ["flags": .strings(later)]) }
         if new.rootPassword != flags.rootPassword { logger.warn("ETCD_ROOT_PASSWORD has changed too, and is only read at a start") }

@@ -79,8 +79,8 @@ extension EtcdConfiguration {
                 throw UsageError("\(origin): member \"\(name)\": \(error.reason)")
             }
         }
-        return urls.keys.sorted().map { name in
-            Member(name: name, peerURLs: (urls[name] ?? []).sorted { $0.text < $1.text })
+        return urls.keys.ordered().map { name in
+            Member(name: name, peerURLs: (urls[name] ?? []).ordered { $0.text < $1.text })
         }
     }
 

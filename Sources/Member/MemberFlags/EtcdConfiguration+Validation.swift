@@ -85,8 +85,8 @@ extension EtcdConfiguration {
 
     private func checkAdvertisedMatches(_ own: Member, _ comparison: PeerURLComparison) throws(UsageError) {
         guard let difference = comparison.difference(advertisePeerURLs, own.peerURLs) else { return }
-        let advertised = advertisePeerURLs.map(\.text).sorted()
-        let listed = own.peerURLs.map(\.text).sorted()
+        let advertised = advertisePeerURLs.map(\.text).ordered()
+        let listed = own.peerURLs.map(\.text).ordered()
         let unadvertised = listed.filter { !advertised.contains($0) }.map { "\(name)=\($0)" }
         if !unadvertised.isEmpty {
             throw UsageError(

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 
 /// The features that `--feature-gates` turns on and off, with the names of releases 3.6 and 3.7.
 ///

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 
 /// The arguments and variables that a member shows in the process list, where security scanners look for its settings (SECURITY.md).
 ///

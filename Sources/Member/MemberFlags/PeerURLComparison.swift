@@ -31,14 +31,14 @@ package struct PeerURLComparison {
     /// Nil when the lists are equivalent; otherwise the difference.
     package func difference(_ a: [TransportURL], _ b: [TransportURL]) -> String? {
         guard a.count == b.count else { return "\(a.count) addresses are not \(b.count)" }
-        let texts = [a, b].map { $0.map(\.text).sorted() }
+        let texts = [a, b].map { $0.map(\.text).ordered() }
         if texts[0] == texts[1] { return nil }
         var found: [TransportURL: [String]] = [:]
         for url in a + b where found[url] == nil {
             do throws(ResolveError) { found[url] = try addresses(url).get() } catch { return "\(error)" }
         }
         func resolved(choosing choose: ([String]) -> String?) -> [[String]] {
-            [a, b].map { list in list.map { "\($0.scheme.rawValue)://\(found[$0].flatMap(choose) ?? $0.address)" }.sorted() }
+            [a, b].map { list in list.map { "\($0.scheme.rawValue)://\(found[$0].flatMap(choose) ?? $0.address)" }.ordered() }
         }
         // etcd compares the best address of each name. A name with both families also stands for its IPv4 address.
         let best = resolved { $0.first }

@@ -43,7 +43,7 @@ struct BackupChoice {
     private static func rivals(of cluster: ClusterID, in backups: [Backup], by end: Int64) -> [ClusterID] {
         guard let first = backups.first(where: { $0.cluster == cluster }) else { return [] }
         let others = Set(backups.filter { $0.seconds <= end && $0.cluster != cluster }.map(\.cluster))
-        return others.filter { other in backups.of(other).contains { $0.seconds > first.seconds } }.sorted()
+        return others.filter { other in backups.of(other).contains { $0.seconds > first.seconds } }.ordered()
     }
 
     /// Nil if none is named.

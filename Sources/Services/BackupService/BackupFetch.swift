@@ -45,7 +45,7 @@ final class BackupFetch {
             catalogue.files[index].isWhole = false
         }
         do throws(BackupFailure) { return try RestorePoint.all(choice, recording: recording, in: catalogue) } catch {
-            throw BackupFailure(error.reason, (damaged.values.sorted() + [error.description]).joined(separator: "; "))
+            throw BackupFailure(error.reason, (damaged.values.ordered() + [error.description]).joined(separator: "; "))
         }
     }
 
@@ -53,7 +53,7 @@ final class BackupFetch {
     func fill(_ copy: BackupCopy, from first: [RestorePoint], scratch: String) throws(BackupFailure) -> Made {
         for attempt in 0..<Self.attemptsMax {
             guard var made = try fill(copy, fromBestOf: attempt == 0 ? first : try choose(), scratch) else { continue }
-            made.warnings += damaged.values.sorted().map { "\($0); the copy was made without it" }
+            made.warnings += damaged.values.ordered().map { "\($0); the copy was made without it" }
             return made
         }
         throw BackupFailure(.storage, "too many files in \(storage.place) are damaged or gone; see etcd-backup list --verify")

@@ -29,7 +29,7 @@ struct Catalogue: Equatable {
                 if let next = own.first(where: { $0.seconds > end.until / 1000 }), next.revision < end.last { found.append(HistoryBreak(at: next)) }
             }
         }
-        return found.filter { $0.seconds <= now }.sorted { $0.name < $1.name }.reduce(into: []) { if $0.last != $1 { $0.append($1) } }
+        return found.filter { $0.seconds <= now }.ordered { $0.name < $1.name }.reduce(into: []) { if $0.last != $1 { $0.append($1) } }
     }
 
     /// The last backup from before a break, and the periods that have what came after it.

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// What is to be kept, and the part of it that the calendar decides: the newest backup of each of the last hours, days and weeks that have any. Hours,
 /// days and weeks are those of UTC, and weeks begin on Monday. `RetentionPlan` decides what is removed. Pure functions.
 struct Retention: Equatable, Sendable {
@@ -19,7 +21,7 @@ struct Retention: Equatable, Sendable {
     func superfluous(_ backups: [Backup], besides made: Backup) -> [Backup] {
         guard !keepsEverything else { return [] }
         let newestFirst = backups.filter { $0.cluster == made.cluster && $0.seconds <= made.seconds }
-            .sorted { ($0.seconds, $0.revision) > ($1.seconds, $1.revision) }
+            .ordered { ($0.seconds, $0.revision) > ($1.seconds, $1.revision) }
         var kept: Set<String> = [made.name]
         keep(hours, of: newestFirst, in: &kept) { $0 / 3600 }
         keep(days, of: newestFirst, in: &kept) { $0 / 86_400 }

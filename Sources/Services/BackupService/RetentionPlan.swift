@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Decides from the whole catalogue what may be removed. Nothing else removes a backup. Pure functions.
 ///
 /// These stay restorable:
@@ -41,7 +43,7 @@ struct RetentionPlan {
             let later = period.snapshots.drop { $0 != start }
             forUsers += zip(later, later.dropFirst()).filter { users($0) != users($1) || users($1) == 0 }.map { $1 }
         }
-        needed.formUnion(forUsers.sorted { $0.seconds < $1.seconds }.suffix(Self.snapshotsForUsersMax).map(\.name))
+        needed.formUnion(forUsers.ordered { $0.seconds < $1.seconds }.suffix(Self.snapshotsForUsersMax).map(\.name))
     }
 
     private mutating func keepEnd(before mark: HistoryBreak, _ periods: [RestorablePeriod], _ catalogue: Catalogue) {

@@ -116,7 +116,7 @@ final class Registry {
             guard let row = response.kvs.first(where: { $0.key == sizeKey }), let size = Int(String(decoding: row.value, as: UTF8.self)) else {
                 return done(.failure(.noSuchToken(revision: revision)))
             }
-            let found = response.kvs.filter { $0.key.starts(with: members) }.sorted { $0.createRevision < $1.createRevision }.map { row in
+            let found = response.kvs.filter { $0.key.starts(with: members) }.ordered { $0.createRevision < $1.createRevision }.map { row in
                 Founder(
                     id: String(decoding: row.key.dropFirst(members.count), as: UTF8.self), value: row.value, created: row.createRevision,
                     modified: row.modRevision)

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// What a request's path names.
 enum TokenPath: Equatable {
     case token(String)

@@ -40,10 +40,10 @@ package struct ClusterAnswers {
         if let (id, names) = selves.first(where: { $0.value.count > 1 }) {
             let text: String =
                 "\(names.count) clusters have the id \(GoText.hex(clusterID)), and all accept writes, as after a restore without --initial-cluster: "
-                + names.sorted().joined(separator: "; ")
+                + names.ordered().joined(separator: "; ")
             return ([id], text)
         }
-        let leaders: [Etcdserverpb.StatusResponse] = confirmed.sorted().compactMap { statuses[$0] }.filter { $0.leader != 0 }
+        let leaders: [Etcdserverpb.StatusResponse] = confirmed.ordered().compactMap { statuses[$0] }.filter { $0.leader != 0 }
         if let old = leaders.min(by: { $0.raftTerm < $1.raftTerm }), let new = leaders.max(by: { $0.raftTerm < $1.raftTerm }),
             old.relation(to: new) == .superseded, members.contains(where: { !$0.site.isEmpty })
         {
@@ -52,9 +52,9 @@ package struct ClusterAnswers {
                 + "accept writes"
             return ([old.leader, new.leader], text)
         }
-        for (one, listed) in lists.sorted(by: { $0.key < $1.key }) {
+        for (one, listed) in lists.ordered(by: { $0.key < $1.key }) {
             guard let leader = statuses[one]?.leader, leader != 0 else { continue }
-            for other in lists.keys.sorted() where !listed.contains(other) {
+            for other in lists.keys.ordered() where !listed.contains(other) {
                 guard let second = statuses[other]?.leader, second != 0, !listed.contains(second) else { continue }
                 let text: String =
                     "two clusters have the id \(GoText.hex(clusterID)), and both accept writes: member \(GoText.hex(leader)) leads one and member "

@@ -36,9 +36,9 @@ package struct ClusterTimeline {
         isPartial = told.contains(where: \.isPartial)
         self.missing = members.filter { member in !told.contains { $0.member == member.id } }.map { ($0.id, missing[$0.id] ?? "no answer") }
         let distinct: [UInt64: MemberTimeline] = Dictionary(told.map { ($0.member, $0) }) { first, _ in first }
-        let all: [(member: UInt64, event: TimelineEvent)] = distinct.keys.sorted().flatMap { id in (distinct[id]?.events ?? []).map { (id, $0) } }
+        let all: [(member: UInt64, event: TimelineEvent)] = distinct.keys.ordered().flatMap { id in (distinct[id]?.events ?? []).map { (id, $0) } }
         var positions: [String: [Int]] = [:]
-        for (member, event) in all.sorted(by: { $0.event.at < $1.event.at }) {
+        for (member, event) in all.ordered(by: { $0.event.at < $1.event.at }) {
             if let position = positions[event.text]?.last(where: { Self.isSame(entries[$0], event, seenBy: member) }) {
                 Self.merge(event, seenBy: member, into: &entries[position])
             } else {
@@ -101,7 +101,7 @@ package struct ClusterTimeline {
     package func text(of entry: Entry) -> String {
         let (text, start): (String, String) = (self.text(entry.event), "the connection ")
         guard entry.event.kind == .connection, text.hasPrefix(start) else { return text }
-        let names: [String] = entry.seenBy.map(label).sorted()
+        let names: [String] = entry.seenBy.map(label).ordered()
         let owners: String = [names.dropLast().joined(separator: ", "), names.last ?? ""].filter { !$0.isEmpty }.joined(separator: " and ")
         return start + "from \(DoctorReport.printable(owners)) " + String(text.dropFirst(start.count))
     }

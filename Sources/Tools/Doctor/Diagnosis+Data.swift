@@ -37,7 +37,7 @@ extension Diagnosis {
             let reason = member.hash == nil ? member.failures[.hash] ?? "no answer" : "no other member gave a hash of the same revisions"
             omit(.hashes, for: member.id, reason)
         }
-        let groups = Dictionary(grouping: compared.keys.sorted()) { compared[$0]?.value ?? 0 }.sorted { $0.key < $1.key }
+        let groups = Dictionary(grouping: compared.keys.ordered()) { compared[$0]?.value ?? 0 }.ordered { $0.key < $1.key }
         guard groups.count > 1, let revision = compared.first?.value.revision else { return nil }
         return (
             groups.map(\.value), "at revision \(revision) the hash is " + groups.map { "\($0.key) on \(labels($0.value))" }.joined(separator: "; ")
@@ -54,7 +54,7 @@ extension Diagnosis {
             return (member.id, revision, least...most)
         }
         guard let entry = steady.map(\.entries.lowerBound).max(), steady.allSatisfy({ $0.entries.contains(entry) }) else { return nil }
-        let groups = Dictionary(grouping: steady, by: \.revision).mapValues { $0.map(\.id) }.sorted { $0.key < $1.key }
+        let groups = Dictionary(grouping: steady, by: \.revision).mapValues { $0.map(\.id) }.ordered { $0.key < $1.key }
         guard groups.count > 1 else { return nil }
         return (
             groups.map(\.value), "after entry \(entry) the revision is " + groups.map { "\($0.key) on \(labels($0.value))" }.joined(separator: "; ")
@@ -207,7 +207,7 @@ extension Diagnosis {
 
     mutating func checkVersions() {
         let groups = Dictionary(grouping: answering) { $0.status?.version ?? "" }.filter { !$0.key.isEmpty }.mapValues { $0.map(\.id) }
-            .sorted { ($0.value.count, $0.key) > ($1.value.count, $1.key) }
+            .ordered { ($0.value.count, $0.key) > ($1.value.count, $1.key) }
         guard groups.count > 1 else { return }
         let evidence = "the members run different versions: " + groups.map { "\($0.key) on \(labels($0.value))" }.joined(separator: "; ")
         let cure = "Finish the upgrade, one member at a time, and ask `etcdctl member can-stop` before each. See docs/operate/upgrades.md."

@@ -24,7 +24,7 @@ extension Diagnosis {
             let when = left > 0 ? "expires in \(Self.time(left))" : "expired \(Self.time(-left)) ago"
             let evidence = "\(owner) \(when): \(uses.map(\.place).joined(separator: ", "))"
             let cure = "Put a new certificate in its place; members read it without a restart. See docs/operate/security.md, \"Renew certificates\"."
-            let members = Set(uses.compactMap(\.member)).sorted()
+            let members = Set(uses.compactMap(\.member)).ordered()
             findings.append(
                 Finding(left > 0 ? .certificateExpiring : .certificateExpired, left > 0 ? .warning : .critical, members, evidence, cure: cure))
         }
@@ -41,7 +41,7 @@ extension Diagnosis {
         if let file = facts.identity { all += file.certificates.map { Sighting(certificate: $0, place: "\(file.flag) \(file.path)") } }
         if let file = facts.authorities {
             // A bundle may hold authorities that have signed nothing here, and an old certificate beside its renewal.
-            for issuer in Set(all.map(\.certificate.issuer)).sorted() {
+            for issuer in Set(all.map(\.certificate.issuer)).ordered() {
                 guard let newest = file.certificates.filter({ $0.subject == issuer }).max(by: { $0.notAfter < $1.notAfter }) else { continue }
                 all.append(Sighting(certificate: newest, place: "\(file.flag) \(file.path)"))
             }

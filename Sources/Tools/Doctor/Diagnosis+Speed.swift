@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 import EtcdWire
 
 /// The rules about disks, links and watchers. They use only what happened during the observation.
@@ -73,12 +74,12 @@ extension Diagnosis {
         guard let first = slow.first else { return }
         var common = slow.reduce(first.ends) { $0.intersection($1.ends) }
         if common.count > 1, let leader { common.remove(leader.id) }
-        let trips = slow.map { "\(Self.time($0.seconds)) between \($0.ends.map { labels([$0]) }.sorted().joined(separator: " and "))" }
+        let trips = slow.map { "\(Self.time($0.seconds)) between \($0.ends.map { labels([$0]) }.ordered().joined(separator: " and "))" }
         let evidence = "a round trip takes \(trips.joined(separator: ", ")) (the limit is \(Self.time(limits.roundTripSeconds)))"
         let cure =
             "Look for loss, congestion or a detour in the network. If the distance is intended, set --heartbeat-interval to the round trip and "
             + "--election-timeout to ten times that on all members" + (facts.isForConsole ? "." : ", and raise this command's --slow-link.")
-        suspect(Finding(.slowLink, .warning, common.sorted(), evidence, cure: cure))
+        suspect(Finding(.slowLink, .warning, common.ordered(), evidence, cure: cure))
     }
 
     /// The quickest of the members' own probes. One slow probe is only a reason to wait for the next.

@@ -103,5 +103,5 @@ package struct Diagnosis {
     static func count(_ value: Double) -> String { GoText.fixed(value, 0) }
 
     /// The lower one of two in the middle, so that one outlier among two samples does not count.
-    static func median(_ values: [Double]) -> Double { values.isEmpty ? 0 : values.sorted()[(values.count - 1) / 2] }
+    static func median(_ values: [Double]) -> Double { values.isEmpty ? 0 : values.ordered()[(values.count - 1) / 2] }
 }

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 import EtcdWire
 
 /// A `Diagnosis` as text for people and as JSON for programs.

@@ -171,7 +171,7 @@ package final class Examination {
         }
         guard facts.members.isEmpty else { return }
         facts.clusterID = header.clusterID
-        facts.members = list.members.sorted { ($0.name, $0.id) < ($1.name, $1.id) }.map { DoctorFacts.Member(listed: $0) }
+        facts.members = list.members.ordered { ($0.name, $0.id) < ($1.name, $1.id) }.map { DoctorFacts.Member(listed: $0) }
     }
 
     /// The list may need a user, and a login needs a quorum. The metrics need neither.
@@ -185,7 +185,7 @@ package final class Examination {
                 guard facts.members.isEmpty, let metrics, let own = metrics.memberID, metrics[.isLearner] != 1 else { return }
                 let peers = metrics.members(.knownPeers, "Remote")
                 guard metrics.isOurs || !peers.isEmpty else { return }
-                facts.members = Set(peers + [own]).sorted().map { id in .init(listed: .with { ($0.id, $0.name) = (id, GoText.hex(id)) }) }
+                facts.members = Set(peers + [own]).ordered().map { id in .init(listed: .with { ($0.id, $0.name) = (id, GoText.hex(id)) }) }
             }
         }
         wait(until: Clock.now + patience) { open == 0 || !facts.members.isEmpty }

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 import EtcdWire
 
 /// The few series of a /metrics page that `etcdctl doctor` and the console use. Lines that cannot be read are left out.

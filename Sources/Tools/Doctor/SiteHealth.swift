@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 import EtcdWire
 
 /// Decides which site's loss the cluster survives, and says how far each standby is behind. Has no sites if no member names one.
@@ -28,7 +29,7 @@ package struct SiteHealth {
     package init(_ members: [Etcdserverpb.Member], failed: Set<UInt64>, hasQuorum: Bool, leader: Etcdserverpb.StatusResponse?) {
         self.hasQuorum = hasQuorum
         let placed: [Etcdserverpb.Member] = members.filter { !$0.name.isEmpty || !$0.isLearner }
-        let names: [String] = members.contains { !$0.site.isEmpty } ? Set(placed.map(\.site)).sorted() : []
+        let names: [String] = members.contains { !$0.site.isEmpty } ? Set(placed.map(\.site)).ordered() : []
         let voters: [Etcdserverpb.Member] = members.filter { !$0.isLearner }
         let lags: [Etcdserverpb.Standby] = leader?.standbys ?? []
         func lag(of member: Etcdserverpb.Member) -> Etcdserverpb.Standby? { lags.first { $0.id == member.id } }
@@ -41,18 +42,18 @@ package struct SiteHealth {
             return Site(
                 name: name, voters: own.count { !$0.isLearner }, learners: own.count(where: \.isLearner),
                 survivesLoss: hasQuorum && left * 2 > voters.count,
-                successors: able.sorted())
+                successors: able.ordered())
         }
         standbys = placed.filter { member in
             member.isLearner && !member.site.isEmpty && (lag(of: member) != nil || !voters.contains { $0.site == member.site })
         }
-        .sorted { ($0.site, $0.name) < ($1.site, $1.name) }.map { Standby(member: $0, lag: lag(of: $0)) }
+        .ordered { ($0.site, $0.name) < ($1.site, $1.name) }.map { Standby(member: $0, lag: lag(of: $0)) }
     }
 
     /// Sentences about the loss of each site.
     package var losses: [String] {
         guard hasQuorum else {
-            let able: [String] = Set(sites.flatMap(\.successors)).sorted()
+            let able: [String] = Set(sites.flatMap(\.successors)).ordered()
             return able.isEmpty
                 ? [] : ["If the other voters are lost with their site, go on with: etcdctl site takeover \(able.joined(separator: " or "))"]
         }

@@ -46,7 +46,7 @@ package struct SummedTraffic {
     /// The busiest first, by the sum of the `columns` at the positions in `order`. A `limit` of 0 is none.
     package func rows(_ list: Int, order: [Int], limit: Int) -> ArraySlice<(key: Name, value: Numbers)> {
         func rank(_ numbers: Numbers) -> Int64 { order.reduce(0) { saturatingSum($0, numbers.counts[$1]) } }
-        let sorted = lists[list].sorted { first, second in
+        let sorted = lists[list].ordered { first, second in
             let (mine, theirs) = (rank(first.value), rank(second.value))
             return mine != theirs ? mine > theirs : first.key.bytes.lexicographicallyPrecedes(second.key.bytes)
         }

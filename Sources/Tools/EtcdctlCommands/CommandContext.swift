@@ -171,7 +171,7 @@ final class CommandContext {
     /// With --debug, prints every flag that the environment can set, without passwords.
     private func printSettings() {
         let shown = EtcdctlProgram.globalFlags.filter { !$0.isHidden }.map(\.name) + inherited
-        for name in shown.sorted() {
+        for name in shown.ordered() {
             var value = invocation.printed(name)
             if name == "password", !value.isEmpty { value = "<hidden>" }
             if name == "user", let colon = value.firstIndex(of: ":") { value = value[...colon] + "<hidden>" }

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 
 /// `--hex` in JSON and fields: the ids of clusters, members and leases become the texts that commands take as arguments. Many readers of JSON round numbers
 /// of 64 bits. It works on finished text, so that no answer can be forgotten. The cases say whose id a field `ID` is.

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 
 /// Splits a line of an interactive command into words, which are separated by white space or in quotes. Lines and words are `ByteText`.
 enum Words {

@@ -89,8 +89,8 @@ enum RestoreCommand {
         let advertised = Set(ownURLs.map(\.text))
         let named = Set(own.peerURLs.map(\.text))
         guard advertised == named || PeerURLComparison.asking(limit: .seconds(1)).difference(ownURLs, own.peerURLs) == nil else {
-            let missing = named.subtracting(advertised).sorted().map { "\(name)=\($0)" }
-            let texts = advertised.sorted().joined(separator: ",")
+            let missing = named.subtracting(advertised).ordered().map { "\(name)=\($0)" }
+            let texts = advertised.ordered().joined(separator: ",")
             guard missing.isEmpty else {
                 throw ToolError("--initial-cluster has \(missing.joined(separator: ",")) but missing from --initial-advertise-peer-urls=\(texts)")
             }
@@ -98,14 +98,14 @@ enum RestoreCommand {
         }
         var members: [ClusterMember] = []
         for member in listed {
-            let texts = member.peerURLs.map(\.text).sorted()
+            let texts = member.peerURLs.map(\.text).ordered()
             let id = Identity.member(peerURLs: texts, token: token)
             if let twin = members.first(where: { $0.id == id }) {
                 throw ToolError("--initial-cluster: \(twin.name) and \(member.name) have the same URLs")
             }
             members.append(ClusterMember(id: id, name: member.name, peerURLs: texts))
         }
-        return members.sorted { $0.id < $1.id }
+        return members.ordered { $0.id < $1.id }
     }
 
     private static func parse(_ list: String) throws(ToolError) -> [TransportURL] {

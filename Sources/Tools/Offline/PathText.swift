@@ -1,3 +1,4 @@
+import EtcdBase
 import Glibc
 
 /// Paths as users write them.

@@ -52,7 +52,7 @@ package struct KeysCall: Sendable {
 
     /// Sorted by name, as Go's client does it.
     static func encoded(_ fields: [(name: String, value: String)]) -> String {
-        fields.sorted { $0.name < $1.name }.map { "\(WebAddress.encoded(form: $0.name))=\(WebAddress.encoded(form: $0.value))" }.joined(
+        fields.ordered { $0.name < $1.name }.map { "\(WebAddress.encoded(form: $0.name))=\(WebAddress.encoded(form: $0.value))" }.joined(
             separator: "&")
     }
 

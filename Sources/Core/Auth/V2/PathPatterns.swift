@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Which keys of the v2 API a role may use: exact paths, and beginnings of paths that are marked by a `*` at the end (v2.md §7).
 ///
 /// Keys are compared in their clean form, such as `/a/b`; the root is `/`. etcd compares what the client has typed, so that a slash at the
@@ -43,14 +45,14 @@ package struct PathPatterns: Equatable, Sendable {
         for pattern in more ?? [] where !all.insert(pattern).inserted {
             throw UserRecordError(409, "auth: Granting duplicate \(kind) permission \(pattern)")
         }
-        return all.sorted()
+        return all.ordered()
     }
 
     /// Without some patterns. Those that are not there are ignored.
     package func revoking(_ less: PathPatterns?) -> PathPatterns {
         guard let less else { return self }
         return PathPatterns(
-            read: Set(read ?? []).subtracting(less.read ?? []).sorted(), write: Set(write ?? []).subtracting(less.write ?? []).sorted())
+            read: Set(read ?? []).subtracting(less.read ?? []).ordered(), write: Set(write ?? []).subtracting(less.write ?? []).ordered())
     }
 }
 

@@ -35,7 +35,7 @@ package struct UserRecord: Equatable, Sendable {
         for role in request.revoke where left.remove(role) == nil {
             throw UserRecordError(409, "auth: Revoking ungranted role \(role) for user \(name)")
         }
-        let user = UserRecord(name, password: hash ?? password, roles: left.sorted())
+        let user = UserRecord(name, password: hash ?? password, roles: left.ordered())
         guard user != self else {
             throw UserRecordError(400, "auth: User not updated. Use grant/revoke/password to update the user.")
         }

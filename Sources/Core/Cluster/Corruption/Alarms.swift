@@ -35,7 +35,7 @@ package struct Alarms: Sendable, Equatable {
 
     /// Alarms of `kind`, or all if it is 0, ascending by kind and member.
     package func all(kind: Int32 = 0) -> [Alarm] {
-        raised.filter { kind == 0 || $0.kind == kind }.sorted { ($0.kind, $0.member) < ($1.kind, $1.member) }
+        raised.filter { kind == 0 || $0.kind == kind }.ordered { ($0.kind, $0.member) < ($1.kind, $1.member) }
     }
 
     package var isEmpty: Bool { raised.isEmpty }

@@ -64,6 +64,6 @@ package enum HashComparison {
         guard let right = holders.first(where: { $0.value.count >= quorum })?.key else {
             return Verdict(corrupt: [.zero], isComplete: isComplete)
         }
-        return Verdict(corrupt: holders.filter { $0.key != right }.flatMap(\.value).sorted(), isComplete: isComplete)
+        return Verdict(corrupt: holders.filter { $0.key != right }.flatMap(\.value).ordered(), isComplete: isComplete)
     }
 }

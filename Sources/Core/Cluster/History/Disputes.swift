@@ -58,7 +58,7 @@ package struct Disputes: Sendable {
     /// All peers with which this member disagrees.
     package var peers: Set<MemberID> { Set(strangers).union(claims.keys).union(rivals.keys) }
     /// Those that began with other data, ascending.
-    private var strangers: [MemberID] { origins.filter { Origin.conflict($0.value.origin, with: origin) != nil }.keys.sorted() }
+    private var strangers: [MemberID] { origins.filter { Origin.conflict($0.value.origin, with: origin) != nil }.keys.ordered() }
 
     /// `leader`: this member's.
     package mutating func note(_ encounter: Encounter, leader: MemberID, now: Instant) {
@@ -117,7 +117,7 @@ package struct Disputes: Sendable {
         // The first leader has term 2. An entry that is not applied yet may be a write that another member has acknowledged.
         let losesNothing: Bool = own.lastTerm <= 1 || own.blank && own.appliedIndex == own.lastIndex && contact != .awaited
         let isOutvoted: Bool = losesNothing || !own.hasQuorum { claims[MemberID($0.id)] == nil }
-        for claim in claims.values.map(\.encounter).sorted(by: { $0.peer < $1.peer }) {
+        for claim in claims.values.map(\.encounter).ordered(by: { $0.peer < $1.peer }) {
             let isVoter: Bool = own.listed.contains { $0.id == claim.peer.rawValue && !$0.isLearner }
             let isBelieved: Bool = claim.hasQuorum && contact == .lost || isVoter && isOutvoted
             if case .otherData(let text) = claim.finding, isBelieved { return .exit(text) }
@@ -132,7 +132,7 @@ package struct Disputes: Sendable {
         // A member that has not announced itself goes through the members of the past.
         guard let me = own.listed.first(where: { $0.id == own.id && !$0.clientURLs.isEmpty }) else { return nil }
         var replaced: [MemberID] = []
-        for (peer, record) in rivals.sorted(by: { $0.key < $1.key }) {
+        for (peer, record) in rivals.ordered(by: { $0.key < $1.key }) {
             guard case .younger(let theirs) = record.encounter.finding, theirs.leader != 0, !theirs.blank || own.blank else { continue }
             if theirs.prevails(overOlder: own) {
                 return .fenced("the cluster was restored or forced at the address of member \(peer.hex), and goes on there")
@@ -152,7 +152,7 @@ package struct Disputes: Sendable {
     private func verdictOnOlder(_ own: Sitepb.MemberState, _ contact: Contact) -> Verdict? {
         guard let me = own.listed.first(where: { $0.id == own.id }) else { return nil }
         var verdict: Verdict?
-        for (peer, record) in rivals.sorted(by: { $0.key < $1.key }) {
+        for (peer, record) in rivals.ordered(by: { $0.key < $1.key }) {
             guard case .older(let theirs) = record.encounter.finding, theirs.counts(me), !own.prevails(overOlder: theirs) else { continue }
             let place: String = "member \(peer.hex)" + (theirs.listed.first { $0.id == theirs.id }?.peerURLs.first.map { " at \($0)" } ?? "")
             if contact == .current, isLongLed(record) || theirs.hasQuorum(of: { rivals[MemberID($0.id)]?.supported.contains(theirs.id) == true }) {
@@ -200,7 +200,7 @@ package struct Disputes: Sendable {
 
     /// What a member that goes on has to report.
     package func complaints(_ own: Sitepb.MemberState) -> [String] {
-        let doubts: [String] = claims.sorted { $0.key < $1.key }.map { peer, record in
+        let doubts: [String] = claims.ordered { $0.key < $1.key }.map { peer, record in
             let urls: String = own.listed.first { $0.id == peer.rawValue }.map { " at \($0.peerURLs.joined(separator: ","))" } ?? ""
             let charge: String =
                 if case .removed = record.encounter.finding { "it says that this member was removed" } else {

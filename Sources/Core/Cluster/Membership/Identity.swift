@@ -6,7 +6,7 @@ package enum Identity {
     /// The id of a founding member: a digest of its sorted peer URLs and the cluster's token.
     package static func member(peerURLs: [String], token: String) -> MemberID {
         var buffer = ByteBuffer()
-        for url in peerURLs.sorted() { buffer.append(url) }
+        for url in peerURLs.ordered() { buffer.append(url) }
         buffer.append(token)
         return MemberID(digestPrefix(buffer.span))
     }
@@ -19,7 +19,7 @@ package enum Identity {
     /// The id of a cluster: a digest of its founding members' ids in ascending order. It never changes.
     package static func cluster(founders: [MemberID]) -> ClusterID {
         var buffer = ByteBuffer()
-        for id in founders.sorted() { buffer.append(bigEndian: id.rawValue) }
+        for id in founders.ordered() { buffer.append(bigEndian: id.rawValue) }
         return ClusterID(digestPrefix(buffer.span))
     }
 

@@ -21,7 +21,7 @@ package struct Incarnations: Sendable, Equatable {
 
     /// Lines `hex(member) hex16(number)`, ascending by member.
     package var text: String {
-        numbers.sorted { $0.key < $1.key }.map { "\($0.key.hex) \(Self.hex16($0.value))\n" }.joined()
+        numbers.ordered { $0.key < $1.key }.map { "\($0.key.hex) \(Self.hex16($0.value))\n" }.joined()
     }
 
     /// Nil if the text was not written by `text`. A damaged file is ignored as a whole.

@@ -23,7 +23,7 @@ package struct Membership: Sendable, Equatable {
         self.removed = removed
     }
 
-    package var sorted: [ClusterMember] { members.values.sorted { $0.id < $1.id } }
+    package var sorted: [ClusterMember] { members.values.ordered { $0.id < $1.id } }
 
     package subscript(id: MemberID) -> ClusterMember? { members[id] }
 

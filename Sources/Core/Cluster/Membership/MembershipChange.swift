@@ -47,7 +47,7 @@ package enum MembershipChange: Sendable, Equatable {
         for text in texts {
             do throws(TransportURLError) { urls.append(try TransportURL(text).text) } catch { throw .badURLs }
         }
-        return urls.sorted()
+        return urls.ordered()
     }
 }
 

@@ -13,7 +13,7 @@ package struct StatedMembership: Sendable, Equatable {
     package func differences(from stored: Membership, me: ClusterMember) -> [String] {
         var texts: [String] = []
         if stored.members.count == 1, stored.removed.isEmpty, members.count > 1 {
-            let stated: String = members.sorted { $0.key < $1.key }.flatMap { name, urls in urls.map { "\(name)=\($0)" } }.joined(separator: ",")
+            let stated: String = members.ordered { $0.key < $1.key }.flatMap { name, urls in urls.map { "\(name)=\($0)" } }.joined(separator: ",")
             texts.append(
                 "--initial-cluster is \(stated), but the stored membership has only this member, at \(me.peerURLs.joined(separator: ",")): it is a "
                     + "cluster of its own. If it was restored, stop all members, and restore each into a new directory: etcdutl snapshot restore FILE "

@@ -32,7 +32,7 @@ extension Membership {
     /// Why `site` names no site of this cluster, if it does not.
     func objection(toSite site: String) -> String? {
         guard site.isEmpty || members(at: site).isEmpty else { return nil }
-        let known: [String] = Set(members.values.map(\.site)).filter { !$0.isEmpty }.sorted()
+        let known: [String] = Set(members.values.map(\.site)).filter { !$0.isEmpty }.ordered()
         return "no member is at the site \"\(site)\"; "
             + (known.isEmpty ? "give each member its site with --site" : "the sites are \(known.joined(separator: ", "))")
     }
@@ -40,5 +40,5 @@ extension Membership {
 
 extension [ClusterMember] {
     /// For messages.
-    package var labels: String { map(\.label).sorted().joined(separator: ", ") }
+    package var labels: String { map(\.label).ordered().joined(separator: ", ") }
 }

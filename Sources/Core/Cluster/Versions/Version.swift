@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// A release number, `major.minor.patch`.
 package struct Version: Comparable, Hashable, Sendable, CustomStringConvertible {
     package var major: Int

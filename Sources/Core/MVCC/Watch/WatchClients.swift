@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// A client as far as watches are concerned: a host and the user that it has proved to be.
 package struct WatchClient: Hashable, Sendable {
     package var host: String
@@ -69,13 +71,13 @@ extension WatchHub {
     package func isOpen(_ id: WatchStreamID) -> Bool { slot(id) != nil }
 
     /// Who has watches open, the one with the most of them first.
-    package var clients: [(client: WatchClient, use: WatchUse)] { watchClients.all.sorted { $0.use.watches > $1.use.watches } }
+    package var clients: [(client: WatchClient, use: WatchUse)] { watchClients.all.ordered { $0.use.watches > $1.use.watches } }
 
     /// The same by host alone.
     package var hosts: [(host: String, use: WatchUse)] {
         var hosts: [String: WatchUse] = [:]
         for (client, use) in watchClients.all { hosts[client.host, default: WatchUse()] += use }
-        return hosts.map { ($0.key, $0.value) }.sorted { ($0.use.watches, $1.host) > ($1.use.watches, $0.host) }
+        return hosts.map { ($0.key, $0.value) }.ordered { ($0.use.watches, $1.host) > ($1.use.watches, $0.host) }
     }
 
     /// Events of the stream have left the hub, and its client has yet to take them.

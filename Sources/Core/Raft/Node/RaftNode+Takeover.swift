@@ -84,7 +84,7 @@ extension RaftNode {
         let members: [MemberID] = confState.voters + confState.learners
         guard members.contains(where: voters.contains) else { return false }
         let result: ConfState = ConfState(
-            voters: members.filter(voters.contains).sorted(), learners: members.filter { !voters.contains($0) }.sorted())
+            voters: members.filter(voters.contains).ordered(), learners: members.filter { !voters.contains($0) }.ordered())
         (heldByAll, newcomer) = (.zero, .zero)
         if let pending = takeover, pending.index != index {
             takeover = PendingTakeover(applied: result, entry: pending.entry, index: pending.index)

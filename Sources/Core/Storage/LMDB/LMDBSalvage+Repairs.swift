@@ -23,7 +23,7 @@ extension LMDBSalvage {
         let latest: [[UInt8]: (row: Row, change: Change)] = latestChanges(where: keys.contains)
         let taken: Set<Revision> = Set(rows.map(\.revision))
         var (found, served): ([(key: [UInt8], value: [UInt8])], Set<[UInt8]>) = ([], [])
-        for (key, change) in lost.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+        for (key, change) in lost.ordered(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             guard let (revision, isTombstone) = RevisionKey.decode(key.rawSpan), !taken.contains(revision), !change.key.isEmpty,
                 revision.main <= (rows.last?.revision.main ?? 1) + Int64(damaged.count),
                 latest[change.key].map({ $0.row.revision < revision }) != false
@@ -55,7 +55,7 @@ extension LMDBSalvage {
         }
         guard incomplete.contains(Bucket.lease.name) else { return found }
         let known: Set<[UInt8]> = Set(all.filter { $0.bucket == .lease }.map(\.key))
-        for id in Set(latestChanges { _ in true }.values.map(\.change.lease)).sorted() where id != 0 {
+        for id in Set(latestChanges { _ in true }.values.map(\.change.lease)).ordered() where id != 0 {
             let key: [UInt8] = (0..<8).map { UInt8(truncatingIfNeeded: id >> (56 - 8 * $0)) }
             guard !known.contains(key) else { continue }
             let lease: Leasepb.Lease = .with { ($0.id, $0.ttl) = (id, Self.leaseSeconds) }

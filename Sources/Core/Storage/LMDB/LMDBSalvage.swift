@@ -175,7 +175,7 @@ extension LMDBSalvage {
         let (standIns, replacements) = (standIns(), replacements(in: report.incomplete.map(\.bucket)))
         (report.standIns, report.repairs) = (standIns.map(\.key), replacements.map(\.note))
         let all: [Setting] = (settings + replacements.map { Setting(bucket: $0.bucket, key: $0.key, value: $0.value, page: 0) })
-            .sorted { $0.key.lexicographicallyPrecedes($1.key) }
+            .ordered { $0.key.lexicographicallyPrecedes($1.key) }
         try BoltFile.write(path) { output throws(BackendError) in try addTrees(standIns, all, to: &output) }
         return report
     }

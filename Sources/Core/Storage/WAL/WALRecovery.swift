@@ -35,7 +35,7 @@ package struct WALRecovery: ~Copyable {
 
     /// Plans the reading of the log from `snapshot` (index and term) on. `names` are the segments in the directory.
     package init(segments names: [WALSegmentName], from snapshot: WALSnapshot, limits: WALLimits) throws(WALError) {
-        self.init(planned: try Self.plan(names.sorted(), from: snapshot.index), from: snapshot, limits: limits)
+        self.init(planned: try Self.plan(names.ordered(), from: snapshot.index), from: snapshot, limits: limits)
     }
 
     private init(planned: [WALSegmentName], from snapshot: WALSnapshot, limits: WALLimits) {

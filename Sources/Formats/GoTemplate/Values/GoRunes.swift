@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// UTF-8 as Go reads it: a byte that begins no valid character counts as one U+FFFD.
 package enum GoRunes {
     package static let replacement: Unicode.Scalar = "\u{FFFD}"

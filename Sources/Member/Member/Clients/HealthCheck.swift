@@ -101,7 +101,7 @@ enum HealthCheck {
     /// That of process 1. The compat image has a shell, which may have started the member: there it is the first process that is one.
     private static func targetOfContainer() throws(UsageError) -> Target {
         do throws(UsageError) { return try target(ofProcess: 1) } catch {
-            let processes = EtcdInvocation.isInCompatImage ? ((try? Files.list("/proc")) ?? []).compactMap { Int($0) }.sorted() : []
+            let processes = EtcdInvocation.isInCompatImage ? ((try? Files.list("/proc")) ?? []).compactMap { Int($0) }.ordered() : []
             for process in processes { if let found = try? target(ofProcess: process) { return found } }
             throw error
         }

@@ -17,7 +17,7 @@ final class CallMetrics: Sendable {
 
     init(_ registry: MetricsRegistry, isTiming: Bool) {
         self.isTiming = isTiming
-        let methods = GRPCMethod.allCases.sorted { ($0.service.rawValue, $0.name) < ($1.service.rawValue, $1.name) }.map { call in
+        let methods = GRPCMethod.allCases.ordered { ($0.service.rawValue, $0.name) < ($1.service.rawValue, $1.name) }.map { call in
             Method(
                 method: call.rawValue, isUnary: call.kind == .unary,
                 labels: MetricsRegistry.text([("grpc_method", call.name), ("grpc_service", call.service.rawValue), ("grpc_type", call.kind.label)]))
@@ -71,7 +71,7 @@ final class CallMetrics: Sendable {
                 sums[client.version, default: (0, 0)].unary += client.unary
                 sums[client.version, default: (0, 0)].streaming += client.streaming
             }
-            for (version, sum) in sums.sorted(by: { $0.key < $1.key }) {
+            for (version, sum) in sums.ordered(by: { $0.key < $1.key }) {
                 for (type, count) in [("stream", sum.streaming), ("unary", sum.unary)] where count > 0 {
                     lines.add(MetricsRegistry.text([("client_api_version", version), ("type", type)]), Double(count))
                 }

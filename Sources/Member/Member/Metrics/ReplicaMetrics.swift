@@ -62,7 +62,7 @@ final class ReplicaMetrics: Sendable {
         registry.collected(
             "etcd_server_learner_promote_failures", help: "Promotions of learners that this member has refused as leader, by the reason.", .counter
         ) { [self] lines in
-            for (reason, count) in latest.withLock({ $0.counters.refusedPromotions }).sorted(by: { $0.key < $1.key }) {
+            for (reason, count) in latest.withLock({ $0.counters.refusedPromotions }).ordered(by: { $0.key < $1.key }) {
                 lines.add(MetricsRegistry.text([("Reason", reason)]), Double(count))
             }
         }

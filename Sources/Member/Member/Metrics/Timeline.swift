@@ -15,7 +15,7 @@ final class Timeline: Sendable {
     private let kinds = Mutex<[TimelineEvent.Kind: [TimelineEvent]]>([:])
 
     /// The oldest first.
-    var events: [TimelineEvent] { kinds.withLock { kinds in TimelineEvent.Kind.allCases.flatMap { kinds[$0] ?? [] } }.sorted { $0.at < $1.at } }
+    var events: [TimelineEvent] { kinds.withLock { kinds in TimelineEvent.Kind.allCases.flatMap { kinds[$0] ?? [] } }.ordered { $0.at < $1.at } }
 
     /// `now`: milliseconds since 1970.
     func note(_ event: TimelineEvent, at now: Int64 = Clock.wallNanoseconds / 1_000_000) {

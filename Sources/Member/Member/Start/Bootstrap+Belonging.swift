@@ -98,7 +98,7 @@ extension Bootstrap {
 
     private func origin(of database: borrowing Backend, rewoundAt: Int64) throws -> Origin {
         // The rest of that store describes the members, which are no data of clients.
-        let keys = try V2Store(from: database).files(below: "/1").sorted { $0.path.lexicographicallyPrecedes($1.path) }
+        let keys = try V2Store(from: database).files(below: "/1").ordered { $0.path.lexicographicallyPrecedes($1.path) }
         let origin = Origin(of: database, v2Keys: keys, rewoundAt: rewoundAt)
         if let fault = database.fault { throw fault }
         return origin

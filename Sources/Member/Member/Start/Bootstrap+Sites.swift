@@ -42,7 +42,7 @@ extension Bootstrap {
                 "this member was shut out, and clients of the other site have seen later revisions than it has; restart them",
                 ["revision-of-takeover": .int(revision)])
         }
-        let ids: [UInt64] = Set(memory.forcedOut + members.map(\.id.rawValue)).sorted()
+        let ids: [UInt64] = Set(memory.forcedOut + members.map(\.id.rawValue)).ordered()
         try directory.write(Sitepb.Memory.with { ($0.forcedAt, $0.forcedOut) = (flags.advertisePeerURLs.map(\.text), ids) })
     }
 

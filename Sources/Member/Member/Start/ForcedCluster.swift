@@ -59,7 +59,7 @@ struct ForcedCluster: Equatable {
             let context = learners.contains(me) ? ForcedCluster.promotion(of: me) : Bytes(member.json)
             changes.append(ConfigurationChange([.init(.addVoter, me)], context: context))
         }
-        for id in voters.union(learners).subtracting([me]).sorted() { changes.append(ConfigurationChange([.init(.removeMember, id)])) }
+        for id in voters.union(learners).subtracting([me]).ordered() { changes.append(ConfigurationChange([.init(.removeMember, id)])) }
         if isRemoved {
             changes.append(ConfigurationChange([.init(.updateMember, me)], context: Bytes(ClusterMember(id: me, name: "", peerURLs: peerURLs).json)))
         }

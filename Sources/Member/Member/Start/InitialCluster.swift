@@ -18,7 +18,7 @@ struct InitialCluster: Equatable {
     init(_ flags: EtcdConfiguration) throws(StartError) {
         var members: [ClusterMember] = []
         for founder in flags.initialCluster {
-            let urls = founder.peerURLs.map(\.text).sorted()
+            let urls = founder.peerURLs.map(\.text).ordered()
             let member = ClusterMember(
                 id: Identity.member(peerURLs: urls, token: flags.initialClusterToken), name: founder.name, peerURLs: urls)
             if let twin = members.first(where: { $0.id == member.id }) {
@@ -30,7 +30,7 @@ struct InitialCluster: Equatable {
             throw StartError(
                 "couldn't find local name \"\(flags.name)\" in the initial cluster configuration; add it to --initial-cluster or change --name")
         }
-        self.members = members.sorted { $0.id < $1.id }
+        self.members = members.ordered { $0.id < $1.id }
         self.me = me
         id = Identity.cluster(founders: members.map(\.id))
     }
@@ -45,6 +45,6 @@ struct InitialCluster: Equatable {
 
     /// The others' addresses, in the order in which they are asked.
     var otherURLs: [String] {
-        members.filter { $0.id != me.id }.flatMap(\.peerURLs).sorted()
+        members.filter { $0.id != me.id }.flatMap(\.peerURLs).ordered()
     }
 }

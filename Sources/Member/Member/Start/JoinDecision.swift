@@ -61,7 +61,7 @@ struct JoinDecision<Peers: RemotePeers> {
         var me: ClusterMember?
         var unmatched: [ClusterMember] = []
         for existing in cluster.members {
-            guard let position = rest.firstIndex(where: { $0.peerURLs == urls(existing.peerURLs).map(\.text).sorted() }) else {
+            guard let position = rest.firstIndex(where: { $0.peerURLs == urls(existing.peerURLs).map(\.text).ordered() }) else {
                 unmatched.append(existing)
                 continue
             }

@@ -189,6 +189,6 @@ struct SelfAnnouncement<Peers: RemotePeers> {
 
 extension RemoteCluster {
     init(_ listing: MemberListing) {
-        self.init(id: listing.clusterID, members: listing.members.map(ClusterMember.init).sorted { $0.id < $1.id })
+        self.init(id: listing.clusterID, members: listing.members.map(ClusterMember.init).ordered { $0.id < $1.id })
     }
 }

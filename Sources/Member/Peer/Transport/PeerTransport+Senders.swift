@@ -48,7 +48,7 @@ extension PeerTransport {
         inquiries += 1
         let claimed = request.header("x-peerurls").map { PeerHeaders.urls($0) } ?? []
         // Each time another member is asked first, since one may be behind itself. Those that do not answer are passed over.
-        let known = peers.values.sorted { $0.id < $1.id }
+        let known = peers.values.ordered { $0.id < $1.id }
         ask(known.indices.flatMap { known[($0 + inquiries) % known.count].urlsInOrder }[...], about: id, claimed)
     }
 

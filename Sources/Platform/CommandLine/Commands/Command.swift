@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// A command of a command-line tool, with its subcommands. It follows the rules of the library that etcd's tools use (cobra,
 /// pflag): flags anywhere, unique prefixes of names, help for each command.
 package struct Command: Sendable {

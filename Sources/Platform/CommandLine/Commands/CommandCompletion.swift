@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// `completion bash|zsh|fish`: a script that completes commands and flags in a shell.
 enum CommandCompletion {
     static func command(for root: Command, print: @escaping @Sendable (String) -> Void) -> Command {

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// The help texts, in the format of each of etcd's tools.
 package enum HelpStyle: Sendable {
     /// etcdctl's: NAME, USAGE, COMMANDS, OPTIONS, with columns separated by tabs.
@@ -68,18 +70,18 @@ private struct SectionsHelp {
 
     /// The tool itself lists all commands with their full names; any other command lists its subcommands.
     private var commands: [(String, String)] {
-        if chain.count > 1 { return visible(command).map { ($0.name, $0.summary) }.sorted { $0.0 < $1.0 } }
+        if chain.count > 1 { return visible(command).map { ($0.name, $0.summary) }.ordered { $0.0 < $1.0 } }
         var list = visible(command).flatMap { top in
             top.hasSubcommands ? visible(top).map { ("\(top.name) \($0.name)", $0.summary) } : [(top.name, top.summary)]
         }
         list.append(("help", CommandParser.helpSummary))
-        return list.sorted { $0.0 < $1.0 }
+        return list.ordered { $0.0 < $1.0 }
     }
 
     private func options(_ flags: [CommandFlag]) -> String { Self.list(flags.filter { !$0.isHidden }) }
 
     static func list(_ flags: [CommandFlag]) -> String {
-        Columns.tabbed(flags.sorted { $0.name < $1.name }.map { (option($0), $0.help) }, indent: "")
+        Columns.tabbed(flags.ordered { $0.name < $1.name }.map { (option($0), $0.help) }, indent: "")
     }
 
     private static func option(_ flag: CommandFlag) -> String {
@@ -115,7 +117,7 @@ private struct PlainHelp {
             if chain.count == 1 { list.append(("help", CommandParser.helpSummary)) }
             let width = max(11, list.map(\.0.count).max() ?? 0)
             text += "\nAvailable Commands:\n"
-            for (name, summary) in list.sorted(by: { $0.0 < $1.0 }) { text += "  \(Columns.padded(name, width)) \(summary)\n" }
+            for (name, summary) in list.ordered(by: { $0.0 < $1.0 }) { text += "  \(Columns.padded(name, width)) \(summary)\n" }
         }
         if !command.examples.isEmpty { text += "\nExamples:\n" + indented(command.examples, by: "  ") }
         text += "\nFlags:\n" + options(own)
@@ -125,7 +127,7 @@ private struct PlainHelp {
     }
 
     private func options(_ flags: [CommandFlag]) -> String {
-        let rows = flags.filter { !$0.isHidden }.sorted { $0.name < $1.name }.map { flag in
+        let rows = flags.filter { !$0.isHidden }.ordered { $0.name < $1.name }.map { flag in
             let name = (flag.shorthand.map { "  -\($0), " } ?? "      ") + "--\(flag.name)"
             return (flag.kind == .bool ? name : "\(name) \(flag.kind.typeName)", flag.help + defaultNote(flag))
         }

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Finds the command that a command line names, and parses its flags.
 struct CommandParser {
     let tool: Command

@@ -38,7 +38,7 @@ extension FlagSet {
     /// In the order in which etcd assigns them: it converts the file to JSON with sorted keys, and matches those in any letter case.
     private func entries(_ pairs: [YAMLNode.Pair], below group: String, _ path: String) throws(UsageError) -> [Entry] {
         var found: [Entry] = []
-        for pair in pairs.sorted(by: { $0.key < $1.key }) {
+        for pair in pairs.ordered(by: { $0.key < $1.key }) {
             let key = group + pair.key
             if !Self.groups.contains(key.lowercased()) {
                 found.append(Entry(key: key, line: pair.line, value: pair.value))
@@ -64,12 +64,12 @@ extension FlagSet {
             }
         }
         let known = definitions.filter { !$0.isObsolete && !Self.flagsWithoutKey.contains($0.name) }.map(\.name) + Self.groups + Self.fileKeys.keys
-        for entry in unknown.sorted(by: { $0.line < $1.line }).prefix(FlagSettings.warningsMax) {
+        for entry in unknown.ordered(by: { $0.line < $1.line }).prefix(FlagSettings.warningsMax) {
             let key = String(entry.key.prefix(100))
             let nearest = EditDistance.nearest(to: key.lowercased(), among: known).map { "; did you mean \($0)?" } ?? ""
             settings.warn("\(path), line \(entry.line): unknown key \(key) is ignored\(nearest)")
         }
-        return byFlag.values.sorted { ($0.line, $0.key) < ($1.line, $1.key) }
+        return byFlag.values.ordered { ($0.line, $0.key) < ($1.line, $1.key) }
     }
 
     private func set(_ entry: Entry, _ path: String, into settings: inout FlagSettings) throws(UsageError) {

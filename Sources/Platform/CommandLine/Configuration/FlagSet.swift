@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// The flags of a program, and how its command line and environment set them.
 ///
 /// The syntax is that of Go's flag package: -x or --x, the value after = or as the next word, booleans alone or with =. If a flag
@@ -119,7 +121,7 @@ package struct FlagSet: Sendable {
         let variables = Dictionary(
             definitions.filter { $0.name != "version" }.map { ($0.environmentName(prefix: prefix), $0) },
             uniquingKeysWith: { first, _ in first })
-        for (variable, text) in environment.sorted(by: { $0.name < $1.name }) where variable.hasPrefix(prefix + "_") {
+        for (variable, text) in environment.ordered(by: { $0.name < $1.name }) where variable.hasPrefix(prefix + "_") {
             guard let definition = variables[variable] else {
                 guard settings.warnings.count < FlagSettings.warningsMax, !Self.isServiceVariable(variable, text) else { continue }
                 let names = variables.keys.map { String($0.dropFirst(prefix.count + 1)) }

@@ -56,7 +56,7 @@ package struct FlagSettings: Sendable {
 
     /// The names of the flags that have other values here than there.
     package func differences(from other: FlagSettings) -> [String] {
-        definitions.keys.filter { setting($0).value != other.setting($0).value }.sorted()
+        definitions.keys.filter { setting($0).value != other.setting($0).value }.ordered()
     }
 
     /// A flag's name and the origin of its value, for messages.

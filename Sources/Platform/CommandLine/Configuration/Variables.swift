@@ -9,7 +9,7 @@ package struct Variables {
 
     var list: [(name: String, value: String)] { names.map { ($0, values[$0] ?? "") } }
     /// Sorted, with those of empty variables.
-    package var names: [String] { values.keys.sorted() }
+    package var names: [String] { values.keys.ordered() }
 
     package subscript(name: String) -> String? {
         get { values[name].flatMap { $0.isEmpty ? nil : $0 } }

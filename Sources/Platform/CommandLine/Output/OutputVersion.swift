@@ -1,3 +1,4 @@
+import EtcdBase
 import Glibc
 
 /// The release of etcd whose output `etcdctl` and `etcdutl` print. Scripts count columns, and the releases differ in them.

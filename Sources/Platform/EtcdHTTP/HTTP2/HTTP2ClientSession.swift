@@ -112,7 +112,7 @@ final class HTTP2ClientSession {
     /// The connection is gone: every open call ends.
     func endAll(_ reason: String) {
         resets.stop()
-        let open = calls.sorted { $0.key < $1.key }
+        let open = calls.ordered { $0.key < $1.key }
         calls = [:]
         current = nil
         currentID = 0

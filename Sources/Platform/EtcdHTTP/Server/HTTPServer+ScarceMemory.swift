@@ -44,7 +44,7 @@ extension HTTPServer {
     /// before each of them. Not from inside a call of the server.
     package func relieveAtOnce() {
         guard isOutOfMemory else { return }
-        for connection in connections.compactMap({ $0 }).sorted(by: { $0.blame(for: .unreadBytes) > $1.blame(for: .unreadBytes) }) {
+        for connection in connections.compactMap({ $0 }).ordered(by: { $0.blame(for: .unreadBytes) > $1.blame(for: .unreadBytes) }) {
             guard isFarAboveBound else { break }
             if !connection.isReserved, !connection.isClosed { disconnect(connection, .heldMost(.unreadBytes)) }
         }

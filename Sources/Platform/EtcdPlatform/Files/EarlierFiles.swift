@@ -64,7 +64,7 @@ package struct EarlierFiles {
             let time = String(plain.dropFirst(prefix.count).dropLast(suffix.count))
             guard time.count == 23, time.allSatisfy({ $0.isNumber || "-T.".contains($0) }) else { return nil }
             return (time, name)
-        }.sorted { $0.time > $1.time }
+        }.ordered { $0.time > $1.time }
     }
 
     private func remove(_ files: inout [(time: String, name: String)], _ isOver: (Int, String) -> Bool) {

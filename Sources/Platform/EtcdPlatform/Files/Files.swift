@@ -81,7 +81,7 @@ package enum Files {
             if name != ".", name != ".." { names.append(name) }
         }
         guard errno == 0 else { throw .last("read directory", path) }
-        return names.sorted()
+        return names.ordered()
     }
 
     package static func rename(_ from: String, to: String) throws(FileError) {

@@ -1,3 +1,4 @@
+import EtcdBase
 import Glibc
 
 /// What the name of a tool's output stands for. Decides whether it may be replaced: only an ordinary file is, and links are followed.

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// How much this process may compute at a time.
 package enum Processors {
     /// The processors that the process may run on, less where its control group allows fewer (`docker run --cpus`). At least 1.

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// The limits that a container or a unit of systemd sets for this process, in both versions of control groups (cgroups(7)).
 ///
 /// The limit of each ancestor holds too, so that the lowest one counts.

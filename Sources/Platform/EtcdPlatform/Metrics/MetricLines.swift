@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// The lines of one family of metrics in Prometheus' text format.
 package struct MetricLines: ~Copyable {
     private let name: String

@@ -127,7 +127,7 @@ package final class Connector: TimerHandler {
             counts[address.family, default: 0] += 1
             return (rank: (destination.suspectAddresses.contains(address) ? 1 : 0, counts[address.family, default: 0], position), address: address)
         }
-        untried = ranked.sorted { $0.rank < $1.rank }.map(\.address)[...]
+        untried = ranked.ordered { $0.rank < $1.rank }.map(\.address)[...]
         tryNext()
     }
 

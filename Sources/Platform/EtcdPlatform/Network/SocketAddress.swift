@@ -1,4 +1,5 @@
 import CEtcdSystem
+import EtcdBase
 import Glibc
 
 /// Where a socket listens or connects to: numeric, names are resolved before.

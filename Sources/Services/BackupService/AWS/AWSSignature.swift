@@ -23,7 +23,7 @@ struct AWSSignature: Sendable {
         let time = String(WallTime.shortest(seconds * 1_000_000_000).filter { $0 != "-" && $0 != ":" })
         var fields = [("x-amz-content-sha256", payload), ("x-amz-date", time)]
         if let token = credentials.sessionToken { fields.append(("x-amz-security-token", token)) }
-        let signed = (headers + fields + [("host", host)]).map { ($0.0.lowercased(), $0.1) }.sorted { $0.0 < $1.0 }
+        let signed = (headers + fields + [("host", host)]).map { ($0.0.lowercased(), $0.1) }.ordered { $0.0 < $1.0 }
         let names = signed.map(\.0).joined(separator: ";")
         let request = [
             method, path, Self.encoded(query), signed.map { "\($0.0):\($0.1)\n" }.joined(), names, payload,
@@ -50,6 +50,6 @@ struct AWSSignature: Sendable {
 
     /// A query as it is signed and sent: sorted, and every character encoded that may be.
     static func encoded(_ query: [(String, String)]) -> String {
-        query.map { "\(WebAddress.encoded(strictly: $0.0))=\(WebAddress.encoded(strictly: $0.1))" }.sorted().joined(separator: "&")
+        query.map { "\(WebAddress.encoded(strictly: $0.0))=\(WebAddress.encoded(strictly: $0.1))" }.ordered().joined(separator: "&")
     }
 }

@@ -77,7 +77,7 @@ extension [ChangeFile] {
     var ends: [ChangeFile] {
         Dictionary(grouping: self, by: \.recording).values.compactMap { files in
             files.max { ($0.last, $0.until, $0.snapshotSeconds) < ($1.last, $1.until, $1.snapshotSeconds) }
-        }.sorted { ($0.until, $0.last, $0.recording) < ($1.until, $1.last, $1.recording) }
+        }.ordered { ($0.until, $0.last, $0.recording) < ($1.until, $1.last, $1.recording) }
     }
 }
 

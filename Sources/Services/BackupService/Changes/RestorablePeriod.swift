@@ -39,14 +39,14 @@ struct RestorablePeriod {
             }
             if let current { periods.append(current) }
         }
-        return periods.sorted { ($0.first.seconds, $0.until, $0.recording) < ($1.first.seconds, $1.until, $1.recording) }
+        return periods.ordered { ($0.first.seconds, $0.until, $0.recording) < ($1.first.seconds, $1.until, $1.recording) }
     }
 
     /// Those that the files of one recording name, ascending.
     static func snapshots(of files: [ChangeFile], among backups: [Backup]) -> [Backup] {
         let named = Dictionary(grouping: files, by: \.snapshotSeconds)
         return backups.filter { backup in named[backup.seconds]?.contains { $0.names(backup) } == true }
-            .sorted { ($0.revision, $0.seconds) < ($1.revision, $1.seconds) }
+            .ordered { ($0.revision, $0.seconds) < ($1.revision, $1.seconds) }
     }
 
     private init(_ recording: UInt64, _ snapshot: Backup, _ candidates: [ChangeFile]) {

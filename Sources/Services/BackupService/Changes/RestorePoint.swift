@@ -55,7 +55,7 @@ struct RestorePoint {
         let lower = text.trimmed.lowercased()
         guard !lower.isEmpty else { return nil }
         if let id = [UInt64(lower.trimmingPrefix("0x"), radix: 16), UInt64(lower)].compactMap({ $0 }).first(where: known.contains) { return id }
-        let ids = Set(known).sorted().map { String($0, radix: 16) }
+        let ids = Set(known).ordered().map { String($0, radix: 16) }
         let others = ids.isEmpty ? "" : "; --\(kind) may be \(ids.joined(separator: " or "))"
         throw BackupFailure(.storage, "there are no backups of \(kind) \(text) in \(place)\(others)")
     }

@@ -30,7 +30,7 @@ final class S3Bucket: BackupStorage {
             all.filter { $0.name.hasPrefix(folder + "/") }.map { (String($0.name.dropFirst(folder.count + 1)), $0.bytes) }
         }
         return Catalogue(
-            backups: all.compactMap { Backup(name: $0.name, bytes: $0.bytes) }.sorted { $0.name < $1.name },
+            backups: all.compactMap { Backup(name: $0.name, bytes: $0.bytes) }.ordered { $0.name < $1.name },
             files: inside(ChangeFile.folder).compactMap { ChangeFile(name: $0.name, bytes: $0.bytes) },
             marks: inside(HistoryBreak.folder).compactMap { HistoryBreak(name: $0.name) })
     }

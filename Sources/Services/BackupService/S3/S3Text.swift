@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// What is needed of the XML in S3's answers. They have no attributes that matter, and no element inside another of the same name.
 enum S3Text {
     /// The contents of each element of that name, as it stands there.

@@ -1,5 +1,6 @@
-import Glibc
+import EtcdBase
 import EtcdPlatform
+import Glibc
 
 /// Finds the files of conf.d and of the backend `file`.
 enum FolderTree {

@@ -1,3 +1,4 @@
+import EtcdBase
 import Glibc
 
 /// The backend `env`: the variable `DB_HOST` is the key `/db/host`. The environment never changes, so there is nothing to watch.
@@ -10,7 +11,7 @@ final class EnvironmentKeySource: KeySource {
         let beginnings = paths.map { Array($0.description.dropFirst().uppercased().utf8.map { $0 == Self.slash ? Self.underscore : $0 }) }
         var values: [[UInt8]: [UInt8]] = [:]
         // Of `http_proxy` and `HTTP_PROXY`, the second counts.
-        for (name, value) in Self.variables.sorted(by: { $1.name.lexicographicallyPrecedes($0.name) }) {
+        for (name, value) in Self.variables.ordered(by: { $1.name.lexicographicallyPrecedes($0.name) }) {
             if beginnings.contains(where: { name.starts(with: $0) }) { values[Self.key(for: "/" + String(decoding: name, as: UTF8.self))] = value }
         }
         var reading = KeysReading(values)

@@ -75,7 +75,7 @@ final class HTTPKeySource: KeySource {
 
     /// They may be waiting for a node that hangs.
     private func restartReads() {
-        let open: [(paths: [KeysPath], done: Done)] = reads.sorted { $0.key < $1.key }.map(\.value)
+        let open: [(paths: [KeysPath], done: Done)] = reads.ordered { $0.key < $1.key }.map(\.value)
         close()
         for (paths, done) in open { read(paths, done) }
     }

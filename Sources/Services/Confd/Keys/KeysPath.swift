@@ -37,7 +37,7 @@ struct KeysPath: Hashable, Sendable, CustomStringConvertible {
     static func outermost(_ paths: [KeysPath]) -> [KeysPath] {
         let all = Set(paths)
         return all.filter { !sequence(first: $0) { $0.isRoot ? nil : $0.parent }.dropFirst().contains(where: all.contains) }
-            .sorted { $0.bytes.lexicographicallyPrecedes($1.bytes) }
+            .ordered { $0.bytes.lexicographicallyPrecedes($1.bytes) }
     }
 
     /// The deepest path that contains all of them.

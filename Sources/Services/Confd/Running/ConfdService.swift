@@ -77,7 +77,7 @@ final class ConfdService {
         (knownWarnings, folderFailure) = (Set(folder.warnings), folder.failures.first?.error.message)
         let kept = scheduler.jobs.map(\.resource).filter { old in folder.failures.contains { $0.path == old.path } }
         var assigned: [(resource: TemplateResource, backend: KeyBackend)] = []
-        for resource in (folder.resources + kept).sorted(by: {
+        for resource in (folder.resources + kept).ordered(by: {
             $0.path.split(separator: "/").lexicographicallyPrecedes($1.path.split(separator: "/"))
         }) {
             do throws(ConfdError) { assigned.append((resource, try backend(resource.backend))) } catch {

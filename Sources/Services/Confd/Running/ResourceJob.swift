@@ -81,7 +81,7 @@ final class SharedReload {
     /// Returns whom this run serves.
     func begin() -> [(resource: TemplateResource, marker: String?)] {
         defer { (waiting, isRunning) = ([:], true) }
-        return waiting.sorted { $0.key < $1.key }.map(\.value)
+        return waiting.ordered { $0.key < $1.key }.map(\.value)
     }
 
     func succeeded(at now: Instant) { (isRunning, failure, failures, retryAt, succeededAt) = (false, nil, 0, nil, now) }

@@ -182,7 +182,7 @@ struct ConfdSettings: Sendable {
         guard let text = values.nonEmpty(name) else { return nil }
         let known = ["HUP": SIGHUP, "INT": SIGINT, "QUIT": SIGQUIT, "TERM": SIGTERM, "USR1": SIGUSR1, "USR2": SIGUSR2, "WINCH": SIGWINCH]
         guard let number = known[String(text.uppercased().trimmingPrefix("SIG"))] else {
-            throw values.mistake(name, "give one of " + known.keys.sorted().joined(separator: ", "))
+            throw values.mistake(name, "give one of " + known.keys.ordered().joined(separator: ", "))
         }
         return number
     }

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 import GoTemplate
 
 /// Writes a template's value as YAML in the layout of Go's yaml.v2: block style, and a list in a map is not indented.

@@ -1,3 +1,4 @@
+import EtcdBase
 import GoTemplate
 
 /// The functions on lists and maps, and on JSON and YAML. None changes its argument.
@@ -77,7 +78,7 @@ enum DataFunctions {
     /// Elements of equal length keep their order.
     private static func sorting(_ elementType: String, by length: @escaping (GoValue) -> Int) -> GoFunction {
         GoFunction(.list(of: elementType)) { arguments in
-            let sorted = arguments[0].elements.map { (length: length($0), element: $0) }.sorted { $0.length < $1.length }
+            let sorted = arguments[0].elements.map { (length: length($0), element: $0) }.ordered { $0.length < $1.length }
             return .list(GoList(sorted.map(\.element), of: elementType, isNil: arguments[0].asList.isNil))
         }
     }

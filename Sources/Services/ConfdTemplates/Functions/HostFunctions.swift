@@ -82,7 +82,7 @@ enum HostFunctions {
             records = (try? $0.get()) ?? []
         }
         resolver.wait()
-        return .list(GoList(records.map(Service.init).sorted { $0.order < $1.order }.map(GoValue.object), of: Service.typeName))
+        return .list(GoList(records.map(Service.init).ordered { $0.order < $1.order }.map(GoValue.object), of: Service.typeName))
     }
 
     /// The interface's first address of the family; empty if it has none.

@@ -1,3 +1,4 @@
+import EtcdBase
 import GoTemplate
 import OpenPGP
 
@@ -20,7 +21,7 @@ extension Rendering {
         all["cgets"] = GoFunction(.string) { Self.list(try self.decrypted(self.pairs($0[0].bytes))) }
         all["cgetvs"] = GoFunction(.string) { arguments in
             // confd sorts the values while they are encrypted.
-            let sorted = try self.pairs(arguments[0].bytes).sorted { $0.value.lexicographicallyPrecedes($1.value) }
+            let sorted = try self.pairs(arguments[0].bytes).ordered { $0.value.lexicographicallyPrecedes($1.value) }
             return .strings(try self.decrypted(sorted).map(\.value))
         }
         return all

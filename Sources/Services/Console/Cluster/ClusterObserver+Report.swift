@@ -35,10 +35,10 @@ extension ClusterObserver {
     var knownMembers: [Etcdserverpb.Member] {
         // Those that have not started have no name, and come last.
         func rank(_ member: Etcdserverpb.Member) -> (Int, String, UInt64) { (member.name.isEmpty ? 1 : 0, member.name, member.id) }
-        guard listed.members.isEmpty else { return listed.members.sorted { rank($0) < rank($1) } }
+        guard listed.members.isEmpty else { return listed.members.ordered { rank($0) < rank($1) } }
         let readings = addresses.compactMap(\.reading)
         let ids = readings.flatMap { [$0.id] + $0.connectedPeers + ($0.metrics?.members(.knownPeers, "Remote") ?? []) }
-        return Set(ids).sorted().map { id in
+        return Set(ids).ordered().map { id in
             .with { ($0.id, $0.name, $0.isLearner) = (id, GoText.hex(id), readings.contains { $0.id == id && $0.isLearner }) }
         }
     }
@@ -102,7 +102,7 @@ extension ClusterObserver {
             json.field("quorum", count: health.quorum)
             json.field("may_fail", count: health.mayFail)
             if caller.isAdmitted { json.field("site_notes", list: health.sites().lines) }
-            let errors = Set(answers.statuses.values.flatMap(\.errors)).sorted()
+            let errors = Set(answers.statuses.values.flatMap(\.errors)).ordered()
             json.list("alarms", errors.compactMap(ClusterHealth.alarm)) { alarm, json in
                 json.field("member", always: alarm.member ?? 0)
                 json.field("alarm", always: alarm.kind)

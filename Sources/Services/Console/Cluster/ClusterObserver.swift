@@ -226,7 +226,7 @@ final class ClusterObserver {
 
     private func noteChanges() {
         let readings = addresses.compactMap(\.reading)
-        let now = readings.map(\.outline).sorted { $0[0] < $1[0] } + [[UInt64(accessStatus)]]
+        let now = readings.map(\.outline).ordered { $0[0] < $1[0] } + [[UInt64(accessStatus)]]
         if now != outline {
             for caller in callers.values { caller.expire() }
             sharedReports = []

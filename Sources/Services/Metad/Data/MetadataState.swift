@@ -54,7 +54,7 @@ final class MetadataState {
 
     func view(of host: String) -> ClientView? {
         if let view = views[host] { return view }
-        let names = [Name(host.utf8)] + (spellings[host] ?? []).sorted { $0.lexicographicallyPrecedes($1) }
+        let names = [Name(host.utf8)] + (spellings[host] ?? []).ordered { $0.lexicographicallyPrecedes($1) }
         let view = ClientView(mapping: names.compactMap { mappings.root.children[$0] }.first, rules: names.compactMap { rules[$0] }.first)
         views[host] = view
         return view

@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdHTTP
 
 /// Decides who a client is when its request has come through proxies.

@@ -64,7 +64,7 @@ struct SharedRenewals {
     var isEmpty: Bool { clients.isEmpty }
     /// A renewal is on its way, or has to be sent.
     var hasRequests: Bool { !leases.isEmpty }
-    var streams: [UInt64] { clients.keys.sorted() }
+    var streams: [UInt64] { clients.keys.ordered() }
 
     // MARK: Clients
 
@@ -88,7 +88,7 @@ struct SharedRenewals {
 
     /// Clients that have waited since before this instant.
     func waiting(sinceBefore limit: Instant) -> [UInt64] {
-        clients.filter { _, client in !client.isIdle && client.requests[client.answered].since < limit }.keys.sorted()
+        clients.filter { _, client in !client.isIdle && client.requests[client.answered].since < limit }.keys.ordered()
     }
 
     // MARK: Renewals
@@ -125,7 +125,7 @@ struct SharedRenewals {
             let places = (renewal.sharers + renewal.waiting).filter { clients[$0.stream] != nil }
             leases[lease] = places.isEmpty ? nil : Lease(sharers: places, sentAt: now)
         }
-        return leases.keys.sorted()
+        return leases.keys.ordered()
     }
 
     /// A renewal has been on its way since before this instant.

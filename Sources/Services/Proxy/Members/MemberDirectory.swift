@@ -307,7 +307,7 @@ final class MemberDirectory: TimerHandler {
         if !hasCompleteList, source.records == nil {
             omitted.formUnion(found.filter { one in !isGiven(one) && !members.contains { $0.endpoint == one } })
             hasCompleteList = !list.isIncomplete
-            if hasCompleteList { logger.info("following the cluster's list of members", ["not-given": .strings(omitted.map(\.text).sorted())]) }
+            if hasCompleteList { logger.info("following the cluster's list of members", ["not-given": .strings(omitted.map(\.text).ordered())]) }
         }
         use(ofCluster: found)
     }

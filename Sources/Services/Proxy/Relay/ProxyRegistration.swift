@@ -61,7 +61,7 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
 
     /// The registered proxies, as the members of a cluster.
     var members: [Etcdserverpb.Member] {
-        records.sorted { $0.key.compare($1.key.rawSpan) < 0 }.map(\.value.member)
+        records.ordered { $0.key.compare($1.key.rawSpan) < 0 }.map(\.value.member)
     }
 
     func timerFired(_ tag: UInt64, now: Instant) {

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 
 /// What the relay does beyond passing calls on.
 struct RelaySettings: Sendable, Equatable {

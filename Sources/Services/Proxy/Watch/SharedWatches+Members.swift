@@ -92,7 +92,7 @@ extension SharedWatches {
         orders.add(.open(link.id, link.metadata))
         // Only a member whose progress answers are not to be trusted answers before there is a watch.
         send(link, .progressRequest(.init()))
-        for feed in link.feeds.values.sorted(by: { $0.id < $1.id }) {
+        for feed in link.feeds.values.ordered(by: { $0.id < $1.id }) {
             link.unsent.append(feed)
             feed.noteRequest(id: feed.id)
         }
@@ -233,7 +233,7 @@ extension SharedWatches {
         }
         link.wantsPositions = false
         guard link.isProgressTrue else { return }
-        for feed in link.feeds.values.sorted(by: { $0.id < $1.id }) {
+        for feed in link.feeds.values.ordered(by: { $0.id < $1.id }) {
             guard feed.isCovered(by: request, header.revision), header.revision >= feed.position else { continue }
             feed.note(progress: header.revision)
             settle(feed, isPresent: true)

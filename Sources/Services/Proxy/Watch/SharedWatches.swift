@@ -94,7 +94,7 @@ struct SharedWatches: ~Copyable {
         close(client.id)
     }
 
-    mutating func endAll(_ message: String) { for client in clients.values.sorted(by: { $0.id < $1.id }) { end(client, message) } }
+    mutating func endAll(_ message: String) { for client in clients.values.ordered(by: { $0.id < $1.id }) { end(client, message) } }
 
     /// Whether the client has yet to take what was sent. Its watchers get nothing meanwhile, and miss nothing.
     mutating func setBlocked(_ id: UInt64, _ isBlocked: Bool) {
@@ -205,6 +205,6 @@ struct SharedWatches: ~Copyable {
     }
 
     mutating func endClients(of link: WatchLink, _ message: String, where isMeant: (WatchingClient) -> Bool) {
-        for client in link.clients.values.sorted(by: { $0.id < $1.id }) where isMeant(client) { end(client, message) }
+        for client in link.clients.values.ordered(by: { $0.id < $1.id }) where isMeant(client) { end(client, message) }
     }
 }

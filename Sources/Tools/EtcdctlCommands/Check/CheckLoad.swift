@@ -44,7 +44,7 @@ final class CheckLoad {
 
     /// Prints each kind of error and how often it occurred.
     func printErrors() {
-        for (text, count) in Dictionary(grouping: errors, by: { $0 }).mapValues(\.count).sorted(by: { $0.key < $1.key }) {
+        for (text, count) in Dictionary(grouping: errors, by: { $0 }).mapValues(\.count).ordered(by: { $0.key < $1.key }) {
             Terminal.print("FAIL: ERROR(\(text)) -> \(count)\n")
         }
     }

@@ -1,5 +1,6 @@
 import CommandLine
 import Doctor
+import EtcdBase
 import EtcdWire
 
 enum ClusterStatus {
@@ -40,7 +41,7 @@ enum ClusterStatus {
     private static func table(_ health: ClusterHealth) -> TextTable {
         func word(_ answer: Bool?) -> String { answer.map { $0 ? "yes" : "no" } ?? "unknown" }
         let hasSites: Bool = health.members.contains { !$0.site.isEmpty }
-        let members: [ClusterHealth.Member] = hasSites ? health.members.sorted { ($0.site, $0.name) < ($1.site, $1.name) } : health.members
+        let members: [ClusterHealth.Member] = hasSites ? health.members.ordered { ($0.site, $0.name) < ($1.site, $1.name) } : health.members
         let rows: [[String]] = members.map { member in
             let state: [String] = [member.role.rawValue, member.health.rawValue, word(member.isReachable), word(member.isCaughtUp)]
             return [GoText.hex(member.id), member.name] + (hasSites ? [member.site] : []) + state + [member.problems.joined(separator: ", ")]

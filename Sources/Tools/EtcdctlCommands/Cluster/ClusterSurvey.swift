@@ -63,7 +63,7 @@ final class ClusterSurvey {
         while addresses.contains(where: { $0.value.isAwaited && connectionError($0.key) == nil }) { client.loop.turn() }
         let ids = Set(given.compactMap { addresses[$0]?.header?.clusterID })
         guard ids.count < 2 else {
-            throw .arguments("the endpoints belong to different clusters: \(ids.sorted().map { GoText.hex($0) }.joined(separator: ", "))")
+            throw .arguments("the endpoints belong to different clusters: \(ids.ordered().map { GoText.hex($0) }.joined(separator: ", "))")
         }
         if clusters.values.allSatisfy(\.statuses.isEmpty), let refusal { throw refusal }
         guard let clusterID, var answers = clusters[clusterID] else {

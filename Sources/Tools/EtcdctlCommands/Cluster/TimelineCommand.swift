@@ -53,7 +53,7 @@ enum TimelineCommand {
         timeline.entries.map { entry in
             let (event, detail) = (entry.event, timeline.detail(entry.event))
             let time: String = String(WallTime.format(event.at * 1_000_000).dropLast(7)) + "Z"
-            let witnesses: String = DoctorReport.printable(entry.seenBy.map(timeline.label).sorted().joined(separator: ", "))
+            let witnesses: String = DoctorReport.printable(entry.seenBy.map(timeline.label).ordered().joined(separator: ", "))
             return [time, event.severity.rawValue, event.kind.rawValue, timeline.text(of: entry) + (detail.isEmpty ? "" : ": " + detail), witnesses]
         }
     }

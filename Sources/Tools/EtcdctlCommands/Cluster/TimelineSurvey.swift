@@ -78,7 +78,7 @@ struct TimelineSurvey {
         defer { channel.close() }
         do throws(ClientError) {
             let list = try client.call(.memberList, Etcdserverpb.MemberListRequest(), returning: Etcdserverpb.MemberListResponse.self, on: channel)
-            return .success(list.members.sorted { ($0.name, $0.id) < ($1.name, $1.id) })
+            return .success(list.members.ordered { ($0.name, $0.id) < ($1.name, $1.id) })
         } catch { return .failure(error) }
     }
 

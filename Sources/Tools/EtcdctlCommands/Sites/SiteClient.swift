@@ -53,7 +53,9 @@ final class SiteClient {
 
     func member(_ id: UInt64) -> Etcdserverpb.Member { members.first { $0.id == id } ?? .with { $0.id = id } }
 
-    func labels(_ ids: [UInt64]) -> String { ids.map { member($0).name.isEmpty ? GoText.hex($0) : member($0).name }.sorted().joined(separator: ", ") }
+    func labels(_ ids: [UInt64]) -> String {
+        ids.map { member($0).name.isEmpty ? GoText.hex($0) : member($0).name }.ordered().joined(separator: ", ")
+    }
 
     func call(_ method: GRPCMethod, _ request: Sitepb.SiteRequest, at endpoint: Endpoint) throws(ClientError) -> Sitepb.SiteResponse {
         try client.call(method, signed(request), on: client.channel(to: endpoint))
@@ -96,7 +98,7 @@ final class SiteClient {
         if site != nil { pollBriefly() }
         // Any other member says why it is not possible.
         func turn(_ one: Found) -> Int { passedOver.lastIndex(of: one.endpoint) ?? -1 }
-        let all: [Found] = found.values.sorted { (turn($0), $1.state.appliedIndex, $0.state.id) < (turn($1), $0.state.appliedIndex, $1.state.id) }
+        let all: [Found] = found.values.ordered { (turn($0), $1.state.appliedIndex, $0.state.id) < (turn($1), $0.state.appliedIndex, $1.state.id) }
         let endpoint: Endpoint = (all.first(where: suits) ?? all.first { member($0.state.id).site == site } ?? all[0]).endpoint
         chosen = endpoint
         return endpoint
@@ -135,7 +137,7 @@ final class SiteClient {
             }
             hasHeardGiven = given.allSatisfy { done.contains($0) || client.channel(to: $0).connectionError != nil }
         }
-        refusals = failures.filter { !Self.mayPass($0.value) }.map { "\($0.key) refuses: \(reason($0.value, at: $0.key))" }.sorted()
+        refusals = failures.filter { !Self.mayPass($0.value) }.map { "\($0.key) refuses: \(reason($0.value, at: $0.key))" }.ordered()
         guard found.isEmpty else { return }
         throw Self.failure(
             (refusals.isEmpty ? "no member answers: " : "no member accepts the call: ")

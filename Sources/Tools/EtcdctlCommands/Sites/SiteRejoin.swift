@@ -33,7 +33,7 @@ struct SiteRejoin {
     private func run() throws(ExitError) {
         try waitForContact()
         // The one with the newest log goes last, so that a repeated command saves the same writes.
-        let all: [Found] = client.found.values.filter(\.state.shutOut).sorted { Self.position($0) < Self.position($1) }
+        let all: [Found] = client.found.values.filter(\.state.shutOut).ordered { Self.position($0) < Self.position($1) }
         let source: Found? = all.last { !$0.state.lacksData }
         let group: [Found] = all.filter { $0.state.lacksData || Self.history($0) == source.map(Self.history) }
         for member in group { _ = try ask(.siteRejoin, .with { $0.dryRun = true }, of: member) }
@@ -50,7 +50,7 @@ struct SiteRejoin {
         if !rejoined.isEmpty {
             client.print("Rejoined: \(client.labels(rejoined)). Each keeps its earlier data in a folder shut-out-* of its data directory.\n")
         }
-        for id in client.found.values.filter(\.state.fenced).map(\.state.id).sorted() {
+        for id in client.found.values.filter(\.state.fenced).map(\.state.id).ordered() {
             failures.append(
                 "\(client.labels([id])) has another history, and cannot rejoin. Replace it: see docs/recover/recovery.md, \"A member is fenced\"")
         }

@@ -79,7 +79,7 @@ final class UndoSelection {
     private func use(_ words: [Word]) {
         patterns = words.map { ($0, KeyPattern($0.text)) }
         let all = givenPrefixes.isEmpty ? patterns.map(\.pattern.prefix) : givenPrefixes
-        prefixes = all.sorted { $0.lexicographicallyPrecedes($1) }.reduce(into: []) { kept, prefix in
+        prefixes = all.ordered { $0.lexicographicallyPrecedes($1) }.reduce(into: []) { kept, prefix in
             if kept.last.map(prefix.starts(with:)) != true { kept.append(prefix) }
         }
         unmet = givenPrefixes.map { Word(kind: .prefix, text: $0) } + words + namespaces.map { Word(kind: .namespace, text: $0) }

@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdBase
 import EtcdPlatform
 
 /// Decides what a user meant by the words of `inspect`, `diff` or `log` when they do not fit as they are.

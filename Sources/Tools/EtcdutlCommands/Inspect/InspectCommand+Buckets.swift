@@ -53,7 +53,7 @@ extension InspectCommand {
             let keys = try call.open()
             let (members, removed) = (try keys.members(), try keys.removedMembers())
             var listing = ReportListing(tabular(call), "members", columns: ["id", "name", "role", "peer_urls", "client_urls"])
-            for member in members.sorted(by: { $0.id < $1.id }) {
+            for member in members.ordered(by: { $0.id < $1.id }) {
                 let role = member.isLearner ? "learner" : "voter"
                 listing.add([.text(member.id.hex), .name(member.name), .text(role), .names(member.peerURLs), .names(member.clientURLs)])
             }

@@ -13,7 +13,7 @@ extension DataReplacement {
         skipsHashCheck: Bool, identityPath: String?, takesUncommitted: Bool = false
     ) throws(ToolError) {
         let founders = (voters + learners).map { member in
-            let urls = member.peerURLs.map(\.text).sorted()
+            let urls = member.peerURLs.map(\.text).ordered()
             let isLearner = learners.contains { $0.name == member.name }
             return ClusterMember(id: Identity.member(peerURLs: urls, token: token), name: member.name, peerURLs: urls, isLearner: isLearner)
         }
@@ -26,7 +26,7 @@ extension DataReplacement {
         for founder in founders {
             let restore = SnapshotRestore(
                 snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
-                founders: founders.sorted { $0.id < $1.id }, token: token, skipsHashCheck: skipsHashCheck, revisionBump: revisionBump,
+                founders: founders.ordered { $0.id < $1.id }, token: token, skipsHashCheck: skipsHashCheck, revisionBump: revisionBump,
                 marksCompacted: revisionBump > 0, logger: Logger(level: .error), chosenClusterID: clusterID)
             try restore.run(from: source) { _, _ in }
         }

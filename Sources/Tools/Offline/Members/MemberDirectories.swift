@@ -50,7 +50,7 @@ package struct MemberDirectories {
         for member in names {
             for name in (try? Files.list(keptFolder(member))) ?? [] { members[name, default: []].append(member) }
         }
-        return members.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+        return members.ordered { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
     /// The members that have something under this name.

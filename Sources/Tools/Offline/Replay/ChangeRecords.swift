@@ -119,7 +119,7 @@ package struct ChangeRecords {
 
     // MARK: Writing
 
-    package static func numbers(ofLeases leases: [Int64: Int64]) -> [Int64] { leases.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] } }
+    package static func numbers(ofLeases leases: [Int64: Int64]) -> [Int64] { leases.ordered { $0.key < $1.key }.flatMap { [$0.key, $0.value] } }
 
     /// `numbers`: those of the kind's `Record`, in its order.
     package static func append(_ kind: Kind, _ numbers: [Int64], to records: inout ByteBuffer) {

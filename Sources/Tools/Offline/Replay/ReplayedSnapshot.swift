@@ -101,7 +101,7 @@ package final class ReplayedSnapshot {
     }
 
     private func addLeases(_ attached: Set<Int64>) {
-        for id in attached.sorted() where !finding.hasExactLeases || seconds(ofLease: id) == nil {
+        for id in attached.ordered() where !finding.hasExactLeases || seconds(ofLease: id) == nil {
             let known = changes.leaseSeconds[id] ?? seconds(ofLease: id)
             if known == nil { unknownLeases.append(id) }
             set(lease: id, seconds: known ?? Self.unknownLeaseSeconds)
@@ -121,7 +121,7 @@ package final class ReplayedSnapshot {
     }
 
     private func fill(_ builder: inout BoltBuilder) throws {
-        for name in Set(try reader.buckets().map(\.name) + [Self.keys, Self.leases, Self.meta]).sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+        for name in Set(try reader.buckets().map(\.name) + [Self.keys, Self.leases, Self.meta]).ordered(by: { $0.lexicographicallyPrecedes($1) }) {
             if name == Self.keys {
                 try addRows(to: &builder)
             } else if var entries = edited[name] {
@@ -129,7 +129,7 @@ package final class ReplayedSnapshot {
                     let value = RevisionKey(Revision(main: compactRevision, sub: 0)).array
                     for key in [MetaKey.scheduledCompactRevision, .finishedCompactRevision] { entries[key.bytes] = value }
                 }
-                for (key, value) in entries.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) { try builder.add(key.rawSpan, value.rawSpan) }
+                for (key, value) in entries.ordered(by: { $0.key.lexicographicallyPrecedes($1.key) }) { try builder.add(key.rawSpan, value.rawSpan) }
             } else {
                 try reader.forEachEntry(of: name) { try builder.add($0, $1) }
             }

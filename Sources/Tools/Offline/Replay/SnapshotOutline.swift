@@ -39,7 +39,7 @@ package struct SnapshotOutline: Sendable {
             let compacted =
                 [MetaKey.finishedCompactRevision, .scheduledCompactRevision]
                 .compactMap { key in meta[key.bytes].flatMap { RevisionKey.decode($0.rawSpan)?.revision.main } }.max() ?? 0
-            var wanted = earlier.filter { $0 >= compacted }.sorted()[...]
+            var wanted = earlier.filter { $0 >= compacted }.ordered()[...]
             var (digest, keys, revision) = (KeyDigest(), [Int64: KeyDigest.Sum](), max(1, compacted))
             try reader.forEachEntry(of: Array(Bucket.key.name.utf8)) { key, value in
                 guard let (row, isTombstone) = RevisionKey.decode(key) else { throw ToolError("the snapshot has a row without a revision") }

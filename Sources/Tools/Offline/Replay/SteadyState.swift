@@ -66,7 +66,7 @@ package struct RecordedStates {
 
     /// `users` are those of the snapshot, whose revision is `base`. Their number only grows, so they are right if they are the same at a later point.
     package func finding(for goal: Goal, at revision: Int64, base: Int64, users: Int64) -> Finding {
-        let ordered = states.sorted { $0.until.milliseconds < $1.until.milliseconds }
+        let ordered = states.ordered { $0.until.milliseconds < $1.until.milliseconds }
         var (later, time) = (ordered.filter { $0.until.revision >= revision }, Int64.max)
         switch goal {
         case .revision: break

@@ -1,4 +1,5 @@
 import CEtcdSystem
+import EtcdBase
 
 /// Which of a name's addresses is tried first, by the rules 1, 5 and 6 of RFC 6724 §6. Equal ones stay in the order of the answer.
 enum AddressOrder {
@@ -19,7 +20,7 @@ enum AddressOrder {
             let reach = own.map { Kind($0) == Kind(address) ? 0 : 1 } ?? 2
             return (rank: (reach, Kind(address).rawValue, position), address: address)
         }
-        return ranked.sorted { $0.rank < $1.rank }.map(\.address)
+        return ranked.ordered { $0.rank < $1.rank }.map(\.address)
     }
 
     /// The own address from which the system would connect; nil without a route. Nothing is sent.

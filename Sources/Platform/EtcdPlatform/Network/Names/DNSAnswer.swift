@@ -34,7 +34,7 @@ package enum DNSAnswer: Equatable, Sendable {
     /// Nil when the message is no answer to this question.
     package init?(_ message: [UInt8], to question: DNSQuestion, id: UInt16) {
         guard message.count >= DNSMessage.headerBytes else { return nil }
-        let header = (0..<4).map { UInt16(message[2 * $0]) << 8 | UInt16(message[2 * $0 + 1]) }
+        let header: [UInt16] = [0, 2, 4, 6].map { (offset: Int) -> UInt16 in UInt16(message[offset]) << 8 | UInt16(message[offset + 1]) }
         let (flags, questions, count) = (header[1], header[2], header[3])
         guard header[0] == id, flags & Self.isResponse != 0 else { return nil }
         let code = Code(rawValue: flags & 15)

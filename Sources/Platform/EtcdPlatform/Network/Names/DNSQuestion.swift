@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// What a DNS server is asked, and the message that asks it (RFC 1035 §4.1).
 package struct DNSQuestion: Hashable, Sendable {
     /// The types A, PTR, AAAA and SRV.

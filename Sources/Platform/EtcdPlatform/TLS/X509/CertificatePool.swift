@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Certificates that may have signed others: the trusted ones, or those that the other side has sent with its own.
 struct CertificatePool {
     private var bySubject: [ArraySlice<UInt8>: [Certificate]] = [:]
@@ -18,6 +20,6 @@ struct CertificatePool {
             if issuer.extensions.keyID == wanted { return 0 }
             return issuer.extensions.keyID.isEmpty || wanted.isEmpty ? 1 : 2
         }
-        return (bySubject[certificate.issuer.encoded] ?? []).sorted { rank($0) < rank($1) }
+        return (bySubject[certificate.issuer.encoded] ?? []).ordered { rank($0) < rank($1) }
     }
 }

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// A name of a certificate's owner beside its subject, or a set of such names in a constraint (RFC 5280 §4.2.1.6).
 enum GeneralName: Equatable, CustomStringConvertible {
     case mailbox(String)

@@ -21,7 +21,7 @@ import Testing
 
     private func beginTop() throws -> any UsageScan {
         let message = Usagepb.TopRequest().encoded()
-        return try usage.makeScan(.top, message.span, by: nil, bench.state, now: bench.now)
+        return try usage.makeScan(.top, message.span, by: nil, bench.state.auth, bench.state.store, now: bench.now)
     }
 
     @Test func `a range is counted to its prefix, and a request without keys to nothing`() {

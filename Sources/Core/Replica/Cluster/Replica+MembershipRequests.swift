@@ -12,7 +12,7 @@ extension Replica {
         let message = try decoded(Etcdserverpb.MemberAddRequest.self, batch.block.span.subscripted(request.range))
         let change = try explained { () throws(MembershipError) in
             let urls = try MembershipChange.checkedURLs(message.peerURLs)
-            try monitors.mayAdd(isLearner: message.isLearner, state, now: now)
+            try monitors.mayAdd(isLearner: message.isLearner, state.membership, configuration, now: now)
             // The same addresses within the same second give the same member.
             let id = Identity.member(peerURLs: urls, addedAtUnixSeconds: monitors.unixSeconds(now))
             let member: ClusterMember = ClusterMember(id: id, name: "", peerURLs: urls, isLearner: message.isLearner)
@@ -24,7 +24,7 @@ extension Replica {
     mutating func memberRemove(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         let message = try decoded(Etcdserverpb.MemberRemoveRequest.self, batch.block.span.subscripted(request.range))
         let id = MemberID(message.id)
-        try explained { () throws(MembershipError) in try monitors.mayRemove(id, state, now: now) }
+        try explained { () throws(MembershipError) in try monitors.mayRemove(id, state.membership, configuration, now: now) }
         try propose(.remove(id), request, batch.loop)
     }
 
@@ -135,22 +135,22 @@ extension RequestMethod {
 }
 
 extension ClusterMonitors {
-    func mayAdd(isLearner: Bool, _ state: borrowing ReplicatedState, now: Instant) throws(MembershipError) {
-        guard state.configuration.strictReconfigurationCheck else { return }
-        guard isLearner || state.membership.isReadyToAddVoter else { throw .notEnoughStartedMembers }
+    func mayAdd(isLearner: Bool, _ membership: Membership, _ configuration: ReplicaConfiguration, now: Instant) throws(MembershipError) {
+        guard configuration.strictReconfigurationCheck else { return }
+        guard isLearner || membership.isReadyToAddVoter else { throw .notEnoughStartedMembers }
         let connected = self.connected(for: Self.healthWindow, now: now)
-        guard state.membership.keepsQuorumAfterAddition(me: state.configuration.memberID, connected: connected) else { throw .unhealthy }
+        guard membership.keepsQuorumAfterAddition(me: configuration.memberID, connected: connected) else { throw .unhealthy }
     }
 
     /// limits.tsv, "member add health window".
     private static var healthWindow: Interval { .seconds(5) }
 
-    func mayRemove(_ id: MemberID, _ state: borrowing ReplicatedState, now: Instant) throws(MembershipError) {
+    func mayRemove(_ id: MemberID, _ membership: Membership, _ configuration: ReplicaConfiguration, now: Instant) throws(MembershipError) {
         // A learner does not count for the quorum.
-        guard state.configuration.strictReconfigurationCheck, state.membership[id]?.isLearner != true else { return }
-        guard state.membership.isReadyToRemoveVoter(id) else { throw .notEnoughStartedMembers }
+        guard configuration.strictReconfigurationCheck, membership[id]?.isLearner != true else { return }
+        guard membership.isReadyToRemoveVoter(id) else { throw .notEnoughStartedMembers }
         let connected = self.connected(for: .zero, now: now)
-        guard state.membership.keepsQuorum(without: id, me: state.configuration.memberID, connected: connected) else { throw .unhealthy }
+        guard membership.keepsQuorum(without: id, me: configuration.memberID, connected: connected) else { throw .unhealthy }
     }
 }
 

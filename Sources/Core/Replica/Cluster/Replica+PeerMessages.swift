@@ -80,11 +80,11 @@ extension Replica {
                 if description.isPromotion || description.demotesFrom != nil { throw .learnerNotReady }
                 guard !description.isBesideStandby || state.membership.hasSites else { throw .tooManyLearners }
                 _ = try MembershipChange.checkedURLs(description.peerURLs)
-                try monitors.mayAdd(isLearner: description.isLearner, state, now: now)
+                try monitors.mayAdd(isLearner: description.isLearner, state.membership, configuration, now: now)
             case .update(let id, let description):
                 guard description.id == id.rawValue else { throw .malformed }
                 _ = try MembershipChange.checkedURLs(description.peerURLs)
-            case .remove(let id): try monitors.mayRemove(id, state, now: now)
+            case .remove(let id): try monitors.mayRemove(id, state.membership, configuration, now: now)
             }
         } catch { throw error == .malformed ? malformed : .grpc(error.status) }
     }

@@ -34,7 +34,7 @@ extension Replica {
     /// Part of every turn.
     mutating func continuePromotions(into effects: inout Effects) {
         guard !monitors.promotions.underWay.isEmpty else { return }
-        for (number, promotion) in monitors.promotions.underWay.sorted(by: { $0.key < $1.key }) {
+        for (number, promotion) in monitors.promotions.underWay.ordered(by: { $0.key < $1.key }) {
             if promotion.mayBeDone, promotion.wasLearner, state.membership[promotion.member]?.isLearner == false {
                 monitors.promotions.underWay[number] = nil
                 answerChange(promotion.waiter, added: nil, into: &effects)
@@ -171,7 +171,7 @@ struct PendingPromotions {
 
     /// Another member leads. As `ForwardedLeaseCalls.askAgain`.
     mutating func askAgain(now: Instant) {
-        for (_, var promotion) in exchange(&underWay, with: [:]).sorted(by: { $0.key < $1.key }) {
+        for (_, var promotion) in exchange(&underWay, with: [:]).ordered(by: { $0.key < $1.key }) {
             if promotion.nextAttempt == nil { promotion.mayBeDone = true }
             promotion.nextAttempt = now
             underWay[next] = promotion

@@ -87,7 +87,7 @@ extension Replica {
         current.alarms = state.alarms.isEmpty ? [] : state.alarms.all()
         current.members = published.members
         current.removedMembers = published.status.removedMembers
-        if state.membership.removed.count != current.removedMembers.count { current.removedMembers = state.membership.removed.sorted() }
+        if state.membership.removed.count != current.removedMembers.count { current.removedMembers = state.membership.removed.ordered() }
         current.isLearner = state.isLearner
         current.isMereLearner = state.isLearner && !configuration.servesAsLearner
         current.isReady = !corruption.isInitialDue && raft.leader != .zero && state.membership[configuration.memberID]?.isStarted == true

@@ -13,6 +13,15 @@ import Storage
 ///       ─▶ for the whole data: own hash again ─▶ verdict
 /// ```
 struct CorruptionMonitor {
+    /// What it needs of the replicated state, beside the store.
+    struct Facts {
+        let applied: LogIndex
+        let membership: Membership
+        let alarms: Alarms
+        /// The alarms of the kind CORRUPT that no operator has raised.
+        let corruptionsFound: [Alarms.Alarm]
+    }
+
     enum Kind: Equatable {
         /// Compares this member with the others before it serves clients.
         case initial
@@ -47,7 +56,7 @@ struct CorruptionMonitor {
         case end([Alarms.Alarm])
     }
 
-    private let configuration: ReplicaConfiguration
+    private let configuration: Configuration
     private var underWay: Comparison?
     private var nextNumber: UInt64 = 1
     /// Whether the comparison before serving clients is not done yet.
@@ -70,7 +79,7 @@ struct CorruptionMonitor {
     static let recheckPauseMax = Interval.seconds(60)
 
     init(_ configuration: ReplicaConfiguration, now: Instant) {
-        (self.configuration, isInitialDue) = (configuration, configuration.initialCorruptCheck)
+        (self.configuration, isInitialDue) = (Configuration(configuration), configuration.initialCorruptCheck)
         if let interval = configuration.corruptCheckInterval { nextPeriodic = now + interval }
         if let interval = configuration.compactHashCheckInterval { nextCompaction = now + interval }
     }
@@ -90,34 +99,34 @@ struct CorruptionMonitor {
 
     /// A compaction is complete. If no key was alive at its revision, its hash cannot be compared: a member that has not compacted yet
     /// includes a tombstone that the others leave out (formats.md §4.5, §5.1).
-    mutating func noteCompaction(_ revision: Int64, _ state: borrowing ReplicatedState) {
-        incomparable.formIntersection(state.store.rememberedHashes.map(\.revision))
-        if !state.store.hasLiveKeys(at: revision) { incomparable.insert(revision) }
+    mutating func noteCompaction(_ revision: Int64, _ store: borrowing Store) {
+        incomparable.formIntersection(store.rememberedHashes.map(\.revision))
+        if !store.hasLiveKeys(at: revision) { incomparable.insert(revision) }
     }
 
     // MARK: The beginning
 
-    mutating func begin(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, isCurrent: Bool, now: Instant) -> Step? {
+    mutating func begin(_ raft: borrowing RaftNode, _ store: borrowing Store, _ facts: Facts, isCurrent: Bool, now: Instant) -> Step? {
         guard underWay == nil else { return nil }
-        if isInitialDue { return nextInitial <= now ? begin(.initial, raft.term, state) : nil }
+        if isInitialDue { return nextInitial <= now ? begin(.initial, raft.term, store) : nil }
         if nextPeriodic <= now, let interval = configuration.corruptCheckInterval {
             nextPeriodic = now + interval
-            return raft.isLeader ? begin(.periodic, raft.term, state) : nil
+            return raft.isLeader ? begin(.periodic, raft.term, store) : nil
         }
         if nextCompaction <= now, let interval = configuration.compactHashCheckInterval {
             nextCompaction = now + interval
             guard raft.isLeader else { return nil }
-            candidates = state.store.rememberedHashes
-                .filter { $0.revision > checkedRevision && !incomparable.contains($0.revision) }.sorted { $0.revision > $1.revision }
-            return compareNextCompaction(raft, state.membership)
+            candidates = store.rememberedHashes
+                .filter { $0.revision > checkedRevision && !incomparable.contains($0.revision) }.ordered { $0.revision > $1.revision }
+            return compareNextCompaction(raft, facts.membership)
         }
-        guard raft.isLeader, nextRecheck <= now, isCurrent, !state.corruptionsFound.isEmpty else { return nil }
+        guard raft.isLeader, nextRecheck <= now, isCurrent, !facts.corruptionsFound.isEmpty else { return nil }
         recheckLater(now: now)
-        return begin(.recheck, raft.term, state)
+        return begin(.recheck, raft.term, store)
     }
 
-    private mutating func begin(_ kind: Kind, _ term: Term, _ state: borrowing ReplicatedState) -> Step? {
-        guard let inputs = try? state.store.hashInputs(revision: 0, readsValues: false) else {
+    private mutating func begin(_ kind: Kind, _ term: Term, _ store: borrowing Store) -> Step? {
+        guard let inputs = try? store.hashInputs(revision: 0, readsValues: false) else {
             endInitial()
             return nil
         }
@@ -174,38 +183,38 @@ struct CorruptionMonitor {
     // MARK: The verdict
 
     /// The next step of the comparison that is under way.
-    mutating func advance(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, now: Instant, into effects: inout Effects) -> Step? {
+    mutating func advance(_ raft: borrowing RaftNode, _ store: borrowing Store, _ facts: Facts, now: Instant, into effects: inout Effects) -> Step? {
         guard var comparison = underWay else { return nil }
         underWay?.computed = nil
         guard let own = comparison.own else {
             guard let computed = comparison.computed else { return nil }
-            return ask(comparison.number, computed, state.membership, committed: raft.committed)
+            return ask(comparison.number, computed, facts.membership, committed: raft.committed)
         }
-        guard let settleAt = comparison.settleAt, settleAt <= state.applied, !comparison.isRepeated || comparison.computed != nil else { return nil }
+        guard let settleAt = comparison.settleAt, settleAt <= facts.applied, !comparison.isRepeated || comparison.computed != nil else { return nil }
         underWay = nil
         // In another term, another leader may have committed more.
         guard comparison.kind == .initial || raft.isLeader && raft.term == comparison.term else { return nil }
         switch comparison.kind {
         case .initial:
-            concludeInitial(own, comparison.answers, state.membership, now: now, into: &effects)
+            concludeInitial(own, comparison.answers, facts.membership, now: now, into: &effects)
             return nil
         case .periodic:
             if let again = comparison.computed {
-                return raise(HashComparison.periodic(leader: raft.id, own: own, again: again, comparison.answers).corrupt, state.alarms, now: now)
+                return raise(HashComparison.periodic(leader: raft.id, own: own, again: again, comparison.answers).corrupt, facts.alarms, now: now)
             }
-            guard let inputs = try? state.store.hashInputs(revision: 0, readsValues: false) else { return nil }
+            guard let inputs = try? store.hashInputs(revision: 0, readsValues: false) else { return nil }
             comparison.isRepeated = true
             underWay = comparison
             return .hash(comparison: comparison.number, inputs)
         case .recheck:
             let agree: Bool = comparison.answers.allSatisfy { $0.report?.compactRevision == own.compactRevision && $0.report?.hash == own.hash }
-            return agree && comparison.answers.count + 1 == state.membership.members.count ? .end(state.corruptionsFound) : nil
+            return agree && comparison.answers.count + 1 == facts.membership.members.count ? .end(facts.corruptionsFound) : nil
         case .compaction:
             let verdict = HashComparison.compaction(leader: raft.id, own: own, comparison.answers)
-            if verdict.corrupt.isEmpty, !verdict.isComplete { return compareNextCompaction(raft, state.membership) }
+            if verdict.corrupt.isEmpty, !verdict.isComplete { return compareNextCompaction(raft, facts.membership) }
             candidates = []
             if verdict.corrupt.isEmpty { checkedRevision = max(checkedRevision, own.hashRevision) }
-            return raise(verdict.corrupt, state.alarms, now: now)
+            return raise(verdict.corrupt, facts.alarms, now: now)
         }
     }
 
@@ -240,9 +249,4 @@ struct CorruptionMonitor {
         recheckLater(atLeast: Self.recheckPauseMax, now: now)
         return .raise(alarms)
     }
-}
-
-extension ReplicatedState {
-    /// The alarms of the kind CORRUPT that no operator has raised.
-    fileprivate var corruptionsFound: [Alarms.Alarm] { alarms.all(kind: Alarms.corrupt).filter { !heldAlarms.contains($0) } }
 }

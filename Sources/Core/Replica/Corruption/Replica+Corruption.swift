@@ -10,7 +10,7 @@ extension Replica {
     /// Part of every turn.
     mutating func checkForCorruption(into effects: inout Effects) {
         guard corruption.isDue(now: now) || !state.alarms.isEmpty, !isInstalling, !isWithoutDatabase else { return }
-        while let step = corruption.advance(raft, state, now: now, into: &effects) ?? corruption.begin(raft, state, isCurrent: isCurrent, now: now) {
+        while let step = nextComparisonStep(into: &effects) {
             switch step {
             case .hash(let number, let inputs):
                 sealOpenBatch(into: &effects)
@@ -18,9 +18,16 @@ extension Replica {
             case .ask(let number, let members, let request):
                 for member in members { monitors.calls.ask(member, .peerHashKV, request, for: .hash(comparison: number), into: &effects) }
             case .raise(let alarms): space.alarms.propose(.activate, alarms, now: now)
-            case .end(let alarms): space.alarms.endCorruption(alarms, state, now: now)
+            case .end(let alarms): space.alarms.endCorruption(alarms, of: state.alarms, held: state.heldAlarms, now: now)
             }
         }
+    }
+
+    private mutating func nextComparisonStep(into effects: inout Effects) -> CorruptionMonitor.Step? {
+        let found: [Alarms.Alarm] = state.alarms.all(kind: Alarms.corrupt).filter { !state.heldAlarms.contains($0) }
+        let facts = CorruptionMonitor.Facts(applied: state.applied, membership: state.membership, alarms: state.alarms, corruptionsFound: found)
+        if let step = corruption.advance(raft, state.store, facts, now: now, into: &effects) { return step }
+        return corruption.begin(raft, state.store, facts, isCurrent: isCurrent, now: now)
     }
 
     /// GET /members/hashkv

@@ -62,7 +62,7 @@ extension Replica {
         precondition(revision <= state.store.compactRevision, "the index is compacted before the database")
         guard case .compacted(let hash) = result else { preconditionFailure("the driver ends the member if a compaction fails") }
         state.store.compacted(revision, hash: hash)
-        corruption.noteCompaction(revision, state)
+        corruption.noteCompaction(revision, state.store)
         answerCompactions(through: revision, into: &effects)
     }
 

@@ -85,7 +85,7 @@ extension Replica {
         response.downgradeInfo = downgrade
         response.storageVersion = state.reportedStorageVersion?.description ?? ""
         response.rollback = configuration.bbolt.rollback(in: state.membership)
-        response.standbys = sites.standbys(raft, state, now: now)
+        response.standbys = sites.standbys(raft, applied: state.applied, revision: state.store.currentRevision, now: now)
         response.errors = state.alarms.all().map { alarm in
             (alarm.member == .zero ? "" : "memberID:\(alarm.member) ") + "alarm:\(alarm.name ?? String(alarm.kind)) "
         }

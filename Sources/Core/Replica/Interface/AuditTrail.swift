@@ -66,7 +66,9 @@ extension Replica {
         // A proxy's health check.
         if request.method == .status, batch.isFromProxy(status: request) { return }
         let caller = batch.caller(of: request)
-        guard !request.method.isV2 else { return audit.begin(request, batch, user: state.nameV2(caller, batch.block)) }
+        guard !request.method.isV2 else {
+            return audit.begin(request, batch, user: state.v2.nameV2(caller, batch.block, demandsLogin: state.demandsLogin))
+        }
         let proved = request.method == .watch ? try? watchUser(of: request, batch) : try? user(caller, in: batch.block)
         audit.begin(request, batch, user: proved?.name ?? Bytes(batch.block, caller.certificateName))
     }

@@ -103,7 +103,7 @@ extension Replica {
         counters.openReaders = state.store.backend.openReaders
         counters.authRevision = state.auth.revision
         counters.quotas = quotas.reports
-        counters.standbys = sites.standbys(raft, state, now: now)
+        counters.standbys = sites.standbys(raft, applied: state.applied, revision: state.store.currentRevision, now: now)
         counters.v2 = state.v2.activity
         counters.v2Watchers = state.v2.watcherCount
         return counters

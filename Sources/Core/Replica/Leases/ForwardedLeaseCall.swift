@@ -56,14 +56,14 @@ struct ForwardedLeaseCall {
     func checkRenewal(_ state: inout ReplicatedState, now: Instant) throws(CallError) {
         guard state.auth.isEnabled, !isFromPeer else { return }
         let user = try state.user(origin.caller, in: origin.block, now: now)
-        try state.checkLeaseKeys(lease, .write, state.leaseAccess(user))
+        try state.checkLeaseKeys(lease, .write, state.auth.leaseAccess(user))
     }
 
     /// The keys that an answer names. The leader knows them better than this member does.
     private func checkRead(_ keys: [[UInt8]], _ state: inout ReplicatedState, now: Instant) throws(CallError) {
         guard state.auth.isEnabled, !keys.isEmpty else { return }
         let user = try state.user(origin.caller, in: origin.block, now: now)
-        let access = state.leaseAccess(user)
+        let access = state.auth.leaseAccess(user)
         for key in keys { try state.checkRead(access, key.rawSpan, RawSpan()) }
     }
 

@@ -9,7 +9,7 @@ extension Replica {
     mutating func proposeWithinQuotas(txn request: Request, _ batch: RequestBatch) throws(CallError) {
         // Nothing has bounded the cost of comparisons that the user may not make. Behind the barrier the permissions are up to date.
         if state.auth.isEnabled {
-            let access = state.access(try user(of: request, batch))
+            let access = state.auth.access(try user(of: request, batch))
             do throws(CallError) { try state.checkTxn(access, in: batch.block.span.subscripted(request.range)) } catch {
                 if try waitsForBarrier(request, batch) { return }
                 throw error
@@ -31,7 +31,7 @@ extension Replica {
         if verdict.needsBarrier, try waitsForBarrier(request, batch) { return }
         if verdict.ruleFault != nil || verdict.refusing != nil {
             // Who may not make the write learns nothing about the quota.
-            let access = state.access(try user(of: request, batch))
+            let access = state.auth.access(try user(of: request, batch))
             if let put { try state.checkPut(access, put, in: message) }
             if let fault = verdict.ruleFault { throw fault }
             if let account = verdict.refusing { throw quotas.refuse(by: account, access, state.auth, now: now) }

@@ -27,7 +27,7 @@ extension Replica {
                     continue
                 }
                 if isMereLearner { try checkLearner(request, batch) }
-                if demandsLogin { try state.checkLogin(of: request, batch) }
+                if demandsLogin { try state.auth.checkLogin(of: request, batch) }
                 if state.auth.isEnabled { try checkCaller(of: request, batch) }
                 switch request.method {
                 case .put: try admitPut(request, batch)
@@ -217,7 +217,7 @@ extension Replica {
     /// Whether the user has the permissions for the transaction in `state.plan`, as far as this member knows.
     mutating func mayRunTxn(_ request: Request, _ batch: RequestBatch, _ message: RawSpan) throws(CallError) -> Bool {
         guard state.auth.isEnabled else { return true }
-        let access = state.access(try user(of: request, batch))
+        let access = state.auth.access(try user(of: request, batch))
         do throws(CallError) { try state.checkTxn(access, in: message) } catch { return false }
         return true
     }

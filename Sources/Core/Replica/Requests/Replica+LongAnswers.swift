@@ -52,7 +52,7 @@ extension Replica {
     mutating func beginRangeStream(
         _ range: Etcdserverpb.RangeRequest.View, _ request: WaitingRequest, by user: AuthenticatedUser?, in message: RawSpan
     ) throws(CallError) {
-        try state.checkRead(state.access(user), message.subscripted(range.key), message.subscripted(range.rangeEnd))
+        try state.checkRead(state.auth.access(user), message.subscripted(range.key), message.subscripted(range.rangeEnd))
         let rows: RangeCursor
         do throws(StoreError) { rows = try state.store.cursor(range, in: message) } catch { throw CallError(error) }
         longAnswers.add(

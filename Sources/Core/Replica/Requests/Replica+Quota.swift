@@ -18,7 +18,7 @@ extension Replica {
     /// For a put that does not fit.
     mutating func refuseForSpace(_ put: Etcdserverpb.PutRequest.View, _ request: Request, _ batch: RequestBatch) throws(CallError) {
         let message: RawSpan = batch.block.span.subscripted(request.range)
-        let access: AuthStore.KeyAccess = state.access(try user(of: request, batch))
+        let access: AuthStore.KeyAccess = state.auth.access(try user(of: request, batch))
         do throws(CallError) { try state.checkPut(access, put, in: message) } catch { throw .noSpace }
         try space.check(cost: Quota.cost(ofPut: put), of: message, hasPrefixQuota: quotas.concerns(message.subscripted(put.key)), state, now: now)
     }
@@ -36,7 +36,7 @@ extension Replica {
         }
         // Who may not make the write must not use up the claims of who may.
         if state.auth.isEnabled {
-            let access = state.access(try user(of: request, batch))
+            let access = state.auth.access(try user(of: request, batch))
             try state.checkTxn(access, in: message)
         }
         try checkMayPropose()

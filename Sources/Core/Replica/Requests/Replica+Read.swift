@@ -34,7 +34,7 @@ extension Replica {
         _ responses: ResponseBuilder
     ) throws(CallError) {
         let start = responses.bytes.count
-        let access = state.access(user)
+        let access = state.auth.access(user)
         let isBroad = !range.rangeEnd.isEmpty
         // One row is sent at once, whatever its length, as long as there is memory for it.
         let isMemoryScarce = isBacklogged || responses.bytesOfTurn > configuration.answerBytesPerTurn
@@ -50,12 +50,12 @@ extension Replica {
     mutating func answerTxn(
         _ request: Request, of client: ClientConnection, by user: AuthenticatedUser?, in message: RawSpan, _ responses: ResponseBuilder
     ) throws(CallError) {
-        if let txn = try state.longCompares(message, state.access(user), keysMin: configuration.answerBytesAtOnce >> 14) {
+        if let txn = try state.longCompares(message, state.auth.access(user), keysMin: configuration.answerBytesAtOnce >> 14) {
             let call = ClientStream(loop: responses.loop, ticket: request.ticket)
             return longAnswers.add(LongAnswer(call: call, client: client, method: .txn, content: .compares(txn), visible: txn.revision, began: now))
         }
         let start = responses.bytes.count
-        try state.readTxn(message, state.access(user), stamp: stamp, budgetAtOnce, into: &responses.bytes)
+        try state.readTxn(message, state.auth.access(user), stamp: stamp, budgetAtOnce, into: &responses.bytes)
         turn.spend(bytes: responses.bytes.count - start)
         guard let gaps = state.store.takeGaps() else { return responses.finishMessage(request.ticket, from: start) }
         let outline = AnswerOutline(&responses.bytes, from: start, gaps)

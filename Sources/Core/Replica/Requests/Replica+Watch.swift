@@ -134,7 +134,7 @@ extension Replica {
         #endif
         do throws(CallError) {
             let user = try watchUser(of: request, batch)
-            try state.checkRead(state.access(user), Bytes(key).span, Bytes(end).span)
+            try state.checkRead(state.auth.access(user), Bytes(key).span, Bytes(end).span)
             return nil
         } catch {
             if error == .earlyToken, !batch.hasWaited { throw error }
@@ -148,7 +148,7 @@ extension Replica {
         let auth = state.auth
         for stream in watches.logins.takeStreamsToCheck(auth) {
             let access: AuthStore.KeyAccess
-            do throws(CallError) { access = state.access(try watches.logins.user(of: stream, auth)) } catch { access = .none(.invalidAuthToken) }
+            do throws(CallError) { access = state.auth.access(try watches.logins.user(of: stream, auth)) } catch { access = .none(.invalidAuthToken) }
             if case .unlimited = access { continue }
             guard watches.logins.takeCheck(of: stream, access, auth) else { continue }
             let keptBefore = watches.hub.keptBytes(stream)

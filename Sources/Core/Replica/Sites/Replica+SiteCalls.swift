@@ -18,7 +18,7 @@ extension Replica {
         }
         guard state.auth.isEnabled, !message.password.isEmpty else {
             if awaitsAuthentication { throw .authenticationPending }
-            try state.requireAdmin(try user(of: request, batch))
+            try state.auth.requireAdmin(try user(of: request, batch))
             return try serveSiteCall(waiting, into: &effects)
         }
         let hash: [UInt8]
@@ -35,7 +35,7 @@ extension Replica {
     {
         let message: Sitepb.SiteRequest = try decoded(Sitepb.SiteRequest.self, waiting.block.span.subscripted(waiting.request.range))
         if knowsUsers, state.auth.isEnabled, !message.password.isEmpty {
-            try state.requireAdmin(AuthenticatedUser(name: Bytes(message.user), authRevision: state.auth.revision))
+            try state.auth.requireAdmin(AuthenticatedUser(name: Bytes(message.user), authRevision: state.auth.revision))
         }
         let client: WaitingClient = client(of: waiting.request, waiting.loop)
         let seconds: Int64 = monitors.unixSeconds(now)
@@ -45,7 +45,7 @@ extension Replica {
             response = Sitepb.SiteResponse.with { ($0.state, $0.members) = (ownState, knowsUsers ? state.membership.sorted.map(\.message) : []) }
         case (.siteLost, _):
             let isApplied: Bool = state.applied >= raft.committed && !isInstalling
-            response = try sites.lostWrites(after: message.afterRevision, state, isApplied: isApplied)
+            response = try sites.lostWrites(after: message.afterRevision, in: state.store, isApplied: isApplied)
         case (_, nil):
             guard sites.isInUse else { throw .site("this member has no site; start every member with --site", mayPass: false) }
             guard !sites.surveys.isFull else { throw .grpc(.requestTooManyRequests) }

@@ -41,7 +41,7 @@ extension SiteTracking {
     func greet(_ peers: Set<MemberID>, _ own: Sitepb.MemberState, wantsAnswer: Bool = true, into effects: inout Effects) {
         var own: Sitepb.MemberState = completed(own)
         (own.wantsAnswer, own.listed) = (wantsAnswer, [])
-        for peer in peers.sorted() where peer != configuration.memberID { send(.greeting(own), to: peer, into: &effects) }
+        for peer in peers.ordered() where peer != configuration.memberID { send(.greeting(own), to: peer, into: &effects) }
     }
 
     func send(_ note: SiteNote, to peer: MemberID, into effects: inout Effects) {

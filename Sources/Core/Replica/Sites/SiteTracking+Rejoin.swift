@@ -7,15 +7,15 @@ import MVCC
 extension SiteTracking {
     private static var lostPageBytes: Int { 2 << 20 }
 
-    func lostWrites(after revision: Int64, _ state: borrowing ReplicatedState, isApplied: Bool) throws(CallError) -> Sitepb.SiteResponse {
+    func lostWrites(after revision: Int64, in store: borrowing Store, isApplied: Bool) throws(CallError) -> Sitepb.SiteResponse {
         guard isShutOut else { throw .site("this member is not shut out", mayPass: false) }
         guard isApplied else { throw .site("this member is still applying its log", mayPass: true) }
         var response: Sitepb.SiteResponse = Sitepb.SiteResponse()
         do throws(StoreError) {
-            (response.kvs, response.revision) = try state.store.latestChanges(
+            (response.kvs, response.revision) = try store.latestChanges(
                 after: max(revision, memory.sharedRevision), bytesMax: Self.lostPageBytes)
         } catch { throw CallError(error) }
-        (response.done, response.compactRevision) = (response.revision == state.store.currentRevision, state.store.compactRevision)
+        (response.done, response.compactRevision) = (response.revision == store.currentRevision, store.compactRevision)
         return response
     }
 

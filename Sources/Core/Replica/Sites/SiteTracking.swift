@@ -8,7 +8,7 @@ import Raft
 struct SiteTracking {
     /// False in a cluster without sites, for which nothing else here is looked at.
     private(set) var isInUse: Bool
-    let configuration: ReplicaConfiguration
+    let configuration: Configuration
     /// What this member has learnt from others. It is on the disk.
     var memory: Sitepb.Memory
     /// The takeovers of the history that this member follows or has given way to: those of `memory`, until it has applied them.
@@ -54,7 +54,7 @@ struct SiteTracking {
     var nextReminder: Instant = Instant(nanoseconds: .min)
 
     init(_ configuration: ReplicaConfiguration) {
-        (self.configuration, memory) = (configuration, configuration.siteMemory)
+        (self.configuration, memory) = (Configuration(configuration), configuration.siteMemory)
         isInUse = !configuration.site.isEmpty || configuration.neverLeads
         if memory.shutOut { phase = .shutOut }
     }
@@ -116,7 +116,7 @@ struct SiteTracking {
     }
 
     /// Empty unless this member leads.
-    func standbys(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, now: Instant) -> [Etcdserverpb.Standby] {
+    func standbys(_ raft: borrowing RaftNode, applied: LogIndex, revision: Int64, now: Instant) -> [Etcdserverpb.Standby] {
         guard raft.isLeader else { return [] }
         return raft.deferredLearners.compactMap { raft.memberStatus(of: $0) }.map { status in
             var standby: Etcdserverpb.Standby = Etcdserverpb.Standby()
@@ -126,7 +126,7 @@ struct SiteTracking {
                 peers[status.id]?.shutOut ?? (known.last?.shutOut.contains(standby.id) == true && strangers.contains(status.id))
             standby.shutOut = !standby.known && wasShutOut
             guard standby.known else { return standby }
-            let lag = revisions.lag(of: status.confirmedMatch, behind: state.applied, revision: state.store.currentRevision, now: now)
+            let lag = revisions.lag(of: status.confirmedMatch, behind: applied, revision: revision, now: now)
             (standby.revisions, standby.milliseconds) = (lag.revisions, lag.time.milliseconds)
             return standby
         }

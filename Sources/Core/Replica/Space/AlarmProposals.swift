@@ -38,11 +38,11 @@ struct AlarmProposals {
     }
 
     /// Ends these alarms of the kind CORRUPT.
-    mutating func endCorruption(_ alarms: [Alarms.Alarm], _ state: borrowing ReplicatedState, now: Instant) {
+    mutating func endCorruption(_ alarms: [Alarms.Alarm], of raised: Alarms, held: [Alarms.Alarm], now: Instant) {
         propose(.deactivate, alarms, now: now)
-        guard !alarms.isEmpty, alarms == state.alarms.all(kind: Alarms.corrupt) else { return }
+        guard !alarms.isEmpty, alarms == raised.all(kind: Alarms.corrupt) else { return }
         // This reminds members of etcd 3.5 of the space alarms.
-        propose(.deactivate, state.alarms.all(kind: Alarms.noSpace), now: now)
-        propose(.activate, state.alarms.all(kind: Alarms.noSpace), held: state.heldAlarms, now: now)
+        propose(.deactivate, raised.all(kind: Alarms.noSpace), now: now)
+        propose(.activate, raised.all(kind: Alarms.noSpace), held: held, now: now)
     }
 }

@@ -16,23 +16,26 @@ extension SpaceTracking {
     /// With every tick at which the state is current.
     mutating func endAlarmsWithoutCause(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, now: Instant) {
         guard !state.alarms.isEmpty, alarms.proposedUntil <= now else { return }
+        let held: [Alarms.Alarm] = state.heldAlarms
+        let membership: Membership = state.membership
         // Writes are refused anyway under CORRUPT. And when the last alarm of one kind ends, etcd 3.5 forgets the other kind too.
         if state.alarms.isRaised(Alarms.corrupt) {
-            return alarms.endCorruption(state.alarms.all(kind: Alarms.corrupt).filter { isOfFormerMember($0, raft, state) }, state, now: now)
+            let ended: [Alarms.Alarm] = state.alarms.all(kind: Alarms.corrupt).filter { isOfFormerMember($0, raft, membership, held: held) }
+            return alarms.endCorruption(ended, of: state.alarms, held: held, now: now)
         }
         guard state.configuration.disarmsSpaceAlarm else { return }
         let hasRoom: Bool = !raft.report.isDiskLow && state.fitsQuota(roomToDisarm(state))
         let ended: [Alarms.Alarm] = state.alarms.all(kind: Alarms.noSpace).filter {
-            isOfFormerMember($0, raft, state) || !state.heldAlarms.contains($0) && hasRoom && speaks(for: $0.member, raft)
+            isOfFormerMember($0, raft, membership, held: held) || !held.contains($0) && hasRoom && speaks(for: $0.member, raft)
         }
         alarms.propose(.deactivate, ended, now: now)
     }
 
     /// The member was removed, or belongs to the cluster from which the data was restored. An operator may name any number, and CORRUPT names 0 if
     /// nobody knows whose data is wrong. The leader ends such an alarm, or all members if the leader is etcd.
-    private func isOfFormerMember(_ alarm: Alarms.Alarm, _ raft: borrowing RaftNode, _ state: borrowing ReplicatedState) -> Bool {
-        guard raft.isLeader || raft.leaderLacksFences, state.membership[alarm.member] == nil else { return false }
-        return state.membership.removed.contains(alarm.member) || !state.heldAlarms.contains(alarm) && alarm.member != .zero
+    private func isOfFormerMember(_ alarm: Alarms.Alarm, _ raft: borrowing RaftNode, _ membership: Membership, held: [Alarms.Alarm]) -> Bool {
+        guard raft.isLeader || raft.leaderLacksFences, membership[alarm.member] == nil else { return false }
+        return membership.removed.contains(alarm.member) || !held.contains(alarm) && alarm.member != .zero
     }
 
     /// Each member judges its own space. The leader does so for one that is down, which holds no more data than the leader. If its disk was full,

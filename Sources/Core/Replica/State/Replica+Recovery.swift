@@ -34,7 +34,7 @@ package struct FoundLog: Sendable {
 
     /// A founding member's log (formats.md §2.7). Every founder writes the same entries.
     package init(founders: [ClusterMember], me: MemberID) {
-        let founders = founders.sorted { $0.id < $1.id }
+        let founders = founders.ordered { $0.id < $1.id }
         let entries = founders.enumerated().map { position, member in
             let change = ConfigurationChange([.init(.addVoter, member.id)], context: Bytes(member.json))
             return Entry(

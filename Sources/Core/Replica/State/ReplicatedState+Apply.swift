@@ -32,7 +32,7 @@ extension ReplicatedState {
             case .txn: try txn(body, access, stamp, budget, &out)
             case .compaction: result = try compact(body, stamp, &out)
             case .leaseGrant: try grantLease(body, now, stamp, &out)
-            case .leaseRevoke: try revokeLease(body, leaseAccess(user, access), stamp, &out)
+            case .leaseRevoke: try revokeLease(body, auth.leaseAccess(user, access), stamp, &out)
             case .leaseCheckpoint: try checkpointLeases(body, now, stamp, &out)
             case .alarm: try changeAlarm(body, now, stamp, &out)
             case .clusterVersionSet: try setClusterVersion(body)
@@ -115,7 +115,7 @@ extension ReplicatedState {
     }
 
     /// Those that the puts in `plan` name, and that do not exist.
-    private var unknownLeases: Set<LeaseID> {
+    private static func unknownLeases(of plan: borrowing TxnPlan, _ lessor: borrowing Lessor) -> Set<LeaseID> {
         var unknown: Set<LeaseID> = []
         for operation in plan.operations {
             guard case .put(let put) = operation, put.lease != 0 else { continue }
@@ -135,7 +135,7 @@ extension ReplicatedState {
             }
         }
         guard isAtRisk else { return nil }
-        let unknown: Set<LeaseID> = unknownLeases
+        let unknown: Set<LeaseID> = Self.unknownLeases(of: plan, lessor)
         do throws(StoreError) { try store.check(&plan, in: message) { !unknown.contains($0) } } catch { return CallError(error) }
         return nil
     }
@@ -148,7 +148,7 @@ extension ReplicatedState {
         let cost = Quota.cost(of: plan)
         if cost > 0 { try checkSpace(cost: cost) }
         if notices.contains(.exceededQuota), Quota.isCompactionClaim(plan, in: body) { notices.remove(.exceededQuota) }
-        let unknown: Set<LeaseID> = unknownLeases
+        let unknown: Set<LeaseID> = Self.unknownLeases(of: plan, lessor)
         let isAnswered: Bool
         do throws(StoreError) {
             isAnswered = try store.txn(

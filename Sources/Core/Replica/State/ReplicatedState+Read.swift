@@ -24,7 +24,7 @@ extension ReplicatedState {
         case .leaseLeases:
             try requireUser(user)
             let (header, leases) = (header(stamp), lessor.list())
-            let access = leaseAccess(user)
+            let access = auth.leaseAccess(user)
             for lease in leases { try checkLeaseKeys(lease, .read, access) }
             let statuses = leases.map { id in Etcdserverpb.LeaseStatus.with { $0.id = id.rawValue } }
             Etcdserverpb.LeaseLeasesResponse.with { ($0.header, $0.leases) = (header, statuses) }.encode(into: &out)
@@ -33,7 +33,7 @@ extension ReplicatedState {
         case .probeLinearizable, .probeSerializable:
             break
         case .authStatus, .userGet, .userList, .roleGet, .roleList:
-            try tellUsers(request.method, message, to: user, stamp: stamp, into: &out)
+            try auth.tellUsers(request.method, message, to: user, header: header(stamp), into: &out)
         default:
             preconditionFailure("\(request.method) is no query")
         }

@@ -7,35 +7,12 @@ import MVCC
 import Raft
 import Storage
 
-/// Users and roles: changes that the log carries, questions about them, and whether a request may have its effect.
+/// Users and roles: changes that the log carries, and whether a request may have its effect.
 extension ReplicatedState {
     // MARK: - Permissions
 
-    /// For what this member decides alone: reads, and whether to propose a write.
-    func access(_ user: AuthenticatedUser?) -> AuthStore.KeyAccess {
-        guard auth.isEnabled else { return .unlimited }
-        let name = user?.name ?? Bytes()
-        return auth.accessWithRights(name.span, authRevision: user?.authRevision ?? 0)
-    }
-
-    /// Administrators are exempt from checks of lease keys, even if users and roles have changed since the proposal.
-    func leaseAccess(_ user: RawSpan, _ access: AuthStore.KeyAccess) -> AuthStore.KeyAccess {
-        if case .unlimited = access { return access }
-        return auth.isAdmin(user) ? .unlimited : access
-    }
-
-    func leaseAccess(_ user: AuthenticatedUser?) -> AuthStore.KeyAccess {
-        let name = user?.name ?? Bytes()
-        return leaseAccess(name.span, access(user))
-    }
-
     func requireUser(_ user: AuthenticatedUser?) throws(CallError) {
         if auth.isEnabled, user == nil { throw .grpc(.userEmpty) }
-    }
-
-    func requireAdmin(_ user: AuthenticatedUser?, or rights: [ClusterRight] = []) throws(CallError) {
-        let name = user?.name ?? Bytes()
-        do throws(AuthError) { try auth.checkAdmin(name.span, or: rights) } catch { throw CallError(error) }
     }
 
     func checkRead(_ access: AuthStore.KeyAccess, _ key: RawSpan, _ rangeEnd: RawSpan) throws(CallError) {
@@ -207,44 +184,8 @@ extension ReplicatedState {
         let header = header(stamp)
         Etcdserverpb.AuthenticateResponse.with { ($0.header, $0.token) = (header, token) }.encode(into: &out)
     }
-
-    // MARK: - Questions
-
-    /// Answers AuthStatus, UserGet, UserList, RoleGet or RoleList.
-    func tellUsers(
-        _ method: RequestMethod, _ message: RawSpan, to user: AuthenticatedUser?, stamp: ResponseStamp, into out: inout ByteBuffer
-    ) throws(CallError) {
-        let (header, asker) = (header(stamp), user?.name ?? Bytes())
-        // Authentication may have been enabled since the question was admitted.
-        if method == .userList || method == .roleList { try requireAdmin(user) }
-        switch method {
-        case .userGet:
-            let name = Array(try decoded(Etcdserverpb.AuthUserGetRequest.self, message).name.utf8)
-            try refusing { () throws(AuthError) in
-                try auth.checkMaySee(user: name, asker.span)
-                let roles = try auth.roles(ofUser: name)
-                Etcdserverpb.AuthUserGetResponse.with { ($0.header, $0.roles) = (header, roles) }.encode(into: &out)
-            }
-        case .roleGet:
-            let name = Array(try decoded(Etcdserverpb.AuthRoleGetRequest.self, message).role.utf8)
-            try refusing { () throws(AuthError) in
-                try auth.checkMaySee(role: name, asker.span)
-                let permissions = try auth.permissions(ofRole: name)
-                Etcdserverpb.AuthRoleGetResponse.with { ($0.header, $0.perm) = (header, permissions) }.encode(into: &out)
-            }
-        case .userList:
-            let names = auth.userNames.map { String(decoding: $0, as: UTF8.self) }
-            Etcdserverpb.AuthUserListResponse.with { ($0.header, $0.users) = (header, names) }.encode(into: &out)
-        case .roleList:
-            let names = auth.roleNames.map { String(decoding: $0, as: UTF8.self) }
-            Etcdserverpb.AuthRoleListResponse.with { ($0.header, $0.roles) = (header, names) }.encode(into: &out)
-        default:
-            let (isEnabled, revision) = (auth.isEnabled, auth.revision)
-            Etcdserverpb.AuthStatusResponse.with { ($0.header, $0.enabled, $0.authRevision) = (header, isEnabled, revision) }.encode(into: &out)
-        }
-    }
 }
 
-private func refusing(_ body: () throws(AuthError) -> Void) throws(CallError) {
+func refusing(_ body: () throws(AuthError) -> Void) throws(CallError) {
     do throws(AuthError) { try body() } catch { throw CallError(error) }
 }

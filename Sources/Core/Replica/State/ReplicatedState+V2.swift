@@ -39,7 +39,7 @@ extension ReplicatedState {
         } catch {
             applied.error = error
         }
-        if let event = applied.event, mayRevokeV2Access(event) { v2.dismissWatchers() }
+        if let event = applied.event, Self.mayRevokeV2Access(event, in: v2) { v2.dismissWatchers() }
         // Rows end the checkpoint. A Go member cannot replay this entry, even if it has failed.
         if configuration.bbolt.isKept, renewsV2Directories { v2.beginStoring() }
         keepV2()
@@ -47,7 +47,7 @@ extension ReplicatedState {
     }
 
     /// A v2 watch is checked only when it begins. After such a change of users or roles, its client has to ask again.
-    private func mayRevokeV2Access(_ event: V2Event) -> Bool {
+    private static func mayRevokeV2Access(_ event: V2Event, in v2: borrowing V2Store) -> Bool {
         guard event.node.key.starts(with: "/2/".utf8), event.action != .get else { return false }
         let enabled = V2Path("/2/enabled")
         return v2.file(enabled)?.value == Array("true".utf8) && (!event.isCreation || event.node.key.elementsEqual(enabled.text))
@@ -182,7 +182,7 @@ extension V2Store {
             add(member)
             if !member.name.isEmpty { setAttributes(of: member.id, name: member.name, clientURLs: member.clientURLs) }
         }
-        for id in membership.removed.sorted() { _ = try? create(V2Path("/0/removed_members/\(id.hex)"), [], now: 0) }
+        for id in membership.removed.ordered() { _ = try? create(V2Path("/0/removed_members/\(id.hex)"), [], now: 0) }
         if let version = membership.version { setClusterVersion(version) }
     }
 

@@ -17,7 +17,7 @@ import StoreV2
 ///
 /// Members, versions and alarms are rows of the database too. The methods below change both together, and nothing else does.
 struct ReplicatedState: ~Copyable {
-    var configuration: ReplicaConfiguration
+    var configuration: Configuration
     var store: Store
     var lessor: Lessor
     var auth: AuthStore
@@ -95,7 +95,7 @@ struct ReplicatedState: ~Copyable {
         _ configuration: ReplicaConfiguration, _ store: consuming Store, _ lessor: consuming Lessor, _ alarms: Alarms, _ auth: AuthStore,
         _ storedV2: consuming V2Store, _ membership: Membership, after snapshot: RaftSnapshot?, consistentIndex: LogIndex
     ) {
-        self.configuration = configuration
+        self.configuration = Configuration(configuration)
         self.store = store
         self.lessor = lessor
         self.alarms = alarms
@@ -227,9 +227,18 @@ struct ReplicatedState: ~Copyable {
     /// Why the change may have no effect; nil if it may. Every member must decide alike, in a replay too: entries that the database
     /// holds already are checked against the membership as it was then.
     func refusal(of change: LoggedChange, at index: LogIndex) -> MembershipError? {
+        if isReplayed(index) { return Self.refusal(ofReplayed: change, then: replayedMembership, now: membership) }
+        return Self.refusal(ofNew: change, membership, maxLearners: configuration.maxLearners)
+    }
+
+    private static func refusal(ofNew change: LoggedChange, _ membership: Membership, maxLearners: Int) -> MembershipError? {
         // Up to 3.5 the number is fixed, and members must agree.
         let isOld = membership.version.map { $0.minorRelease < Version(3, 6) } ?? false
-        guard isReplayed(index) else { return membership.refusal(of: change, maxLearners: isOld ? 1 : configuration.maxLearners) }
+        return membership.refusal(of: change, maxLearners: isOld ? 1 : maxLearners)
+    }
+
+    private static func refusal(ofReplayed change: LoggedChange, then replayedMembership: Membership?, now membership: Membership) -> MembershipError?
+    {
         if replayedMembership == nil, case .addVoter(let id, _) = change, membership[id] == nil, !membership.removed.contains(id) {
             return .idNotFound
         }

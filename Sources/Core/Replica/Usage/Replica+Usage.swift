@@ -17,7 +17,7 @@ extension Replica {
         // Ranges stop adding to these bytes at half of this.
         guard longAnswers.heldBytes < 2 * configuration.answerBytesInMaking else { throw .grpc(.requestTooManyRequests) }
         let message = waiting.block.span.subscripted(waiting.request.range)
-        let scan = try usage.makeScan(waiting.request.method, message, by: user, state, now: now)
+        let scan = try usage.makeScan(waiting.request.method, message, by: user, state.auth, state.store, now: now)
         // Top keeps the tables of the present period, which the next request that is counted has to copy.
         let heldBytes = (waiting.request.method == .top ? 1 << 16 : 4096) + 2 * waiting.request.range.count
         longAnswers.add(

@@ -34,19 +34,19 @@ struct UsageTracking {
 
     /// As for a range, the permissions are those of the state in which the call begins.
     func makeScan(
-        _ method: RequestMethod, _ message: RawSpan, by user: AuthenticatedUser?, _ state: borrowing ReplicatedState, now: Instant
+        _ method: RequestMethod, _ message: RawSpan, by user: AuthenticatedUser?, _ auth: AuthStore, _ store: borrowing Store, now: Instant
     ) throws(CallError) -> any UsageScan {
         precondition(method == .children || method == .search || method == .top)
         let readable: KeyIntervals?
-        do throws(AuthError) { readable = try state.auth.readableKeys(state.access(user)) } catch { throw CallError(error) }
+        do throws(AuthError) { readable = try auth.readableKeys(auth.access(user)) } catch { throw CallError(error) }
         switch method {
         case .children:
             let request = try decoded(Usagepb.ChildrenRequest.self, message)
-            let (cursor, isPartial) = try cursor(request.namespace, request.prefix, from: [], at: request.revision, readable, state.store)
+            let (cursor, isPartial) = try cursor(request.namespace, request.prefix, from: [], at: request.revision, readable, store)
             do throws(UsageRefusal) { return ChildrenScan(cursor, try ChildTally(request), isPartial: isPartial) } catch { throw CallError(error) }
         case .search:
             let request = try decoded(Usagepb.SearchRequest.self, message)
-            let (cursor, isPartial) = try cursor(request.namespace, request.prefix, from: request.start, at: request.revision, readable, state.store)
+            let (cursor, isPartial) = try cursor(request.namespace, request.prefix, from: request.start, at: request.revision, readable, store)
             do throws(UsageRefusal) { return SearchScan(cursor, try KeySearch(request), isPartial: isPartial) } catch { throw CallError(error) }
         default:
             let request = try decoded(Usagepb.TopRequest.self, message)

@@ -75,7 +75,9 @@ extension Replica {
 
 extension ReplicatedState {
     var demandsLogin: Bool { configuration.rootPasswordHash != nil }
+}
 
+extension AuthStore {
     /// Refuses what could be carried out without a login. Where the request has its effect, authentication may have been disabled through another member.
     func checkLogin(of request: Request, _ batch: RequestBatch) throws(CallError) {
         let caller = batch.caller(of: request)
@@ -89,11 +91,11 @@ extension ReplicatedState {
             return
         case .status where batch.isFromProxy(status: request): return
         // A watch is refused by a message of its stream.
-        case .watch where auth.isEnabled: return
-        case .authStatus where auth.isEnabled: return
+        case .watch where isEnabled: return
+        case .authStatus where isEnabled: return
         default: if isAnonymous { throw .grpc(.userEmpty) }
         }
         // This member may only lag behind the one that has answered the login.
-        guard auth.isEnabled else { throw batch.hasWaited ? .authenticationPending : .earlyToken }
+        guard isEnabled else { throw batch.hasWaited ? .authenticationPending : .earlyToken }
     }
 }

@@ -50,16 +50,16 @@ extension Replica {
         case .alarm:
             let message = try decoded(Etcdserverpb.AlarmRequest.self, batch.block.span.subscripted(request.range))
             let user = try user(of: request, batch)
-            if message.action == .get { try state.requireUser(user) } else { try state.requireAdmin(user) }
-        case .snapshot: try state.requireAdmin(try user(of: request, batch), or: [.snapshot])
-        case .compact, .defragment: try state.requireAdmin(try user(of: request, batch), or: [.maintain])
-        case .hash, .watchClients: try state.requireAdmin(try user(of: request, batch), or: [.monitor])
+            if message.action == .get { try state.requireUser(user) } else { try state.auth.requireAdmin(user) }
+        case .snapshot: try state.auth.requireAdmin(try user(of: request, batch), or: [.snapshot])
+        case .compact, .defragment: try state.auth.requireAdmin(try user(of: request, batch), or: [.maintain])
+        case .hash, .watchClients: try state.auth.requireAdmin(try user(of: request, batch), or: [.monitor])
         // A backup is verified by its hash.
-        case .hashKV: try state.requireAdmin(try user(of: request, batch), or: [.monitor, .snapshot])
+        case .hashKV: try state.auth.requireAdmin(try user(of: request, batch), or: [.monitor, .snapshot])
         case .moveLeader, .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .downgrade, .authEnable, .authDisable, .userAdd, .userList,
             .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleList, .roleDelete, .roleGrantPermission,
             .roleRevokePermission, .probeRoot:
-            try state.requireAdmin(try user(of: request, batch))
+            try state.auth.requireAdmin(try user(of: request, batch))
         }
     }
 
@@ -117,7 +117,9 @@ extension ReplicatedState {
         let revision = auth.revision
         if !caller.user.isEmpty {
             let name = Bytes(block, caller.user)
-            guard holdsLogin(of: name.span, caller) else { throw caller.authRevision > revision ? .earlyToken : .grpc(.authOldRevision) }
+            guard auth.holdsLogin(of: name.span, caller, hasForked: hasForked) else {
+                throw caller.authRevision > revision ? .earlyToken : .grpc(.authOldRevision)
+            }
             return AuthenticatedUser(name: name, authRevision: max(revision, caller.authRevision))
         }
         if !caller.token.isEmpty {
@@ -127,13 +129,6 @@ extension ReplicatedState {
         }
         guard !caller.certificateName.isEmpty else { return nil }
         return AuthenticatedUser(name: Bytes(block, caller.certificateName), authRevision: revision)
-    }
-
-    /// After a restore or a takeover, the revision in a signed token may be of another history, and so only its password counts. Otherwise the revision has
-    /// to: members with data of etcd 3.4 have different hashes of one password.
-    func holdsLogin(of name: RawSpan, _ caller: Caller) -> Bool {
-        if hasForked, auth.hasOtherPassword(name, revision: caller.authRevision, than: caller.passwordMark) { return false }
-        return auth.holdsLogin(of: name, revision: caller.authRevision, passwordMark: caller.passwordMark)
     }
 
     var hasForked: Bool { !takeovers.isEmpty || configuration.origin?.rewoundAt ?? 0 > 0 }

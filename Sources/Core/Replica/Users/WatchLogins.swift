@@ -31,7 +31,7 @@ struct WatchLogins {
     private static func login(_ caller: Caller, in block: ByteBlock, _ state: inout ReplicatedState, now: Instant) -> Login? {
         if !caller.user.isEmpty {
             let name = Bytes(copying: block.span.subscripted(caller.user))
-            guard state.holdsLogin(of: name.span, caller) else { return nil }
+            guard state.auth.holdsLogin(of: name.span, caller, hasForked: state.hasForked) else { return nil }
             let isOfPresent: Bool = caller.passwordMark != 0 && caller.passwordMark == state.auth.passwordMark(of: name.span)
             guard caller.authRevision > state.auth.revision, !isOfPresent else { return presentLogin(of: name, state.auth) }
             // The token is of a state that this member has yet to reach.
@@ -78,6 +78,6 @@ struct WatchLogins {
     /// In a fixed order, so that a simulation can be repeated.
     mutating func takeStreamsToCheck(_ auth: AuthStore) -> [WatchStreamID] {
         checked = (auth.isEnabled, auth.revision)
-        return auth.isEnabled ? logins.keys.sorted { ($0.loop, $0.rawValue) < ($1.loop, $1.rawValue) } : []
+        return auth.isEnabled ? logins.keys.ordered { ($0.loop, $0.rawValue) < ($1.loop, $1.rawValue) } : []
     }
 }

@@ -12,7 +12,7 @@ extension Replica {
     ) throws(CallError) {
         // Users and permissions may be those of before the log that is applied again.
         if request.method == .v2, state.replaysV2, state.applied < committedAtStart { return postpone(request, batch) }
-        switch try state.accessV2(request, batch, provedAt) {
+        switch try state.v2.accessV2(request, batch, provedAt, state.auth, demandsLogin: state.demandsLogin, isOpen: configuration.isV2Open) {
         case .allowed where request.method == .v2: try admitV2(request, batch, responses, into: &effects)
         case .allowed: try watchV2(request, batch, responses)
         case .refused(let reason): refuseV2(request.ticket, V2Error(.unauthorized, reason), responses)
@@ -41,7 +41,7 @@ extension Replica {
             guard job.deadline > now else { throw .timeout }
             let batch = job.request.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes)
             try serveV2(batch.requests[0], batch, responses, provedAt: job.authRevision, into: &effects)
-        case .differs: refuseV2(ticket, V2Error(.unauthorized, ReplicatedState.refusalV2), responses)
+        case .differs: refuseV2(ticket, V2Error(.unauthorized, V2Store.refusalV2), responses)
         case .failed(let text): throw .other(text)
         case .refused: throw .grpc(.requestTooManyRequests)
         case .signed: preconditionFailure("no token is signed for a v2 request")

@@ -38,7 +38,7 @@ struct V2Clearance {
 extension Replica {
     /// False if the request has to wait. It is admitted again then.
     mutating func isClearedForV2(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) -> Bool {
-        let others = state.membership.members.keys.filter { $0 != configuration.memberID }.sorted()
+        let others = state.membership.members.keys.filter { $0 != configuration.memberID }.ordered()
         guard !others.isEmpty else { return true }
         // A silent member may have started since the last round.
         let isKnown = monitors.v2.asked?.version == state.membershipVersion && (silentForV2 == nil || monitors.v2.asked?.at == now)

@@ -8,7 +8,7 @@ import StoreV2
 ///
 /// Users and roles are read from the tree for each request, so that a change holds from the next request on. Keys are under `/1`; all else
 /// belongs to those who have the role root.
-extension ReplicatedState {
+extension V2Store {
     enum V2Access {
         case allowed
         case refused(String)
@@ -20,9 +20,12 @@ extension ReplicatedState {
     private static let closedV2: String =
         "the v2 API is closed since authentication was enabled for v3: start the members with --enable-v2 to open it, then enable its own (PUT /v2/auth/enable)"
 
-    var isV2LoginRequired: Bool { v2.file(V2Path("/2/enabled"))?.value == Array("true".utf8) }
+    var isV2LoginRequired: Bool { file(V2Path("/2/enabled"))?.value == Array("true".utf8) }
 
-    func accessV2(_ request: Request, _ batch: RequestBatch, _ provedAt: UInt64?) throws(CallError) -> V2Access {
+    /// `auth` has the users of v3. `demandsLogin`: the member has a root password. `isOpen`: it has `--enable-v2`.
+    func accessV2(
+        _ request: Request, _ batch: RequestBatch, _ provedAt: UInt64?, _ auth: AuthStore, demandsLogin: Bool, isOpen: Bool
+    ) throws(CallError) -> V2Access {
         let isRequired = isV2LoginRequired
         guard isRequired || auth.isEnabled || demandsLogin else { return .allowed }
         let message: V2Request
@@ -30,9 +33,9 @@ extension ReplicatedState {
         let path = V2Path(message.path)
         if message.method == .get, path == V2Path("/2/enabled") { return .allowed }
         let caller = batch.caller(of: request)
-        if !isRequired, demandsLogin { return accessAsRootOfV3(caller, batch.block, provedAt) }
-        guard isRequired else { return configuration.isV2Open ? .allowed : .refused(Self.closedV2) }
-        if isGuestV2(caller, batch.block) { return mayAsGuest(message, path) }
+        if !isRequired, demandsLogin { return Self.accessAsRootOfV3(caller, batch.block, provedAt, auth) }
+        guard isRequired else { return isOpen ? .allowed : .refused(Self.closedV2) }
+        if isGuestV2(caller, batch.block) { return mayAsGuest(message, path, demandsLogin: demandsLogin) }
         if !caller.token.isEmpty {
             guard let login = BasicLogin(batch.block.span.subscripted(caller.token)), let (user, index) = userV2(login.name) else {
                 return .refused(Self.refusalV2)
@@ -45,15 +48,15 @@ extension ReplicatedState {
         }
         let name = Bytes(batch.block, caller.certificateName).string
         if !name.isEmpty, let (user, _) = userV2(name) { return may(user.roles ?? [], message, path) }
-        return mayAsGuest(message, path)
+        return mayAsGuest(message, path, demandsLogin: demandsLogin)
     }
 
-    private func mayAsGuest(_ message: V2Request, _ path: V2Path) -> V2Access {
+    private func mayAsGuest(_ message: V2Request, _ path: V2Path, demandsLogin: Bool) -> V2Access {
         demandsLogin ? .refused(Self.refusalV2) : may([RoleRecord.guest.name], message, path)
     }
 
     /// With a root password, and while the v2 API has no users of its own, it is open to root alone.
-    private func accessAsRootOfV3(_ caller: Caller, _ block: ByteBlock, _ provedAt: UInt64?) -> V2Access {
+    private static func accessAsRootOfV3(_ caller: Caller, _ block: ByteBlock, _ provedAt: UInt64?, _ auth: AuthStore) -> V2Access {
         guard let login = BasicLogin(block.span.subscripted(caller.token)), login.name == "root",
             let hash = try? auth.passwordHash(ofUser: Array(login.name.utf8))
         else { return .refused(Self.refusalV2) }
@@ -90,7 +93,7 @@ extension ReplicatedState {
     /// A name that is a path could lead to a record that anybody has written among the keys.
     private func recordV2(_ kind: String, _ name: String) -> (value: [UInt8], modifiedIndex: UInt64)? {
         guard !name.isEmpty, name != ".", name != "..", !name.utf8.contains(UInt8(ascii: "/")) else { return nil }
-        return v2.file(V2Path("/2/\(kind)/\(name)"))
+        return file(V2Path("/2/\(kind)/\(name)"))
     }
 
     private func isGuestV2(_ caller: Caller, _ block: ByteBlock) -> Bool {
@@ -98,7 +101,7 @@ extension ReplicatedState {
     }
 
     /// For the audit log: whom the client says to be, where it has to prove that.
-    func nameV2(_ caller: Caller, _ block: ByteBlock) -> Bytes {
+    func nameV2(_ caller: Caller, _ block: ByteBlock, demandsLogin: Bool) -> Bytes {
         guard !isGuestV2(caller, block) else { return Bytes() }
         guard isV2LoginRequired || demandsLogin, let login = BasicLogin(block.span.subscripted(caller.token)) else {
             return Bytes(block, caller.certificateName)

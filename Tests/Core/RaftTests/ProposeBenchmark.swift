@@ -40,8 +40,9 @@ import Testing
             }
         }
         #expect(bytes == rounds * 500 * 64)
+        guard Self.isRelease else { return }
         let perEntry = elapsed / (rounds * 500)
         print("propose benchmark: \(perEntry) per entry")
-        if Self.isRelease { #expect(perEntry < .nanoseconds(150)) }
+        #expect(perEntry < .nanoseconds(150))
     }
 }

@@ -38,7 +38,7 @@ import Testing
         let own = MemberRoutes(metrics: MemberMetrics(), shared: SharedStatus())
         let client = ClientLoop(
             index: 0, audience: .clients, loop: loop, limits: limits, group: ServerGroup(), replica: replica, shared: own.shared,
-            metrics: own.metrics, logger: .standard, routes: { own.routes(for: .clients, $0) + Self.routes($0) }, onDrained: {})
+            metrics: own.metrics, logger: .silent, routes: { own.routes(for: .clients, $0) + Self.routes($0) }, onDrained: {})
         self.client = client
         listener = try Listener(.loopback(port: 0))
         try client.server.serve(listener)

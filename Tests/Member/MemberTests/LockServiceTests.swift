@@ -19,7 +19,7 @@ import Testing
         loop = try EventLoop()
         client = ClientLoop(
             index: 0, audience: .clients, loop: loop, limits: HTTPLimits(), group: ServerGroup(), replica: replica, shared: SharedStatus(),
-            metrics: MemberMetrics(), logger: .standard, routes: { _ in [] }, onDrained: {})
+            metrics: MemberMetrics(), logger: .silent, routes: { _ in [] }, onDrained: {})
         listener = try Listener(.loopback(port: 0))
         try client.server.serve(listener)
     }

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdPlatform
 import Replica
+import TestSupport
 import Testing
 
 @testable import Member
@@ -10,7 +11,7 @@ import Testing
 
     /// Cost 4 takes a millisecond.
     private func service(lengthMin: Int = 0) -> PasswordService {
-        PasswordService(cost: 4, lengthMin: lengthMin, signedTokens: nil, replica: replica, logger: .standard)
+        PasswordService(cost: 4, lengthMin: lengthMin, signedTokens: nil, replica: replica, logger: .silent)
     }
 
     private func result(_ service: PasswordService, _ task: PasswordWork.Task) throws -> PasswordResult {

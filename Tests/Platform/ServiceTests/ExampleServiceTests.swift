@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdPlatform
+import Glibc
 import Service
 import TestSupport
 import Testing
@@ -27,5 +28,10 @@ import Testing
         #expect(try answer("GET", "/hello/x").hasPrefix("HTTP/1.1 404"))
     }
 
-    @Test func `a wrong flag ends it before it listens`() { #expect(ExampleService.tool.run(["--listen-url", "nonsense"]) == 1) }
+    @Test func `a wrong flag ends it before it listens`() async throws {
+        let result = try await #require(processExitsWith: .exitCode(1), observing: [\.standardErrorContent]) {
+            exit(ExampleService.tool.run(["--listen-url", "nonsense"]))
+        }
+        #expect(String(decoding: result.standardErrorContent, as: UTF8.self).hasPrefix("Error: --listen-url"))
+    }
 }

@@ -10,7 +10,6 @@ CLUSTER := command -v python3 >/dev/null || Sources/Scripts/setup.sh packages; p
 PYTEST := $(PYTHON) -m pytest -c Tests/pytest.ini --rootdir Tests
 # The processor of a release.
 ARCH ?= $(shell dpkg --print-architecture)
-SWIFT_IMAGE_TOOL ?= $(wildcard ../shared/tools/swift-image)
 BAD_DAY := PYTHONPATH=Tests/Support:Tests/BadDayTests $(PYTHON) -m badday
 
 help: ## show this text

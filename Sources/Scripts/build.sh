@@ -23,7 +23,7 @@ echo "build: $name (full output: $log)"
         now=$(date +%s)
         [ $((now - printed)) -lt 10 ] || { printf '%s\n' "$line"; printed=$now; }
         ;;
-    "" | "Building for "* | "Compiling plugin "* | "Building "*"plugin"*) ;;
+    "" | "Building for "* | "Compiling plugin "* | "Building "*"plugin"* | "remark: Incremental compilation has been disabled"*) ;;
     *) printf '%s\n' "$line" ;;
     esac
 done

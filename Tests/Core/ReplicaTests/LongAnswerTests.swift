@@ -137,7 +137,8 @@ import Testing
             member.signal(.partTaken, ticket: ticket)
         }
         let messages = try member.stream(ticket, PB.RangeStreamResponse.self)
-        #expect(messages.compactMap { $0.rangeResponse?.kvs.count }.reduce(0, +) == 50)
+        let keys = messages.compactMap(\.rangeResponse).flatMap(\.kvs)
+        #expect(keys.count == 50)
         #expect(messages.last?.rangeResponse?.count == 50)
         #expect(messages.dropLast().allSatisfy { $0.rangeResponse?.header == nil })
     }

@@ -10,7 +10,8 @@ import Storage
 /// One member without I/O: a log and a database in memory, whose writes become durable when the test says so.
 struct SingleMember: ~Copyable {
     static let id = MemberID(7)
-    private(set) var replica: Replica
+    private let box: Box
+    var replica: Replica { _read { yield box.replica } }
     private(set) var now = Instant(nanoseconds: 1_000_000_000)
     let disk: MemoryDisk
     private let writer: BackendWriter
@@ -30,6 +31,13 @@ struct SingleMember: ~Copyable {
     /// Whether every write becomes durable at once. Otherwise `sync` has to be called.
     var isPrompt = true
 
+    /// Keeps the replica's fields out of this struct, which every test borrows (CONTRIBUTING H29).
+    private final class Box {
+        var replica: Replica
+
+        init(_ replica: consuming Replica) { self.replica = replica }
+    }
+
     struct Answer {
         var ticket: UInt64
         var kind: Response.Kind
@@ -39,7 +47,7 @@ struct SingleMember: ~Copyable {
     }
 
     private init(_ replica: consuming Replica, _ writer: BackendWriter, log: [Entry], state: HardState, disk: MemoryDisk) {
-        self.replica = replica
+        box = Box(replica)
         self.writer = writer
         self.log = log
         self.state = state
@@ -78,14 +86,14 @@ struct SingleMember: ~Copyable {
         nextTicket = max(nextTicket, ticket) + 1
         let bytes = message.encoded()
         let request = Request(ticket: ticket, method: method, range: ByteRange(offset: Int(bytes.offset), count: bytes.count))
-        replica.step(.requests(RequestBatch(loop: 0, block: bytes.block, requests: [request])), now: now, into: &effects)
+        box.replica.step(.requests(RequestBatch(loop: 0, block: bytes.block, requests: [request])), now: now, into: &effects)
         settle()
         return ticket
     }
 
     mutating func signal(_ kind: FlowSignal.Kind, ticket: UInt64) {
         let batch = RequestBatch(loop: 0, block: Bytes().block, requests: [], signals: [FlowSignal(ticket: ticket, kind)])
-        replica.step(.requests(batch), now: now, into: &effects)
+        box.replica.step(.requests(batch), now: now, into: &effects)
         settle()
     }
 
@@ -103,7 +111,7 @@ struct SingleMember: ~Copyable {
             nextTicket += 1
         }
         let callers = messages.map { Caller(connection: $0.connection) }
-        replica.step(.requests(RequestBatch(loop: 0, block: block.freeze(), requests: requests, callers: callers)), now: now, into: &effects)
+        box.replica.step(.requests(RequestBatch(loop: 0, block: block.freeze(), requests: requests, callers: callers)), now: now, into: &effects)
         settle(turns: turns)
         return requests.map(\.ticket)
     }
@@ -141,7 +149,7 @@ struct SingleMember: ~Copyable {
             ticket: ticket, method: method, caller: 1, range: ByteRange(offset: start, count: block.count - start))
         nextTicket += 1
         let batch = RequestBatch(loop: 0, block: block.freeze(), requests: [request], callers: [caller])
-        replica.step(.requests(batch), now: now, into: &effects)
+        box.replica.step(.requests(batch), now: now, into: &effects)
         settle()
         return ticket
     }
@@ -158,18 +166,18 @@ struct SingleMember: ~Copyable {
         try answers.filter { $0.ticket == ticket && $0.kind == .streamMessage }.map { try M(decoding: $0.bytes) }
     }
 
-    mutating func setUnixTime(_ nanoseconds: Int64) { replica.setUnixTime(nanoseconds, at: now) }
+    mutating func setUnixTime(_ nanoseconds: Int64) { box.replica.setUnixTime(nanoseconds, at: now) }
 
     mutating func advance(_ interval: Interval) {
         let end = now + interval
         while now < end {
-            now = min(end, max(replica.nextDeadline ?? end, now + .milliseconds(10)))
+            now = min(end, max(box.replica.nextDeadline ?? end, now + .milliseconds(10)))
             settle()
         }
     }
 
     mutating func diskSpace(isLow: Bool) {
-        replica.step(.diskSpace(isLow: isLow), now: now, into: &effects)
+        box.replica.step(.diskSpace(isLow: isLow), now: now, into: &effects)
         settle()
     }
 
@@ -177,7 +185,7 @@ struct SingleMember: ~Copyable {
     mutating func sync() {
         for (write, upTo) in unsynced {
             durable = upTo
-            replica.step(.persisted(write.number, []), now: now, into: &effects)
+            box.replica.step(.persisted(write.number, []), now: now, into: &effects)
         }
         unsynced.removeAll()
         settle()
@@ -185,7 +193,7 @@ struct SingleMember: ~Copyable {
 
     private mutating func settle(turns: Int = 50) {
         for _ in 0..<turns {
-            replica.flush(now: now, into: &effects)
+            box.replica.flush(now: now, into: &effects)
             if effects.isEmpty { return }
             carryOut()
         }
@@ -218,12 +226,12 @@ struct SingleMember: ~Copyable {
                     continue
                 }
                 try? writer.commit(batch)
-                replica.step(.committed(batch.id), now: now, into: &effects)
+                box.replica.step(.committed(batch.id), now: now, into: &effects)
             case .start(let number, .compact(let job)):
                 var compaction = BackendCompaction(
                     revision: job.revision, previous: job.previous, dropped: job.sortedDropped(), keepsNothing: job.keepsNothing)
                 while (try? compaction.step(writer)) == .more {}
-                replica.step(.finished(job: number, .compacted(hash: compaction.hash)), now: now, into: &effects)
+                box.replica.step(.finished(job: number, .compacted(hash: compaction.hash)), now: now, into: &effects)
             default: break
             }
         }
@@ -231,7 +239,7 @@ struct SingleMember: ~Copyable {
         effects.peers = nil
         let passwords = effects.passwords
         effects.passwords = []
-        for work in passwords { replica.step(.passwordDone(work.id, work.plainResult), now: now, into: &effects) }
+        for work in passwords { box.replica.step(.passwordDone(work.id, work.plainResult), now: now, into: &effects) }
         for batch in effects.responses[0].take() {
             slowCalls += batch.slow
             for response in batch.responses {
@@ -242,7 +250,7 @@ struct SingleMember: ~Copyable {
         }
         for work in exchange(&effects.reads, with: []) {
             work.run()
-            replica.step(.read(work), now: now, into: &effects)
+            box.replica.step(.read(work), now: now, into: &effects)
         }
         if isPrompt, !unsynced.isEmpty { sync() }
     }

@@ -25,6 +25,8 @@ final class TestMember {
     private(set) var starts: UInt64 = 0
 
     private(set) var answers: [Answer] = []
+    /// So many at the beginning are known to be for clients.
+    private var answersKept = 0
     private var nextTicket: UInt64 = 1
     private(set) var status = ReplicaStatus()
     private(set) var takeoverPhases: [TakeoverPhase] = []
@@ -143,8 +145,11 @@ final class TestMember {
 
     /// Removes and returns the answers to other members.
     func takePeerAnswers() -> [Answer] {
-        let taken = answers.filter { $0.loop == 1 }
-        answers.removeAll { $0.loop == 1 }
+        defer { answersKept = answers.count }
+        guard answersKept < answers.count else { return [] }
+        let new = Array(answers[answersKept...])
+        let taken = new.filter { $0.loop == 1 }
+        answers.replaceSubrange(answersKept..., with: new.filter { $0.loop != 1 })
         return taken
     }
 

@@ -9,13 +9,13 @@ import Testing
         var store = V2Store()
         try store.put("/1/a", "b", expiration: testTime)
         let text = store.snapshot()
-        #expect(
-            text.hasPrefix(
-                #"{"Root":{"Path":"/","CreatedIndex":0,"ModifiedIndex":0,"ExpireTime":"0001-01-01T00:00:00Z","Value":"","Children":{"#
-                    + #""0":{"Path":"/0","CreatedIndex":0,"ModifiedIndex":0,"ExpireTime":"0001-01-01T00:00:00Z","Value":"","Children":{}},"#
-                    + #""1":{"Path":"/1","CreatedIndex":0,"ModifiedIndex":0,"ExpireTime":"0001-01-01T00:00:00Z","Value":"","Children":{"#
-                    + #""a":{"Path":"/1/a","CreatedIndex":1,"ModifiedIndex":1,"ExpireTime":"2023-11-14T22:13:20Z","Value":"b","Children":null}}}}},"#
-                    + #""WatcherHub":{"EventHistory":{"Queue":{"Events":[{"action":"set","node":{"key":"/1/a","value":"b","#))
+        let beginning: String =
+            #"{"Root":{"Path":"/","CreatedIndex":0,"ModifiedIndex":0,"ExpireTime":"0001-01-01T00:00:00Z","Value":"","Children":{"#
+            + #""0":{"Path":"/0","CreatedIndex":0,"ModifiedIndex":0,"ExpireTime":"0001-01-01T00:00:00Z","Value":"","Children":{}},"#
+            + #""1":{"Path":"/1","CreatedIndex":0,"ModifiedIndex":0,"ExpireTime":"0001-01-01T00:00:00Z","Value":"","Children":{"#
+            + #""a":{"Path":"/1/a","CreatedIndex":1,"ModifiedIndex":1,"ExpireTime":"2023-11-14T22:13:20Z","Value":"b","Children":null}}}}},"#
+            + #""WatcherHub":{"EventHistory":{"Queue":{"Events":[{"action":"set","node":{"key":"/1/a","value":"b","#
+        #expect(text.hasPrefix(beginning))
         #expect(
             text.contains(
                 #"null],"Size":1,"Front":0,"Back":1,"Capacity":1000},"StartIndex":1,"LastIndex":1}},"CurrentIndex":1,"Stats":{"getsSuccess":0,"#))

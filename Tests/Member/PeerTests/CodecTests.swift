@@ -35,10 +35,10 @@ struct CodecTests {
     }
 
     static func entries(from first: UInt64, count: Int, term: UInt64) -> [Entry] {
-        (0..<count).map { offset in
-            Entry(
-                term: Term(term), index: LogIndex(first + UInt64(offset)), kind: offset == 1 ? .configurationChange : .normal,
-                data: offset == 2 ? Bytes() : Bytes("entry \(first + UInt64(offset))"))
+        (0..<count).map { (offset: Int) -> Entry in
+            let index: UInt64 = first + UInt64(offset)
+            let data: Bytes = offset == 2 ? Bytes() : Bytes("entry \(index)")
+            return Entry(term: Term(term), index: LogIndex(index), kind: offset == 1 ? .configurationChange : .normal, data: data)
         }
     }
 

@@ -111,7 +111,8 @@ import Testing
                 }
                 return answered == 19
             })
-        #expect(fixture.delegate.unaries == (0..<20).filter { $0 != 3 }.map { [UInt8($0)] })
+        let served: [UInt8] = (0..<20).filter { $0 != 3 }
+        #expect(fixture.delegate.unaries == served.map { [$0] })
         #expect(fixture.run(client) { client.isEnded(39) })
     }
 
@@ -188,7 +189,7 @@ import Testing
         modest.send(TestClient.call(1, unary, [1]))
         #expect(fixture.run(greedy, modest) { !fixture.delegate.unaries.isEmpty })
         #expect(sent < 300, "the call is taken while the transfer goes on")
-        #expect(fixture.run(greedy, modest) { greedy.messages(1).count >= 400 })
+        #expect(fixture.run(greedy, modest) { sent == 400 && greedy.messages(1).count >= 400 })
     }
 
     // MARK: Abuse

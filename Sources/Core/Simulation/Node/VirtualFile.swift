@@ -24,7 +24,7 @@ struct VirtualFile {
         guard bytes.byteCount > 0 else { return }
         let end = offset + bytes.byteCount
         for sector in offset / Self.sectorBytes...(end - 1) / Self.sectorBytes { earlier.append((sector, sectorContent(sector))) }
-        if content.count < end { content.append(contentsOf: repeatElement(0, count: end - content.count)) }
+        fillWithZeros(upTo: end)
         unsafe bytes.withUnsafeBytes { source in
             unsafe content.withUnsafeMutableBytes { target in
                 unsafe UnsafeMutableRawBufferPointer(rebasing: target[offset..<end]).copyMemory(from: source)
@@ -32,6 +32,13 @@ struct VirtualFile {
         }
         size = max(size, end)
     }
+
+    /// Without optimization, `repeatElement` would make several calls for each byte.
+    private mutating func fillWithZeros(upTo end: Int) {
+        while content.count < end { content += Self.zeros.prefix(end - content.count) }
+    }
+
+    private static let zeros: [UInt8] = Array(repeating: 0, count: 4096)
 
     /// Sets everything from `offset` on to zero; the size stays.
     mutating func zero(from offset: Int) {
@@ -97,7 +104,7 @@ struct VirtualFile {
     private mutating func restore(_ sector: Int, _ bytes: [UInt8]) {
         let start = sector * Self.sectorBytes
         let end = min(start + Self.sectorBytes, max(content.count, start + bytes.count))
-        if content.count < end { content.append(contentsOf: repeatElement(0, count: end - content.count)) }
+        fillWithZeros(upTo: end)
         for offset in start..<end { content[offset] = offset - start < bytes.count ? bytes[offset - start] : 0 }
     }
 }

@@ -157,7 +157,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("BaseTests", ["EtcdBase"]),
     ("WireTests", ["EtcdBase", "EtcdWire"]),
     ("FormatTests", ["EtcdBase", "TOML", "GoRegexp", "OpenPGP", "EtcdWire", "EtcdPlatform", "Archives", "Kubernetes"]),
-    ("RaftTests", ["EtcdBase", "EtcdWire", "Raft"]),
+    ("RaftTests", ["EtcdBase", "EtcdWire", "Raft", "TestSupport"]),
     ("ExplorationTests", ["Exploration"]),
     ("StorageTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CLMDB", "CEtcdSystem", "TestSupport"]),
     ("MVCCTests", ["EtcdBase", "EtcdWire", "Storage", "MVCC", "TestSupport"]),
@@ -197,7 +197,7 @@ let tests: [(name: String, dependencies: [String])] = [
             "TestSupport",
         ]
     ),
-    ("SimulationTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Replica", "Simulation", "Exploration"]),
+    ("SimulationTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Replica", "Simulation", "Exploration", "TestSupport"]),
     // Holds the code against the tables of Tests/Contract.
     (
         "ContractTests",

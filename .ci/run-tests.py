@@ -56,7 +56,7 @@ class PassingTests:
     def has(self, line: str) -> bool:
         if line.startswith("◇"):
             self.is_open = True
-        elif re.match(r"[✘✔↳➜{]|.*[Ee]rror", line):
+        elif re.match(r"[✘✔↳➜{]|.*[Ee]rror", line) and not line.endswith('" started.\n'):
             # What another thread or the end of the process has printed in between is not hidden.
             self.is_open = False
         is_one = self.is_open or re.match(r"✔ (Test|Suite) (?!run)", line) is not None
@@ -94,10 +94,22 @@ def simulation(build: str, seeds: int, *options: str) -> Step:
     return Step("simulation", [*YIELDING, *command], sim_counts)
 
 
+def unit_tests(name: str, repetitions: str, *options: str) -> Step:
+    return Step(name, ["env", f"REPETITIONS={repetitions}", "swift", "test", "--skip-build", "--disable-xctest", *options], swift_counts)
+
+
+def tests_with_repetitions() -> str:
+    """A filter for the files of which `make test` runs only a few repetitions. The id of a test has the name of its file."""
+    names = sorted(file.stem for file in (ROOT / "Tests").rglob("*.swift") if "Repetitions." in file.read_text(encoding="utf-8"))
+    return rf"/({'|'.join(names)})\.swift:"
+
+
+BUILD_UNIT_TESTS = Step("build the unit tests", ["sh", ".ci/debug-build.sh"], needed=True)
+
 # One stage after the other. The lanes of a stage run side by side, the steps of a lane one after the other.
 STAGES = [
     [
-        [Step("build", ["sh", ".ci/debug-build.sh"], needed=True)],
+        [Step("build the programs", ["sh", ".ci/debug-build.sh", "programs"], needed=True)],
         [
             # Debian's packages are there by now: none may change under a compiler.
             Step("setup", ["sh", "Sources/Scripts/setup.sh", "reference"], needed=True),
@@ -106,7 +118,7 @@ STAGES = [
     ],
     [
         [pytest_step("conformance", "Tests/ConformanceTests", "-n", "4", "-m", "not system", "--durations=5", before=DEBUG)],
-        [Step("unit tests", ["swift", "test", "--skip-build", "--disable-xctest"], swift_counts)],
+        [BUILD_UNIT_TESTS, unit_tests("unit tests", "few")],
         [
             Step("generated code", ["sh", "Sources/Executables/wire-generator/generate.sh", "--check"]),
             pytest_step("three stories", "Tests/ProcessTests/Deployment/test_stories.py::test_the_three_stories", before=DEBUG),
@@ -115,21 +127,18 @@ STAGES = [
     ],
 ]
 NOT_RUN = """`make test-system` adds tests of the optimized programs: crashes, full disks, partitions, mixed clusters, the tools and services, the library,
-containers, packages, the console in a browser, bad days and longer simulations. It needs root, and installs Docker, systemd and Chromium."""
+containers, packages, the console in a browser, bad days, longer simulations and all repetitions of the unit tests.
+It needs root, and installs Docker, systemd and Chromium."""
 
 SYSTEM_STAGES = [
     [
         [Step("release", ["sh", "Sources/Scripts/release.sh"], needed=True)],
-        [Step("setup", ["sh", "Sources/Scripts/setup.sh", "tests"], needed=True)],
+        [Step("setup", ["sh", "Sources/Scripts/setup.sh", "tests"], needed=True), BUILD_UNIT_TESTS],
     ],
     [
         [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],
-        [pytest_step("conformance, the rest", "Tests/ConformanceTests", "-m", "system")],
-        # In one process, because its tests share the build of an application.
-        [pytest_step("library", "Tests/LibraryTests")],
-    ],
-    [
         [
+            pytest_step("conformance, the rest", "Tests/ConformanceTests", "-m", "system"),
             # `make test-long` has most other commands of etcdctl so too.
             pytest_step("conformance with TLS and users", "Tests/ConformanceTests/test_ctl_auth.py", before=["env", "SECURE=1"]),
             # `make test-proxy` runs all of it. In these files, clients share most at the proxy.
@@ -137,9 +146,14 @@ SYSTEM_STAGES = [
                 "conformance through etcd-proxy", "Tests/ConformanceTests/test_watch.py", "Tests/ConformanceTests/test_lease.py",
                 "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"]),
             pytest_step("crashes without shared turns", *CRASH_TESTS, before=["env", "SHARED_TURNS=false"]),
+            unit_tests("repetitions of unit tests", "all", "--no-parallel", "--filter", tests_with_repetitions()),
         ],
-        # Its days mostly wait. The common conftest.py would draw a new seed for each run.
-        [pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "3", "--dist", "load")],
+        [
+            # In one process, because its tests share the build of an application.
+            pytest_step("library", "Tests/LibraryTests"),
+            # Its days mostly wait. The common conftest.py would draw a new seed for each run.
+            pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "2", "--dist", "load"),
+        ],
         [simulation("dist", 20)],
     ],
     # Alone: an idle priority does not give way to containers, which are in other control groups.

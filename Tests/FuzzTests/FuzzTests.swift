@@ -1,11 +1,12 @@
 import EtcdBase
 import EtcdPlatform
+import TestSupport
 import Testing
 
 /// What `make fuzz` searches for is looked for here with a few thousand inputs, without its guidance. `SEED=n` in the environment chooses others.
 @Suite struct FuzzTests {
     /// For each target.
-    private static let rounds = environment("MUTATIONS").flatMap { Int($0) } ?? 400
+    private static let rounds = environment("MUTATIONS").flatMap { Int($0) } ?? Repetitions.count(400, few: 50)
 
     private static func folder() -> String { String(#filePath.prefix(upTo: #filePath.lastIndex(of: "/")!)) }
 
@@ -35,7 +36,7 @@ import Testing
     }
 
     @Test(arguments: FuzzTarget.all) func `an input that is longer takes longer only in proportion`(_ target: FuzzTarget) throws {
-        for input in try target.seeds().prefix(2) + Self.corpus(target).prefix(2) {
+        for input in Repetitions.of(try target.seeds().prefix(2) + Self.corpus(target).prefix(2)) {
             do throws(Finding) { try target.checkTime(input) } catch { report(error, target, input) }
         }
     }

@@ -1,4 +1,5 @@
 import EtcdBase
+import TestSupport
 import Testing
 
 @testable import MVCC
@@ -20,7 +21,8 @@ import Testing
         }
     }
 
-    @Test(arguments: Shape.allCases) func `keys stay in order through insertions, deletions and compactions`(shape: Shape) {
+    @Test(arguments: Repetitions.of(Shape.allCases))
+    func `keys stay in order through insertions, deletions and compactions`(shape: Shape) {
         var random = RandomSource(seed: 11)
         var index = KeyIndex(hashSeed: 3)
         var alive: [[UInt8]: Int64] = [:]
@@ -50,7 +52,8 @@ import Testing
         }
     }
 
-    @Test(arguments: Shape.allCases) func `a restored index has each key once and in order, with its latest revision`(shape: Shape) {
+    @Test(arguments: Repetitions.of(Shape.allCases))
+    func `a restored index has each key once and in order, with its latest revision`(shape: Shape) {
         var random = RandomSource(seed: 5)
         var index = KeyIndex(hashSeed: 3)
         var alive: [[UInt8]: Int64] = [:]

@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdWire
 import Glibc
 import Storage
+import TestSupport
 import Testing
 
 @testable import MVCC
@@ -19,7 +20,7 @@ import Testing
         _ = unsafe fclose(file)
     }
 
-    @Test(arguments: 0..<60) func `the store answers as the naive model does`(seed: Int) throws {
+    @Test(arguments: Repetitions.of(0..<60, few: 15)) func `the store answers as the naive model does`(seed: Int) throws {
         var run = try ModelRun(seed: UInt64(seed))
         for _ in 0..<300 { try run.step() }
     }

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import MVCC
+import TestSupport
 import Testing
 
 @Suite struct WatchDeliveryTests {
@@ -168,7 +169,7 @@ import Testing
         #expect(before == 4 + 4 + 4 && kept == 4 + 4 && gone == 0)
     }
 
-    @Test(arguments: 1...10)
+    @Test(arguments: Repetitions.of(1...10))
     func `ranges and keys match the same keys as in a simple comparison`(seed: Int) throws {
         var random = RandomSource(seed: UInt64(seed))
         func text(_ random: inout RandomSource) -> String {

@@ -1,12 +1,13 @@
 import EtcdBase
 import EtcdWire
 import MVCC
+import TestSupport
 import Testing
 
 /// Checks random histories against etcd's guarantees for watches: filtered, ordered, unique, atomic, reliable, resumable, bookmarkable, with
 /// the right previous values and creation flags. A seed always gives the same history.
 @Suite struct WatchModelTests {
-    @Test(arguments: 1...60)
+    @Test(arguments: Repetitions.of(1...60, few: 15))
     func `watches keep their guarantees`(seed: Int) throws {
         var run = try WatchModelRun(seed: UInt64(seed))
         for _ in 0..<400 { try run.step() }

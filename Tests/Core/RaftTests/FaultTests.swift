@@ -1,6 +1,7 @@
 import EtcdBase
 import Glibc
 import Raft
+import TestSupport
 import Testing
 
 /// Thousands of random steps under faults, by seed. A failing seed can be repeated exactly.
@@ -19,6 +20,8 @@ import Testing
 
     /// `RAFT_FAULT_SCALE=20 swift test --filter FaultTests` runs twenty times as many seeds.
     static let scale = environmentNumber("RAFT_FAULT_SCALE") ?? 1
+
+    static func seeds(from first: UInt64) -> [UInt64] { Repetitions.of(first..<first + 16 * scale, few: 4) }
 
     static func run(_ faults: Faults, seed: UInt64, steps: Int) throws -> SimulatedCluster {
         let cluster = try SimulatedCluster(voters: faults.voters, others: faults.others, seed: seed) { configuration in
@@ -168,7 +171,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 0..<(16 * FaultTests.scale))
+    @Test(arguments: seeds(from: 0))
     func `three to five voters keep Raft's safety properties under faults and recover (Raft §5, figure 3)`(seed: UInt64) throws {
         let faults = Faults(voters: seed % 2 == 0 ? [1, 2, 3] : [1, 2, 3, 4, 5])
         let cluster = try Self.run(faults, seed: seed, steps: 16_000)
@@ -179,7 +182,7 @@ import Testing
     }
 
     /// Such a member keeps its votes and what it has acknowledged, and needs a snapshot.
-    @Test(arguments: 2000..<(2000 + 16 * FaultTests.scale))
+    @Test(arguments: seeds(from: 2000))
     func `a minority that loses its stores costs no committed entry, and gets them again`(seed: UInt64) throws {
         let isSmall = seed % 2 == 0
         var faults = Faults(voters: isSmall ? [1, 2, 3] : [1, 2, 3, 4, 5])
@@ -191,7 +194,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test(arguments: 1000..<(1000 + 16 * FaultTests.scale))
+    @Test(arguments: seeds(from: 1000))
     func `membership changes keep these properties too (Raft §6)`(seed: UInt64) throws {
         let faults = Faults(voters: [1, 2, 3], others: [4, 5], changes: true)
         let cluster = try Self.run(faults, seed: seed, steps: 16_000)

@@ -1,5 +1,6 @@
 import EtcdBase
 import Raft
+import TestSupport
 import Testing
 
 /// A peer's message may be wrong in any way. It must be refused, and must not cause a trap.
@@ -117,7 +118,7 @@ import Testing
         #expect(leader.node.memberStatus(of: MemberID(3))?.match == LogIndex(1))
     }
 
-    @Test(arguments: 0..<40 as Range<UInt64>)
+    @Test(arguments: Repetitions.of(0..<40 as Range<UInt64>, few: 8))
     func `no sequence of random messages traps`(seed: UInt64) throws {
         var random = RandomSource(seed: seed)
         let one = try TestNode(learners: seed % 2 == 0 ? [4] : [], terms: [1, 1, 2, 3], commit: 1) { $0.preVote = seed % 3 != 0 }

@@ -3,12 +3,14 @@ import EtcdBase
 import EtcdWire
 import Raft
 import Replica
+import TestSupport
 import Testing
 
 /// Every member applies whatever a member has proposed, again at every start. No entry may end a member, and all members must come to
 /// the same state.
 @Suite struct HostileEntryTests {
-    @Test(arguments: 0..<12 as Range<UInt64>) func `no entry that a member proposes ends the others`(seed: UInt64) throws {
+    @Test(arguments: Repetitions.of(0..<12 as Range<UInt64>, few: 2))
+    func `no entry that a member proposes ends the others`(seed: UInt64) throws {
         var entries = RandomEntries(seed: seed)
         let cluster = try TestCluster()
         cluster.elect()

@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdWire
 import Raft
 import Replica
+import TestSupport
 import Testing
 
 @Suite struct LeaseFailoverTests {
@@ -25,7 +26,7 @@ import Testing
         cluster.send(leader, .moveLeader, Etcdserverpb.MoveLeaderRequest.with { $0.targetID = target.id.rawValue })
     }
 
-    @Test(arguments: [10, 300, 4000])
+    @Test(arguments: Repetitions.of([4000, 300, 10] as [Int64], few: 2))
     func `planned changes of the leader do not lengthen a lease (etcd 20273)`(milliseconds: Int64) throws {
         let cluster = try leasedCluster()
         var nextMove = cluster.now

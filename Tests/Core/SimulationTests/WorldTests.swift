@@ -1,6 +1,7 @@
 import EtcdBase
 import Raft
 import Storage
+import TestSupport
 import Testing
 
 @testable import Simulation
@@ -16,12 +17,13 @@ struct WorldTests {
 
     @Test("the same seed gives the same run, event by event", arguments: [Profile.Kind.hostile, .calm])
     func repeats(_ profile: Profile.Kind) {
-        let first = run(11, profile)
-        let second = run(11, profile)
+        let seconds: Int64 = Repetitions.count(60, few: 10)
+        let first = run(11, profile, seconds: seconds)
+        let second = run(11, profile, seconds: seconds)
         #expect(first.traceHash == second.traceHash)
         #expect(first.events == second.events)
         #expect(first.coverage.passed == second.coverage.passed)
-        #expect(first.traceHash != run(12, profile).traceHash)
+        #expect(first.traceHash != run(12, profile, seconds: seconds).traceHash)
     }
 
     @Test("a calm cluster serves its clients", arguments: [1, 3, 5])
@@ -34,12 +36,12 @@ struct WorldTests {
 
     @Test(
         "each profile causes the faults of its name",
-        arguments: [
+        arguments: Repetitions.of([
             (Profile.Kind.network, [FaultKind.messageDropped, .messageDelayed, .partition, .isolation]),
             (.crashes, [.kill, .powerLoss, .crashAtSite]), (.disks, [.slowDisk, .failedSync, .powerLoss]),
             (.clocks, [.pause, .clockDrift, .clockJump]), (.membership, [.memberAdded, .leaderMoved]),
             (.intruder, [.intrusion]), (.sites, [.siteMoved, .sitesCut]), (.takeover, [.siteLost, .takeover, .rejoin]),
-        ])
+        ]))
     func profiles(_ profile: Profile.Kind, _ wanted: [FaultKind]) {
         var coverage = Coverage()
         // The faults that a seed causes change with every change of the simulator; a few seeds together cause all of them.
@@ -53,7 +55,7 @@ struct WorldTests {
 
     @Test("a member whose missing entries are compacted catches up only by a snapshot")
     func snapshots() {
-        var options = World.Options(seed: 3, duration: .seconds(180))
+        var options = World.Options(seed: 3, duration: .seconds(Repetitions.count(180, few: 60)))
         options.profile = .crashes
         options.founders = 3
         options.snapshotEvery = 10

@@ -65,7 +65,8 @@ import Testing
         #expect(places.count > 50_000)
         var random = RandomSource(seed: 5)
         var found = 0
-        for _ in 0..<300 {
+        let rounds = Repetitions.count(300, few: 45)
+        for _ in 0..<rounds {
             let place = places[Int.random(in: places.indices, using: &random)]
             let patcher = try FilePatcher(fixture.path)
             patcher.write([good[place] ^ UInt8.random(in: 1...255, using: &random)], at: place)
@@ -73,7 +74,7 @@ import Testing
             patcher.write([good[place]], at: place)
         }
         // The rest were pages that are free.
-        #expect(found > 100)
+        #expect(found > rounds / 3)
         #expect(sample.read(fixture.path) == nil)
     }
 }

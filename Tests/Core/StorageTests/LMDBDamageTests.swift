@@ -1,6 +1,7 @@
 import CEtcdSystem
 import EtcdBase
 import Glibc
+import TestSupport
 import Testing
 
 @testable import Storage
@@ -151,7 +152,8 @@ import Testing
         }
         #expect(isFound.contains(true), "a long value at the end of a file that was cut off")
         var saved = 0
-        for seed in 1...200 as ClosedRange<UInt64> {
+        let seeds = Repetitions.of(1...200 as ClosedRange<UInt64>, few: 40)
+        for seed in seeds {
             var random = RandomSource(seed: seed)
             let (bytes, kind) = damage(good, &random)
             let salvage = LMDBSalvage(bytes.rawSpan, path: path)
@@ -162,7 +164,7 @@ import Testing
             _ = salvage.report
             saved += salvage.rows.count
         }
-        #expect(saved > 200 * whole.rows.count * 3 / 4)
+        #expect(saved > seeds.count * whole.rows.count * 3 / 4)
     }
 
     @Test func `a damaged store is refused, or all that a member does with it works`() throws {

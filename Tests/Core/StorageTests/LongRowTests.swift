@@ -28,7 +28,7 @@ import Testing
         return job.hash
     }
 
-    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    @Test(arguments: Repetitions.of(1...4 as ClosedRange<UInt64>))
     func `rows of all sizes stay whole and hashes stay etcd's, through compactions, restarts and defragmentations`(seed: UInt64) throws {
         let store = try PodStore(seed: seed)
         for _ in 0..<4 {

@@ -46,9 +46,10 @@ import Testing
         let pipe = SnapshotPipe(directory.path + "/tmp", budget: .init(blocks: 0))
         pipe.beginReadingOnce()
         var offset = 0
-        while offset < 200 << 20 {
-            try pipe.write(bytes(from: offset, Self.pieceBytes).span)
-            #expect(try read(pipe, Self.pieceBytes, at: offset) == bytes(from: offset, Self.pieceBytes))
+        while offset < Repetitions.count(200, few: 80) << 20 {
+            let piece = bytes(from: offset, Self.pieceBytes)
+            try pipe.write(piece.span)
+            #expect(try read(pipe, Self.pieceBytes, at: offset) == piece)
             offset += Self.pieceBytes
         }
         #expect(!pipe.isFull)

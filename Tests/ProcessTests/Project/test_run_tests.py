@@ -54,6 +54,13 @@ def test_a_suite_without_tests_is_a_failure(runner, capfd):
     assert capfd.readouterr().out.splitlines()[-1] == "0 passed, 1 failed, 0 skipped"
 
 
+def test_a_passing_test_is_not_printed_for_the_word_error_in_its_name(runner):
+    passing = runner.PassingTests()
+    assert passing.has('◇ Test case passing 1 argument head → "HTTP/1.1 200 OK\n')
+    assert passing.has(': x" to "a malformed head is an error" started.\n')
+    assert not passing.has("Fatal error: stopped here\n")
+
+
 def test_the_reasons_of_failures_are_repeated_at_the_end(runner, capfd, tmp_path):
     lines = [
         "◇ Test case passing 1 argument text → \"A: b", "A: c", "\" to \"reads\" started.",

@@ -8,6 +8,7 @@ import pytest
 from differences import DIFFERENCES
 from etcdtest import ops
 from etcdtest.pair import SEED
+from etcdtest.repetitions import repetitions
 from etcdtest.watching import WatchPair
 
 KEYS = [b"a", b"aa", b"ab", b"b", b"ba", b"c", b"c\0", b"d", b"\xff"]
@@ -140,14 +141,14 @@ def after_a_key_was_deleted_and_put_at_once(both) -> None:
     both.put(b"last", b"1")
 
 
-@pytest.mark.parametrize("number", range(int(os.environ.get("SEQUENCES", "40"))))
+@pytest.mark.parametrize("number", repetitions(int(os.environ.get("SEQUENCES", "40"))))
 def test_a_random_sequence(both, number):
     source = Source(f"{SEED}/kv/{number}")
     source.revision = both.revision
     run(both, source, 40)
 
 
-@pytest.mark.parametrize("number", range(20))
+@pytest.mark.parametrize("number", repetitions(20))
 def test_a_random_sequence_seen_by_watches(both, number):
     source = Source(f"{SEED}/watch/{number}")
     draw = source.random

@@ -7,6 +7,7 @@ import pytest
 from differences import DIFFERENCES
 from etcdtest import ops
 from etcdtest.pair import WITH_USERS, SEED, Pair, answer
+from etcdtest.repetitions import repetitions
 from etcdtest.rpc import UNARY, authpb
 from etcdtest.users import READ, READWRITE, WRITE, Users, permission
 
@@ -318,7 +319,7 @@ def change(draw, users):
         users.call("root", "UserRevokeRole", name=user, role=role)
 
 
-@pytest.mark.parametrize("number", range(WORLDS))
+@pytest.mark.parametrize("number", repetitions(WORLDS))
 def test_random_permissions(users, number):
     draw = Draw(f"{SEED}/users/{number}")
     users.enable()

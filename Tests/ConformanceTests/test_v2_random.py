@@ -9,6 +9,7 @@ import random
 import pytest
 
 from etcdtest.pair import SEED, Difference
+from etcdtest.repetitions import repetitions
 from etcdtest.server import Server
 from etcdtest.v2 import KEYS, Connection, plain, servers
 
@@ -91,7 +92,7 @@ def sides(as_root):
             sequence.connection.close()
 
 
-@pytest.mark.parametrize("number", range(ROUNDS))
+@pytest.mark.parametrize("number", repetitions(ROUNDS))
 def test_random_sequences_leave_the_same_tree(sides, number):
     source = random.Random(SEED * 1_000 + number)
     sequences = [[draw(source) for _ in range(LENGTH)] + [("GET", "", "recursive=true&sorted=true", None)] for _ in range(SIDE_BY_SIDE)]

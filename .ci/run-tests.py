@@ -20,10 +20,14 @@ COUNTS = "{} passed, {} failed, {} skipped"
 
 
 class Step:
-    """A command, and what reads its tests' counts out of its output. Without a `needed` step nothing after it makes sense."""
+    """A command, and what reads its tests' counts out of its output. Without a `needed` step nothing after it makes sense.
 
-    def __init__(self, name, command, count=None, needed=False):
+    It waits for the end of the step `after`, which may be in an earlier lane."""
+
+    def __init__(self, name, command, count=None, needed=False, after=None):
         self.name, self.command, self.count, self.needed = name, command, count, needed
+        self.after = after
+        self.ended = threading.Event()
 
 
 def swift_counts(output: str) -> tuple[int, int, int]:
@@ -95,7 +99,9 @@ def simulation(build: str, seeds: int, *options: str) -> Step:
 
 
 def unit_tests(name: str, repetitions: str, *options: str) -> Step:
-    return Step(name, ["env", f"REPETITIONS={repetitions}", "swift", "test", "--skip-build", "--disable-xctest", *options], swift_counts)
+    # `swift test` would lock the build folder against a second run.
+    command = ["env", f"REPETITIONS={repetitions}", f"{ROOT}/.build/debug/etcdPackageTests.xctest", "--testing-library", "swift-testing", *options]
+    return Step(name, command, swift_counts, after=BUILD_UNIT_TESTS)
 
 
 def tests_with_repetitions() -> str:
@@ -105,6 +111,8 @@ def tests_with_repetitions() -> str:
 
 
 BUILD_UNIT_TESTS = Step("build the unit tests", ["sh", ".ci/debug-build.sh"], needed=True)
+# Swift Testing has one thread for each core, which a test keeps while it waits for a socket. So the tests without I/O get a process of their own.
+CORE_TESTS = rf"^({'|'.join(sorted(folder.name for folder in (ROOT / 'Tests/Core').iterdir()))})\."
 
 # One stage after the other. The lanes of a stage run side by side, the steps of a lane one after the other.
 STAGES = [
@@ -113,12 +121,14 @@ STAGES = [
         [
             # Debian's packages are there by now: none may change under a compiler.
             Step("setup", ["sh", "Sources/Scripts/setup.sh", "reference"], needed=True),
-            Step("check", ["sh", ".ci/format.sh", "check"]),
+            # It takes the core that is idle while all modules wait for one.
+            Step("check", ["nice", "-n", "5", "sh", ".ci/format.sh", "check"]),
         ],
     ],
     [
         [pytest_step("conformance", "Tests/ConformanceTests", "-n", "4", "-m", "not system", "--durations=5", before=DEBUG)],
-        [BUILD_UNIT_TESTS, unit_tests("unit tests", "few")],
+        [BUILD_UNIT_TESTS, unit_tests("unit tests of the core", "few", "--filter", CORE_TESTS)],
+        [unit_tests("other unit tests", "few", "--skip", CORE_TESTS)],
         [
             Step("generated code", ["sh", "Sources/Executables/wire-generator/generate.sh", "--check"]),
             pytest_step("three stories", "Tests/ProcessTests/Deployment/test_stories.py::test_the_three_stories", before=DEBUG),
@@ -127,7 +137,7 @@ STAGES = [
     ],
 ]
 NOT_RUN = """`make test-system` adds tests of the optimized programs: crashes, full disks, partitions, mixed clusters, the tools and services, the library,
-containers, packages, the console in a browser, bad days, longer simulations and all repetitions of the unit tests.
+containers, packages, the console in a browser, bad days, longer simulations and all repetitions of the random tests.
 It needs root, and installs Docker, systemd and Chromium."""
 
 SYSTEM_STAGES = [
@@ -231,6 +241,10 @@ def run(step: Step, say) -> tuple[int, str]:
 
 def run_lane(steps: list[Step], say, results: Results) -> None:
     for step in steps:
+        if step.after:
+            step.after.ended.wait()
+            if results.stopped:
+                return
         began = time.monotonic()
         status, output = run(step, say)
         say(f"=== {step.name}: {'ok' if status == 0 else f'exit {status}'}, {time.monotonic() - began:.0f} s\n")
@@ -241,6 +255,7 @@ def run_lane(steps: list[Step], say, results: Results) -> None:
         outcome = COUNTS.format(*counts) if step.count else "failed" if status else "ok"
         results.ran.append(f"  {step.name:32}{time.monotonic() - began:6.0f} s   {outcome}")
         results.add(step, status, counts, output)
+        step.ended.set()
         if results.stopped:
             return
 
@@ -254,6 +269,8 @@ def run_stage(lanes: list[list[Step]], results: Results) -> None:
         try:
             run_lane(lanes[number], lambda text: printer.line(number, text), results)
         finally:
+            for step in lanes[number]:
+                step.ended.set()
             printer.close(number)
 
     threads = [threading.Thread(target=work, args=(number,)) for number in range(len(lanes))]

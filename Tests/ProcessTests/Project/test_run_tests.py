@@ -49,6 +49,14 @@ def test_nothing_runs_after_a_step_that_all_others_need(runner, capfd):
     assert told.splitlines()[-1] == "0 passed, 1 failed, 0 skipped"
 
 
+@pytest.mark.parametrize("status", [0, 1])
+def test_a_step_waits_for_the_build_in_another_lane(runner, capfd, status):
+    build, suite = step(runner, "build", 100, passed=1, status=status, needed=True), step(runner, "suite", 1, passed=1)
+    suite.after = build
+    assert runner.main([[[build], [suite]]]) == status
+    assert ("line of suite" in capfd.readouterr().out) == (status == 0)
+
+
 def test_a_suite_without_tests_is_a_failure(runner, capfd):
     assert runner.main([[[step(runner, "empty", 1)]]]) == 1
     assert capfd.readouterr().out.splitlines()[-1] == "0 passed, 1 failed, 0 skipped"

@@ -55,7 +55,7 @@ image: ## build the container images etcd-swift:latest and etcd-swift:compat fro
 	@$(CLUSTER) image
 
 test: ## checks, unit tests, a short simulation, the comparison with the official etcd and the three stories, with one debug build (SEED=n: other random cases)
-	@echo "make test takes about 20 minutes on two cores, and 7 once it has built."
+	@echo "make test takes about 17 minutes on two cores, and 7 once it has built."
 	@Sources/Scripts/setup.sh packages tools
 	@python3 .ci/run-tests.py
 

@@ -143,7 +143,7 @@ It needs root, and installs Docker, systemd and Chromium."""
 SYSTEM_STAGES = [
     [
         [Step("release", ["sh", "Sources/Scripts/release.sh"], needed=True)],
-        [Step("setup", ["sh", "Sources/Scripts/setup.sh", "tests"], needed=True), BUILD_UNIT_TESTS],
+        [Step("setup", ["nice", "-n", "10", "sh", "Sources/Scripts/setup.sh", "tests"], needed=True), BUILD_UNIT_TESTS],
     ],
     [
         [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],

@@ -62,7 +62,7 @@ test: ## checks, unit tests, a short simulation, the comparison with the officia
 test-quick: test
 
 test-system: ## the other tests, with the optimized build: crashes, full disks, partitions, containers, packages, the console, the library, bad days; needs root, and installs Docker, systemd and Chromium
-	@echo "make test-system takes about 50 minutes on two cores."
+	@echo "make test-system takes about an hour on two cores."
 	@Sources/Scripts/setup.sh packages programs docker
 	@python3 .ci/run-tests.py system
 

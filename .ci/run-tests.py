@@ -84,6 +84,8 @@ def sim_counts(output: str) -> tuple[int, int, int]:
 # The simulator keeps a core busy and has no real time in it, so it gives way to the suites that have. `nice` is for systems that refuse the other.
 IDLE = ["chrt", "--idle", "0"]
 YIELDING = IDLE if subprocess.run([*IDLE, "true"], capture_output=True).returncode == 0 else ["nice", "-n", "19"]
+# Saves work for the times when a build leaves a core idle: while all modules wait for one, and while it links.
+BESIDE_BUILD = ["nice", "-n", "7"]
 
 # The random cases are the same in each run, unless SEED names others.
 SEED = os.environ.get("SEED") or "488148249"
@@ -98,10 +100,10 @@ def simulation(build: str, seeds: int, *options: str) -> Step:
     return Step("simulation", [*YIELDING, *command], sim_counts)
 
 
-def unit_tests(name: str, repetitions: str, *options: str) -> Step:
+def unit_tests(name: str, repetitions: str, *options: str, before=()) -> Step:
     # `swift test` would lock the build folder against a second run.
     command = ["env", f"REPETITIONS={repetitions}", f"{ROOT}/.build/debug/etcdPackageTests.xctest", "--testing-library", "swift-testing", *options]
-    return Step(name, command, swift_counts, after=BUILD_UNIT_TESTS)
+    return Step(name, [*before, *command], swift_counts, after=BUILD_UNIT_TESTS)
 
 
 def tests_with_repetitions() -> str:
@@ -121,8 +123,7 @@ STAGES = [
         [
             # Debian's packages are there by now: none may change under a compiler.
             Step("setup", ["sh", "Sources/Scripts/setup.sh", "reference"], needed=True),
-            # It takes the core that is idle while all modules wait for one.
-            Step("check", ["nice", "-n", "5", "sh", ".ci/format.sh", "check"]),
+            Step("check", [*BESIDE_BUILD, "sh", ".ci/format.sh", "check"]),
         ],
     ],
     [
@@ -143,7 +144,11 @@ It needs root, and installs Docker, systemd and Chromium."""
 SYSTEM_STAGES = [
     [
         [Step("release", ["sh", "Sources/Scripts/release.sh"], needed=True)],
-        [Step("setup", ["nice", "-n", "10", "sh", "Sources/Scripts/setup.sh", "tests"], needed=True), BUILD_UNIT_TESTS],
+        [
+            Step("setup", [*BESIDE_BUILD, "sh", "Sources/Scripts/setup.sh", "tests"], needed=True),
+            BUILD_UNIT_TESTS,
+            unit_tests("repetitions of unit tests", "all", "--no-parallel", "--filter", tests_with_repetitions(), before=BESIDE_BUILD),
+        ],
     ],
     [
         [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],
@@ -156,7 +161,6 @@ SYSTEM_STAGES = [
                 "conformance through etcd-proxy", "Tests/ConformanceTests/test_watch.py", "Tests/ConformanceTests/test_lease.py",
                 "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"]),
             pytest_step("crashes without shared turns", *CRASH_TESTS, before=["env", "SHARED_TURNS=false"]),
-            unit_tests("repetitions of unit tests", "all", "--no-parallel", "--filter", tests_with_repetitions()),
         ],
         [
             # In one process, because its tests share the build of an application.

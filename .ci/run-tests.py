@@ -102,7 +102,8 @@ def simulation(build: str, seeds: int, *options: str) -> Step:
 
 def unit_tests(name: str, repetitions: str, *options: str, before=()) -> Step:
     # `swift test` would lock the build folder against a second run.
-    command = ["env", f"REPETITIONS={repetitions}", f"{ROOT}/.build/debug/etcdPackageTests.xctest", "--testing-library", "swift-testing", *options]
+    program = f"{ROOT}/.build/debug/etcdPackageTests.xctest"
+    command = ["env", "NO_COLOR=1", f"REPETITIONS={repetitions}", program, "--testing-library", "swift-testing", *options]
     return Step(name, [*before, *command], swift_counts, after=BUILD_UNIT_TESTS)
 
 

@@ -15,7 +15,8 @@ RULES = paths.ROOT / "Configs/prometheus-rules.yaml"
 
 
 def promtool(*arguments: str | pathlib.Path, **options) -> subprocess.CompletedProcess:
-    return subprocess.run([paths.BUILD / "promtool", *arguments], capture_output=True, text=True, timeout=60, **options)
+    # The tests of the rules compute days of samples, which takes minutes beside the other suites.
+    return subprocess.run([paths.BUILD / "promtool", *arguments], capture_output=True, text=True, timeout=600, **options)
 
 
 class Prometheus(Server):

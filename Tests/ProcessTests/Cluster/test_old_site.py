@@ -110,3 +110,14 @@ def test_a_site_that_is_forced_after_its_takeover_still_prevails(pair):
     old.spawn()
     until(lambda: "serves nothing" in old.log(), old.log)
     assert until(lambda: new.get(b"k"), new.log) == b"west"
+
+
+def test_etcdctl_leaves_a_standby_that_is_cut_off_for_a_member_that_has_a_leader(pair):
+    sites, old, new = pair
+    sites.cut()
+    new.kill()
+    new.flags.append("--learner-serves-clients")
+    new.spawn()
+    until(lambda: "no leader" in str(new.answer("Put", key=b"k", timeout=2)), new.log)
+    for _ in range(10):
+        sites.ctl([new, old], "put", "k", "v")

@@ -128,7 +128,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
             returns += 1
             return pause()
         }
-        if refusals < 20 || channel.isConnecting, Clock.now < deadline, channel.isRefusedByLearner(status, connection) {
+        if refusals < 20 || channel.isConnecting, Clock.now < deadline, mayAskAnother(after: status, connection) {
             refusals += 1
             return pause()
         }
@@ -138,6 +138,15 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         attempt += 1
         earlierMayHaveRun = earlierMayHaveRun || status.mayHaveRun
         pause()
+    }
+
+    /// A member without a leader refuses a write before it proposes it. Another one may have a leader, as when only a standby is cut off.
+    private func mayAskAnother(after status: GRPCStatus, _ connection: GRPCClientConnection?) -> Bool {
+        if channel.isRefusedByLearner(status, connection) { return true }
+        guard status.message == GRPCError.noLeader.text, !needsLeader, !isRepeatable, method != .memberPromote else { return false }
+        guard channel.configuration.endpoints.count > 1 else { return false }
+        channel.passOver(connection)
+        return true
     }
 
     private func replaceToken() {

@@ -99,6 +99,17 @@ def test_the_standby_goes_on_with_keys_leases_and_new_revisions(sites, tmp_path)
     assert sites.settle() == revision
 
 
+def test_a_quorum_without_its_leader_is_no_reason_for_a_takeover(apart):
+    sites = apart
+    leader = sites.cluster.leader(among=sites.east)
+    followers = [member for member in sites.east if member is not leader]
+    sites.settle()
+    sites.cut()
+    leader.freeze()
+    refused = sites.ctl(followers + sites.west, "site", "takeover", "west", "--yes", "--command-timeout=60s", code=1)
+    assert "a quorum of the voters answers" in refused.stderr
+
+
 def test_the_old_site_is_shut_out_and_comes_back_with_its_writes_saved(apart, tmp_path):
     sites, old, new = apart, apart.east[0], apart.west[0]
     for key in (b"both", b"gone", b"same"):

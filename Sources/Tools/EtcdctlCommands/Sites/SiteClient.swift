@@ -24,6 +24,8 @@ final class SiteClient {
     private(set) var members: [Etcdserverpb.Member] = []
     /// In the present poll, each of the given endpoints has answered or failed.
     private(set) var hasHeardGiven: Bool = false
+    /// The members that have answered at one of the given endpoints. They may have answered sooner at an advertised one.
+    private(set) var named: Set<UInt64> = []
     private let client: EtcdClient
     let given: [Endpoint]
     private let login: (user: String, password: String)
@@ -148,6 +150,7 @@ final class SiteClient {
     private func take(_ answer: Sitepb.SiteResponse, from endpoint: Endpoint, _ clusterID: inout UInt64?) {
         guard let state = answer.state, let header = answer.header, header.clusterID == clusterID ?? header.clusterID else { return }
         clusterID = header.clusterID
+        if given.contains(where: { $0.place == endpoint.place }) { named.insert(state.id) }
         if found[state.id] == nil { found[state.id] = Found(endpoint: endpoint, state: state) }
         members += answer.members.filter { listed in !members.contains { $0.id == listed.id } }
     }

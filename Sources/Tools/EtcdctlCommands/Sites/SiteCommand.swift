@@ -102,8 +102,9 @@ enum SiteCommand {
         }
         let led: [SiteClient.Found] = serving(besides: site, client)
         guard !led.isEmpty else { return "" }
-        let text: String = "\(client.labels(led.map(\.state.id))), which have a leader and serve clients"
-        guard led.contains(where: { client.given.contains($0.endpoint) }) else {
+        let effect: String = led.contains { $0.state.leader != 0 } ? "have a leader and serve clients" : "may elect a leader at any time"
+        let text: String = "\(client.labels(led.map(\.state.id))), which \(effect)"
+        guard led.contains(where: { client.named.contains($0.state.id) }) else {
             return "This command reaches \(text). Stop them first if you can.\n"
         }
         throw SiteClient.failure(
@@ -111,15 +112,18 @@ enum SiteCommand {
                 + "only endpoints of site \(site)")
     }
 
-    /// The members of other sites that follow a leader there, if they are most of its site.
+    /// The members of other sites that answer, if they are a quorum of the voters by the list of one of them. Their leader need not answer.
     private static func serving(besides site: String, _ client: SiteClient) -> [SiteClient.Found] {
-        let led: [SiteClient.Found] = client.found.values.filter { (one: SiteClient.Found) -> Bool in
-            let leader: UInt64 = one.state.leader
-            let isElsewhere: Bool = client.member(one.state.id).site != site && client.member(leader).site != site
-            return isElsewhere && !one.state.shutOut && client.found[leader]?.state.leader == leader
+        let others: [SiteClient.Found] = client.found.values.filter { (one: SiteClient.Found) -> Bool in
+            let isElsewhere: Bool = client.member(one.state.id).site != site && client.member(one.state.leader).site != site
+            return isElsewhere && !one.state.shutOut && !one.state.lacksData
         }
-        guard let theirs = led.first.map({ client.member($0.state.leader).site }) else { return [] }
-        return led.count * 2 > client.members.count { $0.site == theirs } ? led : []
+        let present: Set<UInt64> = Set(others.map(\.state.id))
+        let hasQuorum: Bool = others.contains { (one: SiteClient.Found) -> Bool in
+            let voters: [Etcdserverpb.Member] = (one.state.listed.isEmpty ? client.members : one.state.listed).filter { !$0.isLearner }
+            return voters.count { present.contains($0.id) } * 2 > voters.count
+        }
+        return hasQuorum ? others : []
     }
 
     private static func begin(_ invocation: Invocation) throws(ExitError) -> (String, SiteClient) {

@@ -29,7 +29,7 @@ package enum SiteMove {
             return .refuse("site \(site) has no room for writes (\(full.labels)); free disk space or raise --quota-backend-bytes there first")
         }
         guard let leading = states.values.filter({ $0.leader == $0.id }).max(by: { $0.term < $1.term }), let leader = membership[MemberID(leading.id)]
-        else { return .wait("no leader answers. If its site is lost, see etcdctl site takeover") }
+        else { return .wait(withoutLeader(membership, states)) }
         for member in target {
             guard let state = states[member.id] else { return .wait("\(member.label) does not answer; start it, or remove it from the cluster") }
             let isCurrent: Bool = state.leader == leading.id && !state.lacksData && state.appliedIndex &+ lagEntriesMax >= leading.appliedIndex
@@ -38,6 +38,14 @@ package enum SiteMove {
             }
         }
         return change(target, leader, membership, states)
+    }
+
+    /// A takeover is refused while the cluster can work, so it is advised only otherwise.
+    private static func withoutLeader(_ membership: Membership, _ states: [MemberID: Sitepb.MemberState]) -> String {
+        let voters: [ClusterMember] = membership.voters.filter { states[$0.id]?.shutOut == false }
+        guard voters.count * 2 > membership.voters.count else { return "no leader answers. If its site is lost, see etcdctl site takeover" }
+        return "a quorum of the voters answers (\(voters.labels)), but no leader does. Mend the links to the leader, or make one of these the leader "
+            + "with etcdctl move-leader"
     }
 
     private static func change(_ target: [ClusterMember], _ leader: ClusterMember, _ membership: Membership, _ states: [MemberID: Sitepb.MemberState])

@@ -1,6 +1,6 @@
 package typealias Lineage = Etcdserverpb.Lineage
 
-/// The one comparison of two histories of a cluster (ARCHITECTURE §6). Members, proxies and backups all use it.
+/// Whether a takeover decides between two histories of a cluster (ARCHITECTURE §6). Members, proxies and backups all use it.
 extension Lineage {
     package enum Relation: Sendable {
         /// Nothing tells them apart.
@@ -8,21 +8,22 @@ extension Lineage {
         /// The other one has a takeover that this one lacks. The other always prevails.
         case superseded
         case supersedes
-        /// The other one was restored or forced later. Which prevails depends on their members.
-        case beganEarlier
-        case beganLater
-        /// They began with different data in the same second.
+        /// They differ, and no takeover decides between them.
         case unordered
     }
 
     package func relation(to other: Lineage) -> Relation {
-        if origin != other.origin, origin != 0, other.origin != 0 {
-            return beganAt == other.beganAt ? .unordered : beganAt < other.beganAt ? .beganEarlier : .beganLater
-        }
-        if takeoverRevision < other.takeoverRevision { return hasBegun(since: other) ? .beganLater : .superseded }
-        if takeoverRevision > other.takeoverRevision { return other.hasBegun(since: self) ? .beganEarlier : .supersedes }
-        return .same
+        if isSuperseded(by: other) { return .superseded }
+        if other.isSuperseded(by: self) { return .supersedes }
+        return hasOtherOrigin(than: other) || takeoverRevision != other.takeoverRevision ? .unordered : .same
     }
+
+    private func isSuperseded(by other: Lineage) -> Bool {
+        guard takeoverRevision < other.takeoverRevision else { return false }
+        return hasOtherOrigin(than: other) ? other.ancestors.contains(origin) : !hasBegun(since: other)
+    }
+
+    private func hasOtherOrigin(than other: Lineage) -> Bool { origin != other.origin && origin != 0 && other.origin != 0 }
 
     /// One snapshot may be restored twice, with a takeover in between.
     private func hasBegun(since other: Lineage) -> Bool { beganAt > other.beganAt && beganAt >= other.takenOverAt }
@@ -57,15 +58,14 @@ package struct KnownHistories: Sendable {
         set { told[endpoint] = newValue }
     }
 
-    /// For an endpoint that does not answer at present. Once there are several histories, one that has never told its own may have any of them.
+    /// For an endpoint that does not answer at present. After a takeover, one that has never told its history may be of the old site.
     package func mayBeOutdated(_ endpoint: String) -> Bool {
-        told[endpoint] == nil ? told.values.contains { $0.lineage.map { $0.takeoverRevision != 0 || $0.beganAt != 0 } == true } : isOutdated(endpoint)
+        told[endpoint] == nil ? told.values.contains { $0.lineage?.takeoverRevision ?? 0 != 0 } : isOutdated(endpoint)
     }
 
-    /// A restored or forced history counts once it has two members, and no fewer than the earlier one. Before that it may be one member's mistake.
+    /// Only a takeover outdates a cluster that serves. After a restore or a forced start, the members decide which of them do.
     package func isOutdated(_ endpoint: String) -> Bool {
         guard let own = told[endpoint] else { return false }
-        let relations: [Lineage.Relation] = told.values.map(own.relation)
-        return relations.contains(.superseded) || relations.count { $0 == .beganEarlier } >= max(2, relations.count { $0 == .same })
+        return told.values.contains { own.relation(to: $0) == .superseded }
     }
 }

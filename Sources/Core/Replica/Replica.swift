@@ -164,6 +164,8 @@ package struct Replica: ~Copyable {
         /// This member has its data from a leader with that origin.
         case adopted(Origin)
         case met(Encounter)
+        /// The state of a peer that knows of a later takeover, from its own address.
+        case metSuccessor(MemberID, Sitepb.MemberState)
         case snapshotSent(to: MemberID, succeeded: Bool)
         case callAnswered(UInt64, PeerAnswer)
         /// A computation with a password has ended.
@@ -184,7 +186,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): Self.weight(of: messages)
             case .tick: 0
             case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
-                .adopted, .met, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded:
+                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded:
                 nil
             }
         }
@@ -207,7 +209,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero || Self.isSignOfLife($0) }
             case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin,
                 .snapshotSent,
-                .adopted, .met, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .tick:
+                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .tick:
                 false
             }
         }
@@ -246,9 +248,11 @@ package struct Replica: ~Copyable {
             advanceFirstElection()
         case .appendsBegin(let member): appendsBegin(from: member)
         case .adopted(let origin):
-            (history.disputes.origin, history.isOpen) = (origin, true)
+            history.isOpen = true
             (configuration.origin, state.configuration.origin) = (origin, origin)
+            weighDisputes(into: &effects)
         case .met(let encounter): meet(encounter, into: &effects)
+        case .metSuccessor(let peer, let theirs): take(.greeting(theirs), from: peer, isConfirmed: true, into: &effects)
         case .snapshotSent(let member, let succeeded): snapshotSent(to: member, succeeded: succeeded)
         case .callAnswered(let id, let answer): callAnswered(id, answer, into: &effects)
         case .passwordDone(let id, let result): passwordDone(id, result, into: &effects)

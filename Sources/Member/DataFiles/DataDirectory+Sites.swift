@@ -3,9 +3,10 @@ import EtcdPlatform
 import EtcdWire
 import Storage
 
-/// What a member has learnt of takeovers, and the data that it puts aside to rejoin.
+/// What a member has learnt of takeovers and of its history's descent, and the data that it puts aside to rejoin.
 extension DataDirectory {
-    package var siteMemoryFile: String { member + "/takeovers" }
+    package var siteMemoryFile: String { Self.siteMemoryFile(inMember: member) }
+    package static func siteMemoryFile(inMember member: String) -> String { member + "/takeovers" }
     /// A fenced member's copy beside a log in another place. From that log alone it could rebuild its history.
     private var fenceFile: String { log + "/fenced" }
 
@@ -13,7 +14,20 @@ extension DataDirectory {
     package func readSiteMemory() throws(FileError) -> Sitepb.Memory? {
         let isLost: Bool = try Files.kind(siteMemoryFile) == nil
         guard !isLost || Files.stamp(fenceFile) != nil && (try? WALReader.exists(log)) == true else { return Sitepb.Memory() }
-        let file: Bytes = try Files.read(isLost ? fenceFile : siteMemoryFile, bytesMax: 16 << 20)
+        return try Self.readMemory(isLost ? fenceFile : siteMemoryFile)
+    }
+
+    /// Nil unless the history was restored or forced. `member`: that folder of a data directory.
+    package static func descent(inMember member: String) -> Sitepb.Descent? { (try? readMemory(siteMemoryFile(inMember: member)))?.descent }
+
+    /// For a directory that a restore builds.
+    package static func write(_ descent: Sitepb.Descent, inMember member: String) throws(FileError) {
+        let content: Bytes = Sitepb.Memory.with { $0.descent = descent }.encoded()
+        try Files.replace(siteMemoryFile(inMember: member), with: Bytes(sealed(content.span.array)))
+    }
+
+    private static func readMemory(_ path: String) throws(FileError) -> Sitepb.Memory? {
+        let file: Bytes = try Files.read(path, bytesMax: 16 << 20)
         let bytes: [UInt8] = file.span.array
         let content: [UInt8] = Array(bytes.dropFirst(4))
         guard bytes == Self.sealed(content) else { return nil }

@@ -101,8 +101,10 @@ package final class Member {
         let processors = Processors.count
         let clientThreads = flags.clientThreads ?? ClientLoop.threads(processors: processors)
         let configuration = try ReplicaConfiguration(starting: flags, logger: logger)
+        let probe = StartProbe(
+            listeners: peerListeners, dialer: security.dialer, limits: PeerLimits(flags, connections: connections.peers), logger: logger)
         let found = try Bootstrap(
-            flags: flags, peers: HTTPRemotePeers(dialer: security.dialer), replicaConfiguration: configuration, logger: logger
+            flags: flags, peers: HTTPRemotePeers(dialer: security.dialer), replicaConfiguration: configuration, logger: logger, probe: probe
         ).run(now: Clock.now)
         metrics.register(found.memberID, quotaBytes: configuration.quotaBytes, features: flags.featureGates)
         security.register(in: metrics.registry)

@@ -3,6 +3,7 @@ import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
+import EtcdWire
 import Replica
 import Storage
 import StoreV2
@@ -125,11 +126,15 @@ package struct SnapshotRestore {
             if let fault = digest?.fault { throw fault }
             if isLogApart, !isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
             try writeLog(v2, term: term)
+            try noteAncestors(of: source.file.path)
             try complete(lock)
         } catch {
             // The directory was empty or missing before, and stays as it was unless this run has written the log.
             if isLogApart, (try? WALReader.exists(log)) == true { try? Files.removeContents(log) }
-            if isInPlace { try? Files.removeContents(snap) }
+            if isInPlace {
+                try? Files.removeContents(snap)
+                try? Files.removeTree(DataDirectory.siteMemoryFile(inMember: member))
+            }
             try? Files.removeTree(building)
             if case .bolt? = error as? BackendError {} else { digest?.stop() }
             digestThread.take()?.wait()
@@ -138,6 +143,14 @@ package struct SnapshotRestore {
         }
         do throws(FileError) { try Files.syncDirectory(isInPlace ? member : dataDirectory) } catch { throw ToolError("\(error)") }
         logger.info("restored snapshot", fields)
+    }
+
+    /// The member's first start completes the record.
+    private func noteAncestors(of file: String) throws {
+        var bytes = ByteBuffer()
+        try FileDescriptor(file).read(BoltDescent.byteCount, at: BoltDescent.offset, into: &bytes)
+        guard let parent = BoltDescent.descent(in: bytes.span) else { return }
+        try DataDirectory.write(parent.child, inMember: isInPlace ? member : building)
     }
 
     private func complete(_ lock: borrowing FileDescriptor) throws(FileError) {

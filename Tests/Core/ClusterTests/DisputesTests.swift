@@ -4,44 +4,69 @@ import EtcdWire
 import Testing
 
 @Suite struct DisputesTests {
-    private func state(of id: UInt64, among members: [UInt64]) -> Sitepb.MemberState {
-        var state = Sitepb.MemberState()
-        (state.id, state.leader, state.members, state.lastTerm) = (id, id, members, 3)
-        state.listed = members.map { member in .with { ($0.id, $0.peerURLs, $0.clientURLs) = (member, ["\(member)"], ["\(member)"]) } }
-        return state
+    private let forced = MemberHistory.member(1).forced()
+
+    /// The callers dial one second apart.
+    private func verdict(of own: MemberHistory, dialledBy callers: [MemberHistory], thenSilentFor seconds: Int64 = 0) -> Verdict {
+        var disputes = Disputes(patience: .seconds(3))
+        var now = Instant(nanoseconds: 0)
+        for caller in callers {
+            now = now + .seconds(1)
+            disputes.note(Encounter(with: caller.told, target: own.id, expected: 1, answer: nil), Disputes.Own(own, .current), now: now)
+        }
+        disputes.age(removed: own.removed ?? [], term: Term(3), now: now + .seconds(seconds))
+        return disputes.verdict(Disputes.Own(own, .current))
     }
 
-    private func verdict(of own: Sitepb.MemberState, meeting others: [Sitepb.MemberState]) -> Disputes.Verdict {
-        var disputes = Disputes(origin: nil, patience: .seconds(3))
-        for theirs in others {
-            disputes.note(Encounter(with: MemberID(theirs.id), .older(theirs)), leader: MemberID(1), now: Instant(nanoseconds: 0))
-        }
-        return disputes.verdict(own, .current)
+    @Test func `a forced member yields to a majority before its first write, and never after`() {
+        let majority: [MemberHistory] = [.member(2), .member(3), .member(2)]
+        #expect(verdict(of: forced, dialledBy: majority) == .yielded(to: MemberID(3), with: []))
+        #expect(verdict(of: forced.written(removing: [2, 3]), dialledBy: majority) == .goOn)
+        #expect(verdict(of: forced, dialledBy: [.member(2), .member(2)]) == .goOn)
+    }
+
+    @Test func `members that run one after the other are no majority, and the wait ends with its cause`() {
+        let callers: [MemberHistory] = [.member(2), .member(3), .member(3)]
+        #expect(verdict(of: forced, dialledBy: callers) == .wait(.peerHasData(MemberID(2))))
+        #expect(verdict(of: forced, dialledBy: callers, thenSilentFor: 4) == .goOn)
+    }
+
+    @Test func `one caller proves a majority when it keeps its leader`() {
+        let follower = MemberHistory.member(2, leader: 3)
+        #expect(verdict(of: forced, dialledBy: [follower]) == .wait(.peerHasData(MemberID(2))))
+        #expect(verdict(of: forced, dialledBy: Array(repeating: follower, count: 4)) == .yielded(to: MemberID(2), with: []))
     }
 
     @Test func `a member that may yet apply a removal proves no majority`() {
-        var others = [state(of: 2, among: [1, 2, 3]), state(of: 3, among: [1, 2, 3])]
-        (others[0].leader, others[1].leader) = (0, 0)
-        #expect(verdict(of: state(of: 1, among: [1]), meeting: others) != .goOn)
-        others[0].lastIndex += 1
-        #expect(verdict(of: state(of: 1, among: [1]), meeting: others) == .goOn)
+        let changing = MemberHistory.member(2).with { $0.view = .changing }
+        #expect(verdict(of: forced, dialledBy: [changing, .member(3), changing]) == .goOn)
     }
 
     @Test func `a removed member that still names a leader does not stop the last voter`() {
-        let (own, now) = (state(of: 1, among: [1]), Instant(nanoseconds: 0))
-        var disputes = Disputes(origin: nil, patience: .seconds(3))
-        disputes.note(Encounter(with: MemberID(2), .older(state(of: 2, among: [1, 2, 3]))), leader: MemberID(1), now: now)
-        #expect(disputes.verdict(own, .current) != .goOn)
-        disputes.age(removed: [MemberID(2), MemberID(3)], term: Term(3), now: now)
-        #expect(disputes.verdict(own, .current) == .goOn)
+        let last = MemberHistory.member(1, of: [1])
+        #expect(verdict(of: last, dialledBy: [.member(2, leader: 2)]) != .goOn)
+        #expect(verdict(of: last.written(removing: [2, 3]), dialledBy: [.member(2, leader: 2), .member(3), .member(2)]) == .goOn)
     }
 
     @Test func `the majority goes on when it removes a forced member that it has just met`() {
         let now = Instant(nanoseconds: 0)
-        var disputes = Disputes(origin: nil, patience: .seconds(3))
-        disputes.note(Encounter(with: MemberID(1), .younger(state(of: 1, among: [1]))), leader: MemberID(2), now: now)
-        #expect(disputes.verdict(state(of: 2, among: [1, 2, 3]), .current) == .goOn)
+        let own = Disputes.Own(.member(2, leader: 2), .current)
+        var disputes = Disputes(patience: .seconds(3))
+        disputes.note(Encounter(with: forced.told, target: MemberID(1), expected: 1, answer: .refused), own, now: now)
+        #expect(disputes.verdict(own) == .goOn)
         disputes.age(removed: [MemberID(1)], term: Term(3), now: now)
-        #expect(disputes.verdict(state(of: 2, among: [2, 3]), .current) == .goOn)
+        #expect(disputes.verdict(Disputes.Own(.member(2, of: [2, 3], leader: 2), .current)) == .goOn)
+    }
+
+    @Test func `a flag that was left is ignored beside a majority or a later recovery, and not beside empty members`() {
+        func finds(_ peer: MemberHistory, as own: MemberHistory = .member(1)) -> Bool {
+            var search = ClusterSearch(own)
+            search.note(Encounter(with: peer.told, target: MemberID(2), expected: 2, answer: .refused))
+            return search.hasFoundCluster
+        }
+        #expect(finds(.member(2)))
+        #expect(finds(MemberHistory.member(2).forced().written()))
+        #expect(!finds(MemberHistory.member(2, leader: 3).with { $0.directory = 99 }))
+        #expect(!finds(.member(2), as: MemberHistory.member(1).with { $0.isFenced = true }))
     }
 }

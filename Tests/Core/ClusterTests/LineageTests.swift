@@ -12,8 +12,7 @@ import Testing
 
     @Test func `both sides of every pair come to the same order`() {
         let opposite: [Lineage.Relation: Lineage.Relation] = [
-            .same: .same, .unordered: .unordered, .superseded: .supersedes, .supersedes: .superseded, .beganEarlier: .beganLater,
-            .beganLater: .beganEarlier,
+            .same: .same, .unordered: .unordered, .superseded: .supersedes, .supersedes: .superseded,
         ]
         let all = (0..<Int64(48)).map { (number: Int64) in lineage(origin: UInt64(number / 16), began: number / 4 % 4, takenOver: number % 4) }
         for one in all { for other in all { #expect(opposite[one.relation(to: other)] == other.relation(to: one)) } }
@@ -21,19 +20,20 @@ import Testing
 
     @Test func `a takeover supersedes its history, and not a later restore of the same snapshot`() {
         #expect(lineage(began: 1).relation(to: lineage(began: 1, takenOver: 2)) == .superseded)
-        #expect(lineage(began: 3).relation(to: lineage(began: 1, takenOver: 2)) == .beganLater)
+        #expect(lineage(began: 3).relation(to: lineage(began: 1, takenOver: 2)) == .unordered)
         #expect(lineage(began: 3).relation(to: lineage(began: 1)) == .same)
     }
 
-    @Test func `a restored history outdates the earlier one once it is the larger, until its endpoints tell another`() {
+    @Test func `only a takeover outdates a history, also when its site was forced since`() {
         var known = KnownHistories()
-        for endpoint in ["a", "b", "c"] { known[endpoint] = status(lineage()) }
-        known["a"] = status(lineage(origin: 2, began: 1))
-        #expect(!known.isOutdated("c"))
-        known["b"] = known["a"]
-        #expect(known.isOutdated("c") && !known.isOutdated("a"))
-        known["b"] = known["c"]
-        #expect(!known.isOutdated("c"))
+        known["c"] = status(lineage())
+        var forced = lineage(origin: 2, began: 1)
+        forced.ancestors = [1]
+        for endpoint in ["a", "b"] { known[endpoint] = status(forced) }
+        #expect(!known.isOutdated("c") && !known.mayBeOutdated("silent"))
+        forced.takeoverRevision = 1 << 44
+        known["a"] = status(forced)
+        #expect(known.isOutdated("c") && known.mayBeOutdated("silent") && !known.isOutdated("a"))
     }
 
     @Test func `flags differ from the membership by an address, and not by a member that was added`() {

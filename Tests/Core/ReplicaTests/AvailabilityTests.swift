@@ -109,7 +109,11 @@ import Testing
 
     private func tell(_ member: TestMember, own: Origin, others: [UInt64: Origin], _ cluster: TestCluster) {
         member.step(.adopted(own), now: cluster.now)
-        for (id, origin) in others { member.step(.met(Encounter(with: MemberID(id), .origin(origin, isYounger: false))), now: cluster.now) }
+        for (id, origin) in others {
+            var peer = MemberHistory(MemberID(id))
+            peer.origin = origin
+            member.step(.met(Encounter(with: peer, target: peer.id, answer: .refused)), now: cluster.now)
+        }
         cluster.settle()
     }
 

@@ -6,7 +6,7 @@ import Replica
 import Testing
 
 @Suite struct DisputeTests {
-    static let charges: [Encounter.Finding] = [.removed(spare: nil), .otherData("it has another directory")]
+    static let charges: [Encounter.Answer] = [.removed(spare: nil), .lostData("it has another directory")]
 
     private func servingCluster() throws -> TestCluster {
         let cluster = try TestCluster()
@@ -24,7 +24,7 @@ import Testing
     }
 
     @Test(arguments: charges)
-    func `the word of one stray ends no member of a majority, also while that has no leader`(charge: Encounter.Finding) throws {
+    func `the word of one stray ends no member of a majority, also while that has no leader`(charge: Encounter.Answer) throws {
         let cluster = try servingCluster()
         let (stray, accused) = (cluster.followers[0], [cluster.elect(), cluster.followers[1]])
         let accusation = Encounter(with: stray.id, charge, hasQuorum: false)
@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test(arguments: charges)
-    func `a member ends when its accusers leave it no quorum`(charge: Encounter.Finding) throws {
+    func `a member ends when its accusers leave it no quorum`(charge: Encounter.Answer) throws {
         let cluster = try servingCluster()
         let member = cluster.elect()
         for other in cluster.followers { member.step(.met(Encounter(with: other.id, charge, hasQuorum: false)), now: cluster.now) }
@@ -50,7 +50,7 @@ import Testing
     }
 
     @Test(arguments: charges)
-    func `a peer with a quorum is believed only by a member without one`(charge: Encounter.Finding) throws {
+    func `a peer with a quorum is believed only by a member without one`(charge: Encounter.Answer) throws {
         let cluster = try servingCluster()
         let (member, accusation) = (cluster.followers[0], Encounter(with: cluster.followers[1].id, charge, hasQuorum: true))
         accuse([member], of: accusation, seconds: 5, in: cluster)
@@ -68,7 +68,7 @@ import Testing
         cluster.crash(stray)
         cluster.lets = { $0.to != member.id || !$0.entries.isEmpty }
         _ = try #require(try cluster.call(leader, .put, put("a", "1"), Etcdserverpb.PutResponse.self))
-        member.step(.met(Encounter(with: stray.id, .otherData("it has another directory"), hasQuorum: false)), now: cluster.now)
+        member.step(.met(Encounter(with: stray.id, .lostData("it has another directory"), hasQuorum: false)), now: cluster.now)
         cluster.settle()
         #expect(member.isUp)
     }
@@ -108,5 +108,15 @@ import Testing
             cluster.advance(.milliseconds(100))
         }
         #expect(member.fatal?.contains("entries were lost") == true && leader.status.isLeader)
+    }
+}
+
+extension Encounter {
+    /// From a peer that nothing shows to be of this history: it holds no data, and its directory is not known.
+    fileprivate init(with id: MemberID, _ answer: Answer, hasQuorum: Bool) {
+        var peer = MemberHistory(id)
+        peer.leader = hasQuorum ? id : nil
+        peer.isBlank = true
+        self.init(with: peer, target: id, answer: answer)
     }
 }

@@ -75,7 +75,7 @@ extension TestCluster {
         let joined = try cluster.join(id)
         #expect(joined.peers.isJoining && joined.peers.members.count == 3)
         try cluster.restart(joined)
-        #expect(joined.peers == PeerList(isJoining: true))
+        #expect(joined.peers.isJoining && joined.peers.members.isEmpty && joined.peers.removed.isEmpty)
         cluster.cutOff = []
         #expect(cluster.wait { joined.status.isReady })
         #expect(!joined.peers.isJoining && joined.peers.members.count == 3)

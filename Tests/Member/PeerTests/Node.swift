@@ -121,10 +121,10 @@ final class Node: PeerTransportDelegate {
         if let answer { transport.answer(request.token, answer(request)) }
     }
     func met(_ encounter: Encounter) {
-        switch encounter.finding {
-        case .removed: removals.append(encounter.peer)
-        case .otherData(let reason): refusedBecause.append(reason)
-        case .origin, .older, .younger, .successor: break
+        switch encounter.answer {
+        case .removed: removals.append(encounter.peer.id)
+        case .lostData(let reason): refusedBecause.append(reason)
+        case .accepted, .refused, nil: break
         }
     }
     func link(_ id: MemberID, isUp: Bool) { links[id] = isUp }

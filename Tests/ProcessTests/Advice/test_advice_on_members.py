@@ -173,13 +173,13 @@ def test_a_member_that_a_spare_has_replaced_comes_back_as_a_learner(clusters):
 
 
 def fenced(clusters, apart: bool = False) -> tuple[Member, str]:
-    """One of three was forced while the others were down, and has a write of its own. It still has the flag."""
+    """One of three was forced while the others were down, and has taken no write. It still has the flag."""
     cluster = do.filled(clusters, 3, apart=apart)
     victim, *others = cluster.members
     for member in cluster.members:
         member.kill()
     victim.flags.append(FORCE)
-    do.write(victim.start(), {b"key/own": b"1"})
+    victim.start()
     for member in others:
         member.spawn()
     return victim, do.said(victim, "this member is fenced and serves nothing")
@@ -197,26 +197,29 @@ def test_a_fenced_member_goes_on_with_the_others(clusters, apart):
 
 def test_a_fenced_member_goes_on_with_its_own_data(clusters):
     victim, message = fenced(clusters)
-    flag = part(message, r"stop all others, and start it once without, and then with (--[\w-]+)")
+    assert part(message, r"stop all others, and start it with (--[\w-]+)") in victim.flags
     victim.cluster.stop()
-    victim.flags.remove(flag)
-    victim.spawn()
-    victim.flags.append(part(do.said(victim, "this member is fenced and serves nothing"), r"start it with (--[\w-]+)"))
+    do.check_serves(victim.start())
+
+
+def test_a_member_that_was_forced_beside_its_majority_goes_on_with_the_others(clusters):
+    victim = do.filled(clusters, 3).members[0]
     victim.stop()
-    do.check_serves(victim.start(), DATA | {b"key/own": b"1"})
+    victim.flags.append(FORCE)
+    victim.spawn()
+    victim.flags.remove(part(do.said(victim, "Nothing was changed"), r"start it without (--[\w-]+)"))
+    victim.stop()
+    do.check_serves(victim.start())
+    assert len(victim.call("MemberList").members) == 3
 
 
 def test_a_cluster_is_forced_for_the_second_time(first):
     first.stop()
     first.flags.append(FORCE)
-    first.start().cluster.join("ours").kill()
+    second = first.start().cluster.join("ours")
     first.kill()
     first.spawn()
-    flag = part(do.said(first, "once without it, and then with it"), r"(--[\w-]+) is ignored")
+    assert part(do.said(first, "takes effect again at a start that finds no majority"), r"(--[\w-]+) is ignored") in first.flags
+    second.kill()
     first.kill()
-    first.flags.remove(flag)
-    first.spawn()
-    do.said(first, "restarting local member")
-    first.kill()
-    first.flags.append(flag)
     do.check_serves(first.start())

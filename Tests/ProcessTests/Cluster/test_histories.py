@@ -57,7 +57,10 @@ def test_a_member_that_began_anew_yields_to_the_majority_that_starts_after_it(gr
     else:
         first.forget()
     first.start()
-    until(lambda: first.put(b"own", b"1"), first.log)
+    # A restore or a forced start would be the cluster after a write.
+    key = b"own" if way == "wiped" else b"k"
+    if way == "wiped":
+        until(lambda: first.put(key, b"v"), first.log)
     others[0].spawn()
     until(lambda: "the cluster has no leader" in others[0].log(), others[0].log)
     others[1].start()
@@ -73,7 +76,7 @@ def test_a_member_that_began_anew_yields_to_the_majority_that_starts_after_it(gr
     first.kill()
     first.flags.append(FORCE)
     first.start()
-    assert until(lambda: first.get(b"own"), first.log) == b"1"
+    assert until(lambda: first.get(key), first.log) == b"v"
 
 
 def test_an_empty_member_serves_nothing_while_one_with_the_data_dials_it(grown):

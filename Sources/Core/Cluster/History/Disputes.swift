@@ -1,22 +1,8 @@
 import EtcdBase
 import EtcdWire
 
-/// Decides what a member does about peers of another history, and about peers that say that it must not go on (ARCHITECTURE §6). Does no I/O.
-///
-/// A peer may be the one that is wrong: a process that is left from an earlier cluster has the same ids. So its word counts only if a quorum stands behind it,
-/// or if this member has nothing to lose. Takeovers are for `TakeoverNews`.
+/// Remembers what each peer has said last, and carries out the rules of `Situation`, some of which need a majority or time. Does no I/O.
 package struct Disputes: Sendable {
-    /// The texts say why, and what to do.
-    package enum Verdict: Sendable, Equatable {
-        case goOn
-        /// It serves no clients for as long as the cause lasts.
-        case diverged(String)
-        /// It takes no part any more, also after a restart. It passes the fence on to the members that the other history does not dial.
-        case fenced(String, with: [UInt64] = [])
-        case exit(String)
-        case removed(by: MemberID, spare: MemberID?)
-    }
-
     /// What this member knows of a leader.
     package enum Contact: Sendable {
         /// It has applied an entry of the leader's term.
@@ -26,190 +12,204 @@ package struct Disputes: Sendable {
         case lost
     }
 
+    /// The member that decides.
+    package struct Own: Sendable {
+        package var history: MemberHistory
+        package var contact: Contact
+        package var hasHadLeader: Bool = true
+        /// Neither its store nor its log has a client's write.
+        package var hasNothingToLose: Bool = false
+
+        package init(_ history: MemberHistory, _ contact: Contact) {
+            self.history = history
+            self.contact = contact
+        }
+
+        fileprivate var canCommit: Bool { contact == .current || history.isOnlyVoter }
+    }
+
     private struct Record {
         var encounter: Encounter
         var renewedAt: Instant
+        /// Since when the peer has run while this member could commit.
+        var heardSince: Instant?
         /// Since when the two have had leaders of their own.
         var ledSince: Instant?
-        /// The members with which the peer would form a quorum. Empty unless this member had another leader when it was told.
-        var supported: [UInt64] = []
-        /// The peer's log contradicts this member's, and its messages of this term are ignored. Zero for other findings.
-        var term: Term = .zero
+
+        var peer: MemberHistory { encounter.peer }
     }
 
-    /// Nil until a member that joins has taken its leader's. Go members have none.
-    package var origin: Origin?
-    private var origins: [MemberID: (origin: Origin, isYounger: Bool)] = [:]
-    /// Peers that say that this member must not go on.
-    private var claims: [MemberID: Record] = [:]
-    /// Peers of an older or a younger history.
-    private var rivals: [MemberID: Record] = [:]
-    /// As of the last `age`.
-    private var removed: Set<MemberID> = []
+    /// By the caller.
+    private var dials: [MemberID: Record] = [:]
+    /// By the member that was dialled.
+    private var answers: [MemberID: Record] = [:]
+    /// Peers whose log contradicts this member's. Their messages of that term are ignored.
+    private var contradictions: [MemberID: (record: Record, term: Term)] = [:]
+    private var origins: PeerOrigins = .init()
     /// A leader without a quorum steps down within this time.
     private let patience: Interval
 
-    /// Peers repeat their word with every dial or heartbeat, at least once a second.
-    private static let lifetime: Interval = .seconds(10)
+    /// A peer that is refused dials again at least once a second.
+    private static let lifetime: Interval = .seconds(5)
+    /// Anybody can dial under any id.
+    private static let callersMax: Int = 256
+    /// How long a provisional recovery waits for such dials before it serves.
+    package static let listeningTime: Interval = .milliseconds(1500)
 
-    package init(origin: Origin?, patience: Interval) { (self.origin, self.patience) = (origin, patience) }
+    package init(patience: Interval) { self.patience = patience }
 
-    package var hasClaims: Bool { !claims.isEmpty }
-    /// All peers with which this member disagrees.
-    package var peers: Set<MemberID> { Set(strangers).union(claims.keys).union(rivals.keys) }
-    /// Those that began with other data, ascending.
-    private var strangers: [MemberID] { origins.filter { Origin.conflict($0.value.origin, with: origin) != nil }.keys.ordered() }
+    /// Nothing that is remembered will change with time.
+    package var isAtRest: Bool { dials.isEmpty && answers.isEmpty && contradictions.isEmpty }
 
-    /// `leader`: this member's.
-    package mutating func note(_ encounter: Encounter, leader: MemberID, now: Instant) {
-        var record: Record = Record(encounter: encounter, renewedAt: now)
-        switch encounter.finding {
-        case .origin(let theirs, let isYounger): origins[encounter.peer] = theirs.map { ($0, isYounger) }
-        case .removed, .otherData: claims[encounter.peer] = record
-        case .older(let theirs), .younger(let theirs):
-            if leader != .zero, theirs.leader != leader.rawValue {
-                // An entry that it has yet to apply may remove one of them.
-                if theirs.appliedIndex == theirs.lastIndex || theirs.appliedTerm == theirs.term && theirs.leader != 0 {
-                    record.supported = theirs.members
-                }
-                if theirs.leader != 0 { record.ledSince = rivals[encounter.peer]?.ledSince ?? now }
-            }
-            rivals[encounter.peer] = theirs.shutOut || theirs.lacksData ? nil : record
-        case .successor: break
+    // MARK: What peers say
+
+    package mutating func note(_ encounter: Encounter, _ own: Own, now: Instant) {
+        var record = Record(encounter: encounter, renewedAt: now)
+        guard encounter.answer == nil else {
+            answers[encounter.target] = record
+            return origins.note(encounter)
         }
+        let earlier: Record? = dials[encounter.peer.id]
+        guard earlier != nil || dials.count < Self.callersMax else { return }
+        if own.canCommit, yields(to: record, own.history) {
+            record.heardSince = earlier?.heardSince ?? now
+            if hasOtherLeader(record, own.history) { record.ledSince = earlier?.ledSince ?? now }
+        }
+        dials[encounter.peer.id] = record
     }
 
     /// The peer's log and this member's cannot both be right.
     package mutating func noteContradiction(_ text: String, by peer: MemberID, term: Term, now: Instant) {
-        claims[peer] = Record(encounter: Encounter(with: peer, .otherData(text)), renewedAt: now, ledSince: now, term: term)
+        let encounter = Encounter(with: MemberHistory(peer), target: peer, answer: .lostData(text))
+        contradictions[peer] = (Record(encounter: encounter, renewedAt: now, ledSince: now), term)
     }
 
     /// Whether a message of this peer and term is to be ignored. `leads`: only a leader sends such a message.
     package mutating func ignores(_ peer: MemberID, term: Term, leads: Bool, now: Instant) -> Bool {
-        guard var record = claims[peer], record.term != .zero, record.term == term else { return false }
-        record.renewedAt = now
-        record.encounter.hasQuorum = leads && isLongLed(record)
-        claims[peer] = record
+        guard var known = contradictions[peer], known.term == term else { return false }
+        known.record.renewedAt = now
+        known.record.encounter.peer.leader = leads && isLongLed(known.record) ? peer : nil
+        contradictions[peer] = known
         return true
     }
 
-    private func isLongLed(_ record: Record) -> Bool { record.ledSince.map { record.renewedAt - $0 >= patience } == true }
-
-    /// Forgets the peers that have ceased to repeat their word, what removed members have said, and contradictions of other terms than `term`.
+    /// Forgets the peers that have ceased to repeat their word, what removed members have answered, and contradictions of other terms than `term`.
     package mutating func age(removed: Set<MemberID>, term: Term, now: Instant) {
-        self.removed = removed
-        origins = origins.filter { !removed.contains($0.key) }
-        rivals = rivals.filter { peer, record in
-            // The word of an older history stays: a forced start has removed all of its members.
-            if case .younger = record.encounter.finding, removed.contains(peer) { return false }
-            return now - record.renewedAt < Self.lifetime
-        }
-        claims = claims.filter { now - $1.renewedAt < Self.lifetime && !removed.contains($0) && ($1.term == .zero || $1.term == term) }
+        func isFresh(_ record: Record) -> Bool { now - record.renewedAt < Self.lifetime }
+        origins.forget(removed)
+        dials = dials.filter { isFresh($0.value) }
+        answers = answers.filter { isFresh($0.value) && !removed.contains($0.key) }
+        contradictions = contradictions.filter { isFresh($0.value.record) && $0.value.term == term && !removed.contains($0.key) }
     }
 
     // MARK: The verdict
 
-    package func verdict(_ own: Sitepb.MemberState, _ contact: Contact) -> Verdict {
-        verdictOnClaims(own, contact) ?? verdictOnYounger(own) ?? verdictOnOlder(own, contact) ?? verdictOnOrigins(own) ?? .goOn
+    /// The gravest that any peer causes.
+    package func verdict(_ own: Own) -> Verdict {
+        let records: [Record] = Self.inOrder(answers) + Self.inOrder(dials)
+        var verdicts: [Verdict] = records.map { verdict(by: $0.encounter.rule(for: own.history), $0, own) }
+        verdicts += Self.inOrder(contradictions.mapValues(\.record)).map { verdict(by: .exitIfOutvoted, $0, own) }
+        verdicts.append(origins.verdict(own))
+        return verdicts.reduce(.goOn) { $1.gravity > $0.gravity ? $1 : $0 }
     }
 
-    private func verdictOnClaims(_ own: Sitepb.MemberState, _ contact: Contact) -> Verdict? {
-        // The first leader has term 2. An entry that is not applied yet may be a write that another member has acknowledged.
-        let losesNothing: Bool = own.lastTerm <= 1 || own.blank && own.appliedIndex == own.lastIndex && contact != .awaited
-        let isOutvoted: Bool = losesNothing || !own.hasQuorum { claims[MemberID($0.id)] == nil }
-        for claim in claims.values.map(\.encounter).ordered(by: { $0.peer < $1.peer }) {
-            let isVoter: Bool = own.listed.contains { $0.id == claim.peer.rawValue && !$0.isLearner }
-            let isBelieved: Bool = claim.hasQuorum && contact == .lost || isVoter && isOutvoted
-            if case .otherData(let text) = claim.finding, isBelieved { return .exit(text) }
-            if case .removed(let spare) = claim.finding, isBelieved || claim.peer.rawValue == own.leader {
-                return .removed(by: claim.peer, spare: spare)
+    private func verdict(by rule: Situation.Rule, _ record: Record, _ own: Own) -> Verdict {
+        let peer: MemberID = record.peer.id
+        switch rule {
+        case .goOn: return .goOn
+        case .fence: return .superseded(at: record.encounter.target, sharedRevision: record.peer.descent.revision(sharedWith: own.history))
+        case .wait: return .wait(.clusterServes(peer))
+        case .yield, .waitAndYield:
+            guard yields(to: record, own.history) else { return .goOn }
+            if own.canCommit, provesMajority(record, own.history) {
+                let members: Set<MemberID> = own.history.voters.union(own.history.learners).subtracting([own.history.id])
+                return .yielded(to: peer, with: record.peer.view == .settled ? members.filter { !record.peer.lists($0) }.ordered() : [])
             }
+            return rule == .waitAndYield || suggestsMistake(record, own.history) ? .wait(.peerHasData(peer)) : .goOn
+        case .exitAsRemoved: return Verdict(obeying: record.encounter)
+        case .exitIfOutvoted:
+            guard isBelieved(record, own) else { return .goOn }
+            return own.history.isProvisional ? .wait(.clusterServes(peer)) : Verdict(obeying: record.encounter)
+        case .exitIfReplaced: return isReplaced(own.history) ? .exit(.leftOver(peer)) : .goOn
         }
-        return nil
     }
 
-    private func verdictOnYounger(_ own: Sitepb.MemberState) -> Verdict? {
-        // A member that has not announced itself goes through the members of the past.
-        guard let me = own.listed.first(where: { $0.id == own.id && !$0.clientURLs.isEmpty }) else { return nil }
-        var replaced: [MemberID] = []
-        for (peer, record) in rivals.ordered(by: { $0.key < $1.key }) {
-            guard case .younger(let theirs) = record.encounter.finding, theirs.leader != 0, !theirs.blank || own.blank else { continue }
-            if theirs.prevails(overOlder: own) {
-                return .fenced("the cluster was restored or forced at the address of member \(peer.hex), and goes on there")
-            }
-            if !strangers.contains(peer) { replaced.append(peer) }
-        }
+    // MARK: Yielding
+
+    private func yields(to record: Record, _ own: MemberHistory) -> Bool {
+        let rule: Situation.Rule = record.encounter.rule(for: own)
+        guard rule == .yield || rule == .waitAndYield, own.lists(own.id) else { return false }
+        guard let leader = record.peer.leader, leader == own.leader else { return true }
+        // It may not have noticed yet that its leader has begun anew. But if it has never accepted this member, its leader is a copy elsewhere.
+        return leader == own.id && record.encounter.expected != nil
+    }
+
+    private func hasOtherLeader(_ record: Record, _ own: MemberHistory) -> Bool { record.peer.leader != nil && record.peer.leader != own.leader }
+
+    private func isLongLed(_ record: Record) -> Bool { record.ledSince.map { record.renewedAt - $0 >= patience } == true }
+
+    /// The callers with which that one would form a quorum. An entry that one of them has yet to apply may remove it.
+    private func allies(of record: Record, _ own: MemberHistory) -> [Record] {
+        dials.values.filter { $0.peer.view == .settled && $0.peer.lists(record.peer.id) && yields(to: $0, own) }
+    }
+
+    private func provesMajority(_ record: Record, _ own: MemberHistory) -> Bool {
+        if isLongLed(record) { return true }
+        guard let moment = record.heardSince else { return false }
+        // Members that have run one after the other are no majority.
+        let running: [Record] = allies(of: record, own).filter { $0.heardSince ?? .distantFuture <= moment && moment <= $0.renewedAt }
+        return record.peer.isMajority(Set(running.map(\.peer.id)))
+    }
+
+    private func suggestsMistake(_ record: Record, _ own: MemberHistory) -> Bool {
+        if own.isBlank, !record.peer.isBlank { return true }
+        // A leader's word does not prove a majority yet. But a single voter has nobody to set against it, and a first write cannot be taken back.
+        guard own.isOnlyVoter || own.isProvisional else { return false }
+        return hasOtherLeader(record, own) || record.peer.isMajority(Set(allies(of: record, own).map(\.peer.id)))
+    }
+
+    // MARK: Exiting
+
+    private func isBelieved(_ record: Record, _ own: Own) -> Bool {
+        let peer: MemberHistory = record.peer
+        if case .removed = record.encounter.answer, peer.id == own.history.leader { return true }
+        if peer.leader != nil, own.contact == .lost { return true }
+        guard own.history.voters.contains(peer.id) else { return false }
+        let others: Set<MemberID> = own.history.voters.subtracting(refusals(of: own.history).map(\.peer.id))
+        return own.hasNothingToLose || !own.history.isMajority(others)
+    }
+
+    private func isReplaced(_ own: MemberHistory) -> Bool {
         // A learner or a member with a site stays, because an operator may go on from it.
-        guard let peer = replaced.first, !me.isLearner, me.site.isEmpty, !own.hasQuorum(of: { !replaced.contains(MemberID($0.id)) }) else {
-            return nil
+        guard own.voters.contains(own.id), !own.hasSites else { return false }
+        let replacements: [MemberID: Record] = answers.filter { _, record in
+            guard record.encounter.rule(for: own) == .exitIfReplaced, record.peer.leader != nil else { return false }
+            guard Origin.conflict(record.peer.origin, with: own.origin) == nil else { return false }
+            return !record.peer.isBlank || own.isBlank
         }
-        return .exit(
-            "member \(peer.hex) has another data directory than before, and works in a cluster without this member: that cluster was founded anew, and "
-                + "this data directory is left from the earlier one. To join the new cluster, move the directory away, and add this member as a new "
-                + "one. Keep the directory if the earlier cluster's data is needed: it may hold the last copy")
+        return !own.isMajority(own.voters.subtracting(replacements.keys))
     }
 
-    private func verdictOnOlder(_ own: Sitepb.MemberState, _ contact: Contact) -> Verdict? {
-        guard let me = own.listed.first(where: { $0.id == own.id }) else { return nil }
-        var verdict: Verdict?
-        for (peer, record) in rivals.ordered(by: { $0.key < $1.key }) {
-            guard case .older(let theirs) = record.encounter.finding, theirs.counts(me), !own.prevails(overOlder: theirs) else { continue }
-            let place: String = "member \(peer.hex)" + (theirs.listed.first { $0.id == theirs.id }?.peerURLs.first.map { " at \($0)" } ?? "")
-            if contact == .current, isLongLed(record) || theirs.hasQuorum(of: { rivals[MemberID($0.id)]?.supported.contains(theirs.id) == true }) {
-                return .fenced(
-                    "it was bootstrapped empty, restored, forced or started on an old copy of its data, but a majority of its cluster runs and counts "
-                        + "it as a member, says \(place)",
-                    with: own.listed.filter { !theirs.counts($0) }.map(\.id))
-            }
-            // A member that was removed may name its former leader for a moment. A forced start of etcd looks like such removals.
-            if own.rewoundAt == 0, removed.contains(peer) { continue }
-            // A leader's word does not prove a majority yet, but a single voter has nobody to set against it.
-            guard own.blank && !theirs.blank || theirs.leader != 0 && own.hasQuorum(of: { $0.id == own.id }) else { continue }
-            verdict = .diverged(
-                "this member \(own.blank ? "is empty" : "began anew") and serves no clients, because \(place) has the cluster's data and counts it as a "
-                    + "member. To keep that data, stop this member, and replace it. To go on without that data, stop that member")
-        }
-        return verdict
+    // MARK: For the status and the log
+
+    /// The unproven ones.
+    package func refusals(of own: MemberHistory) -> [Encounter] {
+        let refusing: [MemberID: Record] = answers.filter { $0.value.encounter.rule(for: own) == .exitIfOutvoted }
+        return Self.inOrder(refusing.merging(contradictions.mapValues(\.record)) { first, _ in first }).map(\.encounter)
     }
 
-    private func verdictOnOrigins(_ own: Sitepb.MemberState) -> Verdict? {
-        let others: [Etcdserverpb.Member] = own.listed.filter { strangers.contains(MemberID($0.id)) }
-        guard !others.isEmpty, let origin else { return nil }
-        let isDoubted: Bool = others.contains { !$0.isLearner && origins[MemberID($0.id)]?.isYounger == false }
-        // Empty members that are a majority would otherwise serve an empty cluster in place of the restored one.
-        if origin.isEmpty, own.lastTerm == 1, !own.hasHeardLeader {
-            return .exit("\(difference(own)). Restore the same snapshot for this member too, into a new data directory. \(Self.advice)")
-        }
-        // A Go member tells no origin, and follows either side.
-        let hasQuorum: Bool = own.hasQuorum { !others.contains($0) && (!isDoubted || $0.id == own.id || origins[MemberID($0.id)] != nil) }
-        return hasQuorum ? nil : .diverged("\(difference(own)). This member serves no clients. \(Self.advice)")
+    /// The members that began with other data.
+    package func strangers(to own: MemberHistory) -> [MemberID: Origin] { origins.strangers(to: own) }
+
+    /// All peers with which this member disagrees.
+    package func opponents(of own: MemberHistory) -> Set<MemberID> {
+        let answering: [MemberID] = answers.filter { $0.value.encounter.rule(for: own) != .goOn }.map(\.key)
+        let calling: [MemberID] = dials.filter { yields(to: $0.value, own) }.map(\.key)
+        return Set(answering + calling).union(contradictions.keys).union(strangers(to: own).keys)
     }
 
-    // MARK: For the log
+    /// This member's, with what the peers that have accepted it know.
+    package func descent(of own: MemberHistory) -> Descent { origins.descents.reduce(own.descent) { $0.merged(with: $1) } }
 
-    private static let advice: String =
-        "Keep all data directories and snapshots, and decide which data is the right one. Then either stop all members and restore the same snapshot "
-        + "on each into a new directory, or, if a majority has the right data, remove the others from the cluster and add them again with empty directories"
-
-    private func difference(_ own: Sitepb.MemberState) -> String {
-        let others: [String] = strangers.map { id in
-            "member \(id.hex) (\"\(own.listed.first { $0.id == id.rawValue }?.name ?? "")\") with \(origins[id]?.origin.description ?? "")"
-        }
-        return "this member began with \(origin?.description ?? ""), but \(others.joined(separator: ", "))"
-    }
-
-    /// What a member that goes on has to report.
-    package func complaints(_ own: Sitepb.MemberState) -> [String] {
-        let doubts: [String] = claims.ordered { $0.key < $1.key }.map { peer, record in
-            let urls: String = own.listed.first { $0.id == peer.rawValue }.map { " at \($0.peerURLs.joined(separator: ","))" } ?? ""
-            let charge: String =
-                if case .removed = record.encounter.finding { "it says that this member was removed" } else {
-                    "its data contradicts that of this member"
-                }
-            return "member \(peer.hex)\(urls) disputes this member's place in the cluster: \(charge). This member ends only if a quorum "
-                + "agrees. If it goes on with a leader, the other one has the wrong data, perhaps of an earlier cluster: stop that one, and replace it. "
-                + Advice.keepData
-        }
-        return doubts + (strangers.isEmpty ? [] : ["\(difference(own)). They are refused. \(Self.advice)"])
-    }
+    private static func inOrder(_ records: [MemberID: Record]) -> [Record] { records.ordered { $0.key < $1.key }.map(\.value) }
 }

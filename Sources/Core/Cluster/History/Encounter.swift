@@ -1,64 +1,71 @@
 import EtcdBase
 import EtcdWire
 
-/// What a peer's own address has said about its history, or about this member's place in it.
+/// What one side of a dial has seen of the other. The transport reports it as it is, and `Situation` says what it means.
 package struct Encounter: Sendable, Equatable {
-    package enum Finding: Sendable, Equatable {
-        /// The data with which it began; nil if it does not tell. `isYounger`: it has begun anew since this member knew it.
-        case origin(Origin?, isYounger: Bool)
-        /// This member was removed from the cluster. `spare` has taken its place.
+    package enum Answer: Sendable, Equatable {
+        case accepted
+        /// The caller was removed from the cluster. `spare` has taken its place.
         case removed(spare: MemberID?)
-        /// This member's data directory or log does not fit that of the peer. The text says how, and what to do.
-        case otherData(String)
-        /// Its history lists this member's address, and is not the one that runs there: that began later, or from an old copy of the directory.
-        case older(Sitepb.MemberState)
-        /// It was bootstrapped, restored or forced at the address of a member of this history.
-        case younger(Sitepb.MemberState)
-        /// It continues this history after a takeover.
-        case successor(Sitepb.MemberState)
+        /// The caller's data directory or log is not the one that it had before. The text says how, and what to do.
+        case lostData(String)
+        /// For any other reason.
+        case refused
     }
 
-    package var peer: MemberID
-    package var finding: Finding
-    /// The peer leads, or follows a leader. Go members do not tell.
-    package var hasQuorum: Bool
+    package var peer: MemberHistory
+    /// The member that the caller has dialled. Another one may have its address.
+    package var target: MemberID
+    /// The number of the data directory that the caller has accepted for that member before.
+    package var expected: UInt64?
+    /// Nil if the peer has dialled this member.
+    package var answer: Answer?
 
-    package init(with peer: MemberID, _ finding: Finding, hasQuorum: Bool = false) {
-        (self.peer, self.finding, self.hasQuorum) = (peer, finding, hasQuorum)
-    }
-}
-
-extension Lineage {
-    package init(_ origin: Origin?, takeover: Sitepb.Takeover? = nil) {
-        self.init()
-        (self.origin, beganAt) = (origin?.id ?? 0, origin?.rewoundAt ?? 0)
-        (takeoverRevision, takenOverAt) = (takeover?.revision ?? 0, takeover?.unixSeconds ?? 0)
-    }
-}
-
-extension Sitepb.MemberState {
-    /// Whether its history counts this member, by the id or by the address. Earlier releases list only ids.
-    func counts(_ member: Etcdserverpb.Member) -> Bool {
-        members.contains(member.id) || listed.contains { $0.peerURLs.contains(where: member.peerURLs.contains) }
+    package init(with peer: MemberHistory, target: MemberID, expected: UInt64? = nil, answer: Answer?) {
+        self.peer = peer
+        self.target = target
+        self.expected = expected
+        self.answer = answer
     }
 
-    /// Whether those of its voters that pass the test are a majority.
-    func hasQuorum(of isCounted: (Etcdserverpb.Member) -> Bool) -> Bool {
-        listed.count { !$0.isLearner && isCounted($0) } * 2 > listed.count { !$0.isLearner }
+    package func situation(of own: MemberHistory) -> Situation { Situation(dial(own)) }
+
+    /// What the member with these facts has to do.
+    package func rule(for own: MemberHistory) -> Situation.Rule {
+        let rules: Situation.Rules = situation(of: own).rules
+        return answer == nil ? rules.answerer : rules.caller
     }
 
-    /// Both sides decide by this which of two working histories goes on. The younger one does if it continues a takeover from the older one, or was restored
-    /// or forced and needs none of that one's members. Otherwise it yields to a running majority. An empty start is no operator's decision.
-    func prevails(overOlder older: Self) -> Bool {
-        let known: Int64 = older.takeovers.last?.revision ?? 0
-        return takeovers.contains { $0.confirmed && $0.revision > known && $0.shutOut.contains(older.id) }
-            || rewoundAt != 0 && !blank && hasQuorum { !older.counts($0) }
+    /// Whether the peer knows of a takeover that this member lacks. `TakeoverNews` needs its full state.
+    package func showsTakeover(to own: MemberHistory) -> Bool {
+        dial(own).isAcrossTakeover && peer.lineage.relation(to: own.lineage) == .supersedes
     }
 
-    /// An upstream member, of which only the member list is known.
-    package init(of id: MemberID, listing members: [ClusterMember]) {
-        self.init()
-        (self.id, self.members) = (id.rawValue, members.map(\.id.rawValue))
-        listed = members.map { member in .with { ($0.id, $0.peerURLs, $0.isLearner) = (member.id.rawValue, member.peerURLs, member.isLearner) } }
+    /// Whether the peer has to be asked for its members: its headers lack them, and they may change the situation.
+    package func needsMembers(for own: MemberHistory) -> Bool {
+        let mayBeStranger: Bool = answer == nil && own.isOnlyVoter && !own.hasRemoved(peer.id)
+        switch peer.program {
+        case .current: return false
+        case .earlier: return mayBeStranger || dial(own).isApart
+        case .upstream: return mayBeStranger
+        }
+    }
+
+    /// A caller of an earlier release does not draw that conclusion from the answer, and has to be sent its fence.
+    package func needsFence(from own: MemberHistory) -> Bool {
+        guard peer.program == .earlier, answer == nil else { return false }
+        var dial: Dial = dial(own)
+        // It may be out of reach. That it expects a directory here shows that it counts this member.
+        if peer.voters.isEmpty, expected != nil {
+            dial.caller.voters = [peer.id, target]
+            dial.caller.view = .settled
+        }
+        return own.isLater(than: peer) && Situation(dial) == .recovery
+    }
+
+    private func dial(_ own: MemberHistory) -> Dial {
+        if let answer { return Dial(caller: own, answerer: peer, target: target, expected: expected, answer: answer) }
+        let ownAnswer: Answer = own.hasRemoved(peer.id) ? .removed(spare: nil) : .refused
+        return Dial(caller: peer, answerer: own, target: target, expected: expected, answer: ownAnswer)
     }
 }

@@ -227,6 +227,7 @@ extension Etcdserverpb {
         package var beganAt: Int64 = 0
         package var takeoverRevision: Int64 = 0
         package var takenOverAt: Int64 = 0
+        package var ancestors: [UInt64] = []
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -236,6 +237,7 @@ extension Etcdserverpb {
                 case 2: self.beganAt = try cursor.int64(span, tag)
                 case 3: self.takeoverRevision = try cursor.int64(span, tag)
                 case 4: self.takenOverAt = try cursor.int64(span, tag)
+                case 5: try cursor.uint64s(span, tag, into: &self.ancestors)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -246,6 +248,7 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x10, int64: self.beganAt)
             size &+= FieldSize.of(0x18, int64: self.takeoverRevision)
             size &+= FieldSize.of(0x20, int64: self.takenOverAt)
+            size &+= FieldSize.of(0x2a, packed: self.ancestors)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -253,8 +256,9 @@ extension Etcdserverpb {
             buffer.field(0x10, int64: self.beganAt)
             buffer.field(0x18, int64: self.takeoverRevision)
             buffer.field(0x20, int64: self.takenOverAt)
+            buffer.field(0x2a, packed: self.ancestors)
         }
-        package static let schema = MessageSchema("origin,beganAt,takeoverRevision,takenOverAt", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64)])
+        package static let schema = MessageSchema("origin,beganAt,takeoverRevision,takenOverAt,ancestors", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64, .packed)])
     }
 }
 

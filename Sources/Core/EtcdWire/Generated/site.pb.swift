@@ -108,6 +108,7 @@ extension Sitepb {
         package var forcedAt: [String] = []
         package var forcedOut: [UInt64] = []
         package var fencedWith: [UInt64] = []
+        package var descent: Sitepb.Descent?
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -124,6 +125,7 @@ extension Sitepb {
                 case 9: self.forcedAt.append(try cursor.string(span, tag))
                 case 10: try cursor.uint64s(span, tag, into: &self.forcedOut)
                 case 11: try cursor.uint64s(span, tag, into: &self.fencedWith)
+                case 12: try cursor.message(span, tag, into: &self.descent)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -141,6 +143,7 @@ extension Sitepb {
             for value in self.forcedAt { size &+= FieldSize.of(0x4a, always: value) }
             size &+= FieldSize.of(0x52, packed: self.forcedOut)
             size &+= FieldSize.of(0x5a, packed: self.fencedWith)
+            size &+= FieldSize.of(0x62, message: self.descent)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -155,8 +158,148 @@ extension Sitepb {
             for value in self.forcedAt { buffer.field(0x4a, always: value) }
             buffer.field(0x52, packed: self.forcedOut)
             buffer.field(0x5a, packed: self.fencedWith)
+            buffer.field(0x62, message: self.descent)
         }
-        package static let schema = MessageSchema("takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,fenced_with|fencedWith", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string), MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed), MessageSchema.Field(11, .uint64, .packed)])
+        package static let schema = MessageSchema("takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,fenced_with|fencedWith,descent", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string), MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed), MessageSchema.Field(11, .uint64, .packed), MessageSchema.Field(12, .message(Sitepb.Descent.self), .explicit)])
+    }
+}
+
+extension Sitepb {
+    package struct Descent: WireMessage {
+        package var origin: UInt64 = 0
+        package var number: UInt64 = 0
+        package var generation: UInt64 = 0
+        package var ancestors: [Sitepb.Ancestor] = []
+        package var provisionalTerm: UInt64 = 0
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: self.origin = try cursor.uint64(span, tag)
+                case 2: self.number = try cursor.uint64(span, tag)
+                case 3: self.generation = try cursor.uint64(span, tag)
+                case 4: try cursor.message(span, tag, appendingTo: &self.ancestors)
+                case 5: self.provisionalTerm = try cursor.uint64(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0x8, uint64: self.origin)
+            size &+= FieldSize.of(0x10, uint64: self.number)
+            size &+= FieldSize.of(0x18, uint64: self.generation)
+            for value in self.ancestors { size &+= FieldSize.of(0x22, always: value) }
+            size &+= FieldSize.of(0x28, uint64: self.provisionalTerm)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0x8, uint64: self.origin)
+            buffer.field(0x10, uint64: self.number)
+            buffer.field(0x18, uint64: self.generation)
+            for value in self.ancestors { buffer.field(0x22, always: value) }
+            buffer.field(0x28, uint64: self.provisionalTerm)
+        }
+        package static let schema = MessageSchema("origin,number,generation,ancestors,provisional_term|provisionalTerm", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .message(Sitepb.Ancestor.self), .repeated), MessageSchema.Field(5, .uint64)])
+    }
+}
+
+extension Sitepb {
+    package struct Ancestor: WireMessage {
+        package var origin: UInt64 = 0
+        package var number: UInt64 = 0
+        package var sharedRevision: Int64 = 0
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: self.origin = try cursor.uint64(span, tag)
+                case 2: self.number = try cursor.uint64(span, tag)
+                case 3: self.sharedRevision = try cursor.int64(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0x8, uint64: self.origin)
+            size &+= FieldSize.of(0x10, uint64: self.number)
+            size &+= FieldSize.of(0x18, int64: self.sharedRevision)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0x8, uint64: self.origin)
+            buffer.field(0x10, uint64: self.number)
+            buffer.field(0x18, int64: self.sharedRevision)
+        }
+        package static let schema = MessageSchema("origin,number,shared_revision|sharedRevision", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .int64)])
+    }
+}
+
+extension Sitepb {
+    package struct HistoryReport: WireMessage {
+        package var descent: Sitepb.Descent?
+        package var leader: UInt64 = 0
+        package var voters: [UInt64] = []
+        package var learners: [UInt64] = []
+        package var unstarted: [UInt64] = []
+        package var shutOut: [UInt64] = []
+        package var view: UInt64 = 0
+        package var blank: Bool = false
+        package var fenced: Bool = false
+        package var onlyVoter: Bool = false
+        package var hasSites: Bool = false
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: try cursor.message(span, tag, into: &self.descent)
+                case 2: self.leader = try cursor.uint64(span, tag)
+                case 3: try cursor.uint64s(span, tag, into: &self.voters)
+                case 4: try cursor.uint64s(span, tag, into: &self.learners)
+                case 5: try cursor.uint64s(span, tag, into: &self.unstarted)
+                case 6: try cursor.uint64s(span, tag, into: &self.shutOut)
+                case 7: self.view = try cursor.uint64(span, tag)
+                case 8: self.blank = try cursor.bool(span, tag)
+                case 9: self.fenced = try cursor.bool(span, tag)
+                case 10: self.onlyVoter = try cursor.bool(span, tag)
+                case 11: self.hasSites = try cursor.bool(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0xa, message: self.descent)
+            size &+= FieldSize.of(0x10, uint64: self.leader)
+            size &+= FieldSize.of(0x1a, packed: self.voters)
+            size &+= FieldSize.of(0x22, packed: self.learners)
+            size &+= FieldSize.of(0x2a, packed: self.unstarted)
+            size &+= FieldSize.of(0x32, packed: self.shutOut)
+            size &+= FieldSize.of(0x38, uint64: self.view)
+            size &+= FieldSize.of(0x40, bool: self.blank)
+            size &+= FieldSize.of(0x48, bool: self.fenced)
+            size &+= FieldSize.of(0x50, bool: self.onlyVoter)
+            size &+= FieldSize.of(0x58, bool: self.hasSites)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0xa, message: self.descent)
+            buffer.field(0x10, uint64: self.leader)
+            buffer.field(0x1a, packed: self.voters)
+            buffer.field(0x22, packed: self.learners)
+            buffer.field(0x2a, packed: self.unstarted)
+            buffer.field(0x32, packed: self.shutOut)
+            buffer.field(0x38, uint64: self.view)
+            buffer.field(0x40, bool: self.blank)
+            buffer.field(0x48, bool: self.fenced)
+            buffer.field(0x50, bool: self.onlyVoter)
+            buffer.field(0x58, bool: self.hasSites)
+        }
+        package static let schema = MessageSchema("descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites", [MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed), MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool)])
     }
 }
 

@@ -80,6 +80,16 @@ extension RaftNode {
     /// The last entry on this member's disk, also if its store is lost.
     package var lastKept: LogPosition { retained?.last ?? log.last }
 
+    /// Whether the log has a change of the members that is not applied.
+    package var holdsConfigurationChange: Bool {
+        var index: LogIndex = Swift.max(log.applied, log.base.index).next
+        while index <= log.lastIndex {
+            if log.entry(at: index).kind != .normal { return true }
+            index = index.next
+        }
+        return false
+    }
+
     /// What the log takes in memory.
     package var logBytes: Int { log.bytes }
     package var applied: LogIndex { log.applied }

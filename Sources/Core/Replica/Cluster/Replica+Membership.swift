@@ -31,6 +31,7 @@ extension Replica {
         }
         if refusal != nil { applyNothing(id: change.id, entry, into: &effects) }
         if refusal == nil, let logged { state.apply(logged, at: entry.index) }
+        if refusal == nil, history.isProvisional { confirmHistory(by: entry, into: &effects) }
         guard !state.isReplayed(entry.index) else { return }
         if refusal == nil, let logged { state.noteSpares(after: logged, context: change.context) }
         if raft.confState != before { state.storeConfiguration(raft.confState) }

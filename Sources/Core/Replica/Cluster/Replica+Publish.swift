@@ -43,7 +43,9 @@ struct StatusSources: Equatable {
 
 extension Replica {
     mutating func publishPeers(into effects: inout Effects) {
-        guard published.membershipVersion != state.membershipVersion || published.sources?.siteVersion != sites.version else { return }
+        let isDue: Bool = history.isPublicationDue || published.status.leader != raft.leader
+        guard isDue || published.membershipVersion != state.membershipVersion || published.sources?.siteVersion != sites.version else { return }
+        history.isPublicationDue = false
         published.membershipVersion = state.membershipVersion
         published.members = state.membership.sorted
         let isJoining = state.membership[configuration.memberID] == nil
@@ -52,10 +54,9 @@ extension Replica {
         let joined: [ClusterMember] = published.joined
         let logged: [ClusterMember] = published.members.filter { member in !sites.isBehind || !joined.contains { $0.id == member.id } }
         let others = (logged + joined).filter { $0.id != configuration.memberID }
-        // Upstream members exit when anybody says that they were removed. One forced member must not end a majority of them.
-        let removed: Set<MemberID> = state.membership.removed.subtracting(others.isEmpty ? sites.memory.forcedOut.map { MemberID($0) } : [])
-        var list = PeerList(members: others.map { PeerList.Peer(id: $0.id, peerURLs: $0.peerURLs) }, removed: removed, isJoining: isJoining)
-        list.lineage = lineage
+        let own: MemberHistory = ownHistory
+        var list = PeerList(members: others.map { PeerList.Peer(id: $0.id, peerURLs: $0.peerURLs) }, removed: own.removed ?? [], isJoining: isJoining)
+        list.history = own
         guard list != published.peers else { return }
         published.peers = list
         effects.peers = list

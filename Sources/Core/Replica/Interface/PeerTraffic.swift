@@ -66,7 +66,8 @@ package struct PeerList: Sendable, Equatable {
     package var removed: Set<MemberID>
     /// The log has not named this member yet. So it has just joined, and `members` may lack anybody, its leader too.
     package var isJoining: Bool
-    package var lineage: Lineage = Lineage()
+    /// What this member tells them about itself.
+    package var history: MemberHistory?
 
     package init(members: [Peer] = [], removed: Set<MemberID> = [], isJoining: Bool = false) {
         self.members = members

@@ -97,8 +97,14 @@ package struct ReplicaConfiguration: Sendable {
     package var neverLeads: Bool = false
     /// A leader that is there is heard more often than this.
     var leaderSilenceMin: Interval { tick.scaled(by: 3) }
-    /// It begins a history at an address that the members of an older one may still dial.
+    /// Other machines can dial its peer address.
     package var mayBeClaimed: Bool = false
+    /// How long a provisional recovery listens for the members of its parent before it serves. Zero if the start has done that.
+    package var listeningTime: Interval = Disputes.listeningTime
+    /// A member of the majority that has kept `--force-new-cluster` from taking effect. This member is fenced until it is restarted.
+    package var forceRefusedBy: MemberID?
+    /// The number of its data directory (`Incarnations`).
+    package var directory: UInt64?
     /// Nil once it was compared with the stored one.
     package var statedMembership: StatedMembership?
     /// What earlier processes have stored (`Effects.siteMemory`).
@@ -189,7 +195,7 @@ package struct ReplicaConfiguration: Sendable {
     /// After this time a client gets "request timed out": 5 s and two election timeouts, as with etcd.
     package var requestTimeout: Interval { .seconds(5) + electionTimeout.scaled(by: 2) }
     /// After so long without a leader, or without an answer of its disk, a member no longer lets requests wait for them.
-    var patience: Interval { electionTimeout.scaled(by: 3) }
+    package var patience: Interval { electionTimeout.scaled(by: 3) }
 
     /// In seconds: 1.5 election timeouts, rounded up.
     package var minimumLeaseTTL: Int64 { (electionTimeout.milliseconds * 3 + 1999) / 2000 }

@@ -52,9 +52,17 @@ extension Replica {
     /// Most members catch up within moments. Nil as long as that may be expected.
     private var earlyRefusal: CallError? {
         // A member that applies its own log needs no leader for that.
-        guard state.applied >= committedAtStart else { return nil }
+        guard state.applied >= committedAtStart, !isListening else { return nil }
         if isLeaderless { return .noLeader }
         return leadership.knownSince.map { now - $0 >= configuration.patience } == true ? .notCaughtUp : nil
+    }
+
+    /// It gives the members of another history the time to reach it. A single voter may be an empty start or an old image, and waits for a leader's
+    /// heartbeat. A provisional recovery waits for every member's next dial, because its first write decides.
+    private var isListening: Bool {
+        let awaitsHeartbeat: Bool = early.ticks < 4
+        guard history.isProvisional else { return awaitsHeartbeat && configuration.mayBeClaimed && raft.isOnlyVoter }
+        return awaitsHeartbeat || Int64(early.ticks) * configuration.tick.nanoseconds < configuration.listeningTime.nanoseconds
     }
 
     /// Counts a write that is refused as a failed proposal.
@@ -73,11 +81,11 @@ extension Replica {
     /// serves what it has, unless it may have acknowledged more than that, or a peer disputes its data.
     mutating func admitEarlyRequests(into effects: inout Effects) {
         guard !early.hasCaughtUp else { return }
-        // A single voter needs nobody to serve. So it first gives the leader of an older history the time to reach it.
-        let listens: Bool = configuration.mayBeClaimed && raft.isOnlyVoter && early.ticks < 4
-        let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore && !history.disputes.hasClaims
+        let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore && !history.isRefused
         early.hasCaughtUp =
-            isCurrent && !listens && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.surveys.awaitsFirst
+            isCurrent && !isListening && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.surveys.awaitsFirst
+        // Some answers of peers count only once this member knows its members.
+        if early.hasCaughtUp { weighDisputes(into: &effects) }
         #if PLANTED_BUGS
             if PlantedBug.isActive(.newMemberAnswers) { early.hasCaughtUp = true }
             if PlantedBug.isActive(.restartedMemberAnswers), hasRunBefore, state.applied >= committedAtStart { early.hasCaughtUp = true }

@@ -83,13 +83,4 @@ extension Replica {
         do throws(RaftError) { try raft.transferLeadership(to: successor) } catch { return }
         leadership.expected = (.priority, now)
     }
-
-}
-
-extension ClusterMember {
-    package init(_ message: Etcdserverpb.Member) {
-        self.init(
-            id: MemberID(message.id), name: message.name, peerURLs: message.peerURLs, clientURLs: message.clientURLs, isLearner: message.isLearner)
-        (site, neverLeads) = (message.site, message.neverLeads)
-    }
 }

@@ -54,7 +54,7 @@ extension SiteTracking {
         case .fence:
             guard isConfirmed, !isShutOut else { return }
             let reason: String = "it has joined member \(peer.hex), which began anew and has yielded to the majority of its cluster"
-            fence(because: reason, with: [], now: now, into: &effects)
+            fence(because: reason, sharedRevision: 0, now: now, into: &effects)
         case .order(let given): if isConfirmed, isOfOwnSite(peer) { order = (given, now + configuration.electionTimeout) }
         case .greeting(let theirs):
             guard theirs.id == peer.rawValue else { return }
@@ -110,8 +110,12 @@ extension SiteTracking {
         greet(Set(membership.members.keys), own, into: &effects)
     }
 
-    mutating func fence(because reason: String, with others: [UInt64], now: Instant, into effects: inout Effects) {
-        remember(into: &effects) { ($0.fencedBecause, $0.fencedWith) = (reason, others) }
+    mutating func fence(because reason: String, with others: [MemberID] = [], sharedRevision: Int64, now: Instant, into effects: inout Effects) {
+        remember(into: &effects) { memory in
+            memory.fencedBecause = reason
+            memory.fencedWith = others.map(\.rawValue)
+            memory.sharedRevision = sharedRevision
+        }
         remind(now: now, into: &effects)
     }
 
@@ -119,12 +123,18 @@ extension SiteTracking {
         if status == .fenced { for peer in memory.fencedWith { send(.fence, to: MemberID(peer), into: &effects) } }
         guard status?.isFenced == true, nextReminder <= now else { return }
         nextReminder = now + .seconds(60)
+        if let peer = configuration.forceRefusedBy, !isShutOut, memory.fencedBecause.isEmpty {
+            return effects.errors.append(
+                "this member is fenced and serves nothing: a majority of its cluster runs and counts it as a member, says member \(peer.hex). "
+                    + "Nothing was changed. To go on with the others, start it without --force-new-cluster. To go on with this member's data, stop "
+                    + "all others, and start it again. See docs/recover/recovery.md, \"A member is fenced\""
+            )
+        }
         guard isShutOut else {
-            let first: String = memory.forcedAt.isEmpty ? "" : "once without, and then "
             return effects.errors.append(
                 "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To go on with the others, replace this member: "
                     + "etcdctl member remove, etcdctl member add, and a start with an empty --data-dir and --wal-dir, and --initial-cluster-state=existing. "
-                    + "To go on with this member's data, stop all others, and start it \(first)with --force-new-cluster. "
+                    + "To go on with this member's data, stop all others, and start it with --force-new-cluster. "
                     + "See docs/recover/recovery.md, \"A member is fenced\""
             )
         }
@@ -154,6 +164,8 @@ extension Message {
         case .fence: self.init(.voteResponse, from: from, to: to, term: Term(1), reject: true, context: Self.fenceContext)
         }
     }
+
+    package static func fence(from: MemberID, to: MemberID) -> Message { Message(SiteNote.fence, from: from, to: to) }
 
     var siteNote: SiteNote? {
         guard term == Term(1) else { return nil }

@@ -8,7 +8,7 @@ extension SiteTracking {
     private static var lostPageBytes: Int { 2 << 20 }
 
     func lostWrites(after revision: Int64, in store: borrowing Store, isApplied: Bool) throws(CallError) -> Sitepb.SiteResponse {
-        guard isShutOut else { throw .site("this member is not shut out", mayPass: false) }
+        guard status?.isFenced == true else { throw .site("this member is not shut out", mayPass: false) }
         guard isApplied else { throw .site("this member is still applying its log", mayPass: true) }
         var response: Sitepb.SiteResponse = Sitepb.SiteResponse()
         do throws(StoreError) {
@@ -47,5 +47,12 @@ extension SiteTracking {
 
 extension Sitepb.Memory {
     /// What a member knows once its data is put aside.
-    package var rejoined: Sitepb.Memory { .with { ($0.takeovers, $0.members, $0.forcedAt) = (takeovers, members, forcedAt) } }
+    package var rejoined: Sitepb.Memory {
+        var memory = Sitepb.Memory()
+        memory.takeovers = takeovers
+        memory.members = members
+        memory.forcedAt = forcedAt
+        memory.descent = descent
+        return memory
+    }
 }

@@ -61,7 +61,8 @@ struct SiteTracking {
 
     var nextDeadline: Instant { min(sendsAt, surveys.nextDeadline) }
     /// Nil unless a takeover, or another history, keeps the member from serving and from leading.
-    var status: ServiceStatus? { isShutOut || memory.fencedBecause.isEmpty ? phase.status : .fenced }
+    var status: ServiceStatus? { isShutOut || !hasFence ? phase.status : .fenced }
+    private var hasFence: Bool { !memory.fencedBecause.isEmpty || configuration.forceRefusedBy != nil }
     var isShutOut: Bool { phase.status == .shutOut }
     var isBehind: Bool { status == .rejoining }
     private var lacksLast: Bool { memory.takeovers.last.map { !applied.contains(where: $0.isSame) } == true }

@@ -20,7 +20,10 @@ extension FoundLog {
 
     /// The members at the log's end, ascending by id: those in the `.snap` file's text, with the changes that follow. Some of these may not be
     /// committed, which does not matter to those who only need addresses.
-    package var members: [ClusterMember] {
+    package var members: [ClusterMember] { membership.sorted }
+
+    /// The same, with the removed ones.
+    package var membership: Membership {
         var membership = Membership(clusterID: clusterID)
         if let snapshot, let tree = try? V2Store(snapshot: snapshot.data.span) {
             membership = Membership(clusterID: clusterID, v2Files: tree.files(below: "/0"))
@@ -33,6 +36,6 @@ extension FoundLog {
             else { continue }
             membership.apply(logged)
         }
-        return membership.sorted
+        return membership
     }
 }

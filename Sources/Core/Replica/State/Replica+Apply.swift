@@ -40,15 +40,21 @@ extension Replica {
     }
 
     private mutating func applyRequest(_ entry: Entry, into effects: inout Effects) {
-        guard !entry.data.isEmpty else { return applyFence(entry) }
+        guard !entry.data.isEmpty else {
+            if history.isProvisional { noteSharedRevision(before: entry, into: &effects) }
+            return applyFence(entry)
+        }
         let data = entry.data.span
         // An entry that the database holds already must not be applied twice (formats.md §4.4).
         guard !state.isReplayed(entry.index) else {
             if state.replaysV2 { state.replayV2(data, unixTime: unixTime) }
+            // Another program may have acknowledged it.
+            let isFirstWrite: Bool = history.isProvisional && CommittedRequest(decoding: data)?.isClientWrite(isAwaited: false) == true
+            if isFirstWrite { confirmHistory(by: entry, into: &effects) }
             return
         }
-        guard let request = CommittedRequest(decoding: data) else { return applyV2(data, into: &effects) }
-        if request.kind == .v2 { return applyV2(data.subscripted(request.body), into: &effects) }
+        guard let request = CommittedRequest(decoding: data) else { return applyV2(data, of: entry, into: &effects) }
+        if request.kind == .v2 { return applyV2(data.subscripted(request.body), of: entry, into: &effects) }
         let call = CallOutcomes.id(in: data)
         guard let waiter = proposals.take(request.id), waiter.ticket != 0 else {
             let applied: AppliedRequest
@@ -59,6 +65,7 @@ extension Replica {
                 applied = state.apply(request, in: data, now: now, stamp: stamp, budget: .none, into: &discarded)
             }
             noteApplied(request, entry, applied.result, answerBytes: 0, into: &effects)
+            if history.isProvisional, !applied.result.isFailure, request.isClientWrite(isAwaited: false) { confirmHistory(by: entry, into: &effects) }
             return react(to: applied.notices)
         }
         let responses = effects.responses[Int(waiter.loop)]
@@ -68,6 +75,7 @@ extension Replica {
         let answerBytes = responses.bytes.count - start
         turn.spend(bytes: answerBytes)
         noteApplied(request, entry, applied.result, answerBytes: answerBytes, into: &effects)
+        if history.isProvisional, !applied.result.isFailure, request.isClientWrite(isAwaited: true) { confirmHistory(by: entry, into: &effects) }
         let askedAt = waiter.deadline - configuration.requestTimeout
         meter.answered(.applied(request.kind), succeeded: !applied.result.isFailure, askedAt: askedAt, now: now)
         if isSlow(askedAt: askedAt) {

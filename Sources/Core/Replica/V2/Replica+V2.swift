@@ -115,10 +115,11 @@ extension Replica {
     // MARK: Entries
 
     /// An entry of releases up to 3.5, or a v2 request.
-    mutating func applyV2(_ data: RawSpan, into effects: inout Effects) {
+    mutating func applyV2(_ data: RawSpan, of entry: Entry, into effects: inout Effects) {
         guard let request = try? V2Request(decoding: data) else { return }
         let applied = state.apply(request, unixTime: unixTime)
         react(to: applied.notices)
+        if history.isProvisional, applied.error == nil, request.isClientWrite { confirmHistory(by: entry, into: &effects) }
         // Users, roles or the switch have changed: whoever waits has to ask again, and is checked again.
         if applied.event != nil, V2Path(request.path).isInside(V2Path("/2")) { state.v2.dismissWatchers() }
         guard let waiter = proposals.take(request.id), waiter.ticket != 0 else { return }

@@ -93,7 +93,9 @@ extension Node {
 
     private func recover(_ found: FoundLog) throws(Stop) {
         let wall = (world.now.nanoseconds / 1_000_000) + 1_700_000_000_000
-        origins = [:]
+        histories = [:]
+        peers.history = nil
+        configuration.directory = found.memberID.rawValue
         configuration.origin = origin
         do throws(RecoveryError) {
             let recovered = try Replica.recover(

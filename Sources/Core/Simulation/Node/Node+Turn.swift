@@ -147,6 +147,8 @@ extension Node {
         // Only a takeover contradicts a log: that of a member which it could not ask, and which is then shut out.
         let isTakenOver: Bool = status.term.rawValue >= Sitepb.Takeover.leap(from: 0)
         if !isTakenOver, let text = effects.errors.first(where: { $0.contains("disputes this member's place") }) { throw .failure(text) }
+        // No member of these runs begins anew under its old id.
+        if let text = effects.errors.first(where: { $0.contains("counts it as a member") }) { throw .failure(text) }
         effects.errors.removeAll()
         guard !effects.isEmpty else { return }
         if let status = effects.status { statusChanged(status) }

@@ -46,7 +46,7 @@ final class Node {
     /// Its own is on its disk; those of the others are learnt by each process.
     var origin: Origin?
     /// What this process has been told by the others.
-    var origins: [MemberID: Origin] = [:]
+    var histories: [MemberID: MemberHistory] = [:]
     /// An operator has restored it from another snapshot than the other founders.
     var isMismatched = false
 

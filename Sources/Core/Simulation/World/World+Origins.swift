@@ -40,10 +40,16 @@ extension World {
 
     /// What the transports of two members do when they connect. False: they refuse each other.
     func agreeOnOrigin(_ node: Node, _ sender: Node) -> Bool {
-        if exchange(&node.origins[sender.memberID], with: sender.origin) != sender.origin {
-            node.post(.met(Encounter(with: sender.memberID, .origin(sender.origin, isYounger: false))))
+        var theirs: MemberHistory = sender.peers.history ?? MemberHistory(sender.memberID)
+        theirs.origin = sender.origin
+        let isAccepted: Bool = Origin.conflict(sender.origin, with: node.origin) == nil
+        // A connection may be made anew at any time, so the member is told every state of its peer, in both directions.
+        if exchange(&node.histories[sender.memberID], with: theirs) != theirs {
+            let answer: Encounter.Answer = isAccepted ? .accepted : .refused
+            node.post(.met(Encounter(with: theirs.asTold, target: theirs.id, expected: isAccepted ? theirs.directory : nil, answer: answer)))
+            node.post(.met(Encounter(with: theirs.asTold, target: node.memberID, expected: isAccepted ? node.memberID.rawValue : nil, answer: nil)))
         }
-        if node.origin == nil, let origin = node.origins[node.status.leader] {
+        if node.origin == nil, let origin = node.histories[node.status.leader]?.origin {
             node.origin = origin
             node.post(.adopted(origin))
         }

@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdWire
 
 /// Writes the store into a bbolt file, in slices: a snapshot in the format that official tools and members accept (formats.md §6,
 /// without the trailing sha256). Background thread; a compaction that runs meanwhile has to keep its rows in `compacted`.
@@ -13,6 +14,8 @@ package struct BoltExport: ~Copyable {
     private let edit: Edit?
     /// See `BoltOrigin`.
     package var origin: UInt64?
+    /// See `BoltDescent`.
+    package var descent: Sitepb.Descent?
     /// Lets another member import the file while it arrives (`BoltRowStream`).
     package var namesRowPages = false
     /// To be set before the first slice. Nil: no compaction runs meanwhile.
@@ -94,7 +97,7 @@ package struct BoltExport: ~Copyable {
         if last != nil, try countRows(writer, budget: budgetRows * Self.countedForEachWritten) { return .more }
         let layout = try finishTrees()
         self.layout = layout
-        pages = BoltPageWriter(output, layout, origin: origin, namesRowPages: namesRowPages)
+        pages = BoltPageWriter(output, layout, origin: origin, descent: descent, namesRowPages: namesRowPages)
         try addCopies()
         copies = []
         return .more

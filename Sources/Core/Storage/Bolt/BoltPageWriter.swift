@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdWire
 
 /// What the first pages of a bbolt file say of the others.
 struct BoltLayout: Equatable {
@@ -41,9 +42,9 @@ struct BoltPageWriter: ~Copyable {
     init() { output = nil }
 
     /// `origin`: see `BoltOrigin`. `namesRowPages`: for `BoltRowStream`.
-    init(_ output: any BoltOutput, _ layout: BoltLayout, origin: UInt64? = nil, namesRowPages: Bool = false) {
+    init(_ output: any BoltOutput, _ layout: BoltLayout, origin: UInt64? = nil, descent: Sitepb.Descent? = nil, namesRowPages: Bool = false) {
         self.output = output
-        appendFirstPages(layout, origin, namesRowPages)
+        appendFirstPages(layout, origin, descent, namesRowPages)
     }
 
     /// For a file whose first pages somebody else writes.
@@ -72,12 +73,13 @@ struct BoltPageWriter: ~Copyable {
     }
 
     /// Both meta pages, and an empty freelist, since every page is used.
-    private mutating func appendFirstPages(_ layout: BoltLayout, _ origin: UInt64?, _ namesRowPages: Bool) {
+    private mutating func appendFirstPages(_ layout: BoltLayout, _ origin: UInt64?, _ descent: Sitepb.Descent?, _ namesRowPages: Bool) {
         for transaction in 0..<2 as Range<UInt64> {
             pending.appendBoltHeader(id: transaction, flags: BoltFormat.metaFlag, count: 0)
             var meta = layout.meta(transaction: transaction, freelist: 2)
             if transaction == 0, let origin { BoltOrigin.append(origin, to: &meta) }
             if transaction == 0, namesRowPages { BoltRowStream.note(layout.rowPages, in: &meta) }
+            if transaction == 0, let descent { BoltDescent.append(descent, to: &meta) }
             pending.append(meta.span)
             pending.append(zeros: BoltFormat.pageBytes - BoltFormat.headerBytes - meta.count)
         }

@@ -2,6 +2,7 @@ import Cluster
 import DataFiles
 import EtcdBase
 import EtcdPlatform
+import EtcdWire
 import Raft
 import Replica
 import Service
@@ -61,10 +62,7 @@ extension Bootstrap {
         // A compaction that the snapshot has asked for goes on without any entry.
         let isCompacting = database.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) != nil
         // No log continues that origin: it may be left from the files that the restored ones have replaced.
-        if found.entries.isEmpty, !isCompacting || stored.isEmpty {
-            try directory.removeSiteMemory()
-            return try newOrigin(of: database, isRewound: true, directory)
-        }
+        if found.entries.isEmpty, !isCompacting || stored.isEmpty { return try newOrigin(of: database, isRewound: true, directory) }
         guard !isCompacting else { return stored }
         let present = try origin(of: database, rewoundAt: stored.rewoundAt)
         guard present.differs(from: stored), present.forced.differs(from: stored) else { return stored }
@@ -82,18 +80,38 @@ extension Bootstrap {
 
     /// The cluster begins with this database.
     func newOrigin(of database: borrowing Backend, isRewound: Bool, _ directory: DataDirectory) throws -> Origin {
-        let origin = try origin(of: database, rewoundAt: isRewound ? Clock.wallNanoseconds / 1_000_000_000 : 0)
+        let origin = try origin(of: database, rewoundAt: isRewound ? max(1, Clock.wallNanoseconds / 1_000_000_000) : 0)
+        if isRewound { try beginRestoredHistory(origin, database, directory) }
         try directory.write(origin: origin.text)
         if !origin.isEmpty { logger.info("this member begins a cluster with \(origin)") }
         return origin
     }
 
-    /// It is later than the one before, whatever the clock says.
-    func forcedOrigin(of database: borrowing Backend, after former: Origin?, _ directory: DataDirectory) throws -> Origin {
-        let origin: Origin = try origin(of: database, rewoundAt: max(Clock.wallNanoseconds / 1_000_000_000, (former?.rewoundAt ?? 0) &+ 1)).forced
-        try directory.write(origin: origin.text)
-        logger.info("this member begins a cluster with \(origin)")
-        return origin
+    /// The restore has left the ancestors that its snapshot names. Anything else is left from the files that the restored ones have replaced.
+    private func beginRestoredHistory(_ origin: Origin, _ database: borrowing Backend, _ directory: DataDirectory) throws {
+        let memory: Sitepb.Memory = try directory.readSiteMemory() ?? Sitepb.Memory()
+        var descent: Descent = [memory.descent(of: nil), memory.descent(of: origin)].first { !$0.ancestors.isEmpty } ?? Descent().child
+        descent.begin(origin, number: Entropy.number(), after: Term(1))
+        descent.ancestors[0].sharedRevision = lastWrite(in: database, upTo: origin.revision)
+        try directory.write(Sitepb.Memory.with { $0.descent = descent })
+    }
+
+    /// The empty row by which a restore raises the revision is no write.
+    private func lastWrite(in database: borrowing Backend, upTo revision: Int64) -> Int64 {
+        for first in [revision, 0] {
+            var last: Int64?
+            database.scanRows(from: Revision(main: first, sub: 0)) { revision, _, row in
+                if row.byteCount > 0 { last = revision.main }
+                return true
+            }
+            if let last { return last }
+        }
+        return 1
+    }
+
+    /// It differs from the one before, whatever the clock says.
+    func forcedOrigin(of database: borrowing Backend, after former: Origin?) throws -> Origin {
+        try origin(of: database, rewoundAt: max(Clock.wallNanoseconds / 1_000_000_000, (former?.rewoundAt ?? 0) &+ 1)).forced
     }
 
     private func origin(of database: borrowing Backend, rewoundAt: Int64) throws -> Origin {

@@ -30,8 +30,10 @@ struct Bootstrapped {
 struct Bootstrap<Peers: RemotePeers> {
     var flags: EtcdConfiguration
     let peers: Peers
-    let replicaConfiguration: ReplicaConfiguration
+    var replicaConfiguration: ReplicaConfiguration
     let logger: Logger
+    /// Without it, a forced start is questioned only after it has taken effect.
+    var probe: StartProbe?
 
     func run(now: Instant) throws(StartError) -> Bootstrapped {
         do throws(StartError) { return try open(now: now) } catch { throw RecoveryAdvice(flags: flags).completing(error) }
@@ -52,7 +54,9 @@ struct Bootstrap<Peers: RemotePeers> {
         do {
             let memory: Sitepb.Memory = try siteMemory(directory)
             if memory.rejoinSeconds != 0 { return try rejoin(memory, directory, walDirectory, now: now) }
-            if try WALReader.exists(walDirectory) { return try forcingOnce(memory, directory).restart(directory, walDirectory, now: now) }
+            if try WALReader.exists(walDirectory) {
+                return try questioningForce(memory, directory, walDirectory).restart(directory, walDirectory, now: now)
+            }
             return try begin(directory, walDirectory, now: now)
         } catch let error as StartError {
             throw error
@@ -238,11 +242,7 @@ struct Bootstrap<Peers: RemotePeers> {
         if flags.forceNewCluster {
             let database = try Backend(engine)
             try found.checkCovers(databaseAt: database.appliedIndex, .init(database: directory.snap, log: walDirectory))
-            // This reads all of the database. What is forced stays in the log, so that it has to be readable before.
-            origin = try forcedOrigin(of: database, after: origin, directory)
-            let former: [ClusterMember] = found.members
-            try force(&found, &wal, removed: (try? Membership(clusterID: found.clusterID, from: database).removed) ?? [])
-            try noteForced(directory, removing: former)
+            origin = try force(&found, &wal, database, after: origin, directory)
         }
         logger.info(
             "restarting local member",
@@ -251,31 +251,6 @@ struct Bootstrap<Peers: RemotePeers> {
                 "commit-index": .uint(found.state.commit.rawValue), "entries": .int(Int64(found.entries.count)),
             ])
         return try assemble(directory, walDirectory, found, wal, engine, origin, now: now)
-    }
-
-    private func force(_ found: inout FoundLog, _ wal: inout WALWriter, removed: Set<MemberID>) throws {
-        let forced = try ForcedCluster(
-            found.memberID, peerURLs: flags.advertisePeerURLs.map(\.text), configuration: found.snapshot?.configuration,
-            base: found.base.index, entries: found.entries, state: found.state, removed: removed, spareID: MemberID(Entropy.number() | 1))
-        found.entries += forced.added
-        found.state = forced.state
-        if forced.me == found.memberID {
-            try wal.save(forced.added, forced.state, sync: true)
-        } else {
-            logger.warn(
-                "this member had been removed from its cluster, and founds the new one under another id",
-                ["former-member-id": .string(found.memberID.hex), "local-member-id": .string(forced.me.hex)])
-            found.memberID = forced.me
-            try wal.rewrite(
-                as: WALMetadata(memberID: forced.me, clusterID: found.clusterID), after: found.snapshot?.record ?? WALSnapshot(),
-                entries: found.entries, forced.state)
-        }
-        logger.info(
-            "forcing restart member",
-            [
-                "cluster-id": .string(found.clusterID.hex), "local-member-id": .string(found.memberID.hex),
-                "commit-index": .uint(found.state.commit.rawValue), "removed-and-added": .int(Int64(forced.added.count)),
-            ])
     }
 
     // MARK: Both
@@ -334,10 +309,11 @@ struct Bootstrap<Peers: RemotePeers> {
     ) throws -> Bootstrapped {
         var configuration = replicaConfiguration
         configuration.origin = origin
-        let isLocal: Bool = flags.advertisePeerURLs.allSatisfy {
+        let isLocal: Bool = (flags.advertisePeerURLs + flags.listenPeerURLs).allSatisfy {
             $0.isUnix || $0.host == "localhost" || SocketAddress(numericHost: $0.host, port: 0)?.isLoopback == true
         }
-        configuration.mayBeClaimed = !isLocal && (flags.forceNewCluster || found.entries.last?.term ?? found.base.term == Term(1))
+        configuration.mayBeClaimed = !isLocal
+        configuration.directory = directory.incarnation
         // A member that joins goes through the members of the past.
         if !found.remotes.isEmpty { configuration.statedMembership = nil }
         configuration.siteMemory = try siteMemory(directory)

@@ -203,13 +203,16 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     }
 
     func met(_ encounter: Encounter) {
-        if case .origin(let origin, _) = encounter.finding, transport.identity.origin == nil { origins[encounter.peer] = origin }
-        if case .removed(let spare?) = encounter.finding, !exchange(&hasNamedSpare, with: true) {
+        let isFromOwnAddress: Bool = encounter.answer != nil && encounter.peer.id == encounter.target
+        if isFromOwnAddress, transport.identity.origin == nil { origins[encounter.target] = encounter.peer.origin }
+        if case .removed(let spare?) = encounter.answer, !exchange(&hasNamedSpare, with: true) {
             logger.warn(
-                "a member says that a spare has taken this one's place", ["told-by": .string(encounter.peer.hex), "spare-id": .string(spare.hex)])
+                "a member says that a spare has taken this one's place", ["told-by": .string(encounter.peer.id.hex), "spare-id": .string(spare.hex)])
         }
         replica.post(.input(.met(encounter)))
     }
+
+    func metSuccessor(_ id: MemberID, _ state: Sitepb.MemberState) { replica.post(.input(.metSuccessor(id, state))) }
 
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? {
         keeper.giveUp()

@@ -46,7 +46,9 @@ final class SnapshotBuild {
         export = BoltExport(to: pipe, hasV2Keys: hasV2Keys)
         export.compacted = compacted
         export.namesRowPages = !isForClients
-        if isForClients { export.origin = DataDirectory.incarnation(inMember: Files.directory(of: directory)) }
+        guard isForClients else { return }
+        export.origin = DataDirectory.incarnation(inMember: Files.directory(of: directory))
+        export.descent = DataDirectory.descent(inMember: Files.directory(of: directory))
     }
 
     deinit { if !isComplete { pipe.fail("the member could not write all of it") } }

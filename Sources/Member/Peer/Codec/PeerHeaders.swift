@@ -24,6 +24,8 @@ enum PeerHeaders {
     static let originName = "X-Etcd-Swift-Origin"
     /// The revision and the time of the last takeover. With the origin, that is the `Lineage`. Earlier releases do not send it.
     static let takeoverName: String = "X-Etcd-Swift-Takeover"
+    /// The rest of `MemberHistory`: a `HistoryReport` in base64. Earlier releases do not send it.
+    static let historyName: String = "X-Etcd-Swift-History"
     /// In a request: the sender takes `StreamedCalls`.
     static let callsName: String = "X-Etcd-Swift-Calls"
     /// Who answers. An outdated DNS record may lead to another member than the one that was asked.
@@ -40,9 +42,39 @@ enum PeerHeaders {
     /// What this member says about its data directory, in requests and in answers.
     static func directory(_ identity: PeerIdentity) -> [(name: String, value: String)] {
         guard identity.incarnation != 0 else { return [] }
-        let takeover: String = "\(identity.takeover.revision) \(identity.takeover.seconds)"
-        return incarnation(identity) + [(memberName, identity.memberID.hex), (takeoverName, takeover)]
+        let lineage: Lineage = identity.history.lineage
+        let takeover: String = "\(lineage.takeoverRevision) \(lineage.takenOverAt)"
+        return incarnation(identity) + [(memberName, identity.memberID.hex), (takeoverName, takeover), (historyName, identity.report)]
             + (identity.origin.map { [(originName, $0.text)] } ?? [])
+    }
+
+    /// Never empty, because a proxy between the members may drop such a field.
+    static func text(of report: Sitepb.HistoryReport?) -> String {
+        let encoded: Bytes = (report ?? MemberHistory(.zero).report).encoded()
+        var text = ByteBuffer()
+        Base64.encode(encoded.span, into: &text)
+        return Bytes(text.freeze()).string
+    }
+
+    /// What the sender of a request or an answer says about itself.
+    static func history(of id: MemberID, _ header: (String) -> String?) -> MemberHistory {
+        guard let number = incarnation(header(incarnationName.lowercased())) else { return MemberHistory(id, .upstream) }
+        let bytes: [UInt8]? = header(historyName.lowercased()).flatMap { Base64.decode(Array($0.utf8)) }
+        let report: Sitepb.HistoryReport? = bytes.flatMap { try? Sitepb.HistoryReport(decoding: $0) }
+        var history = MemberHistory(id, report == nil ? .earlier : .current)
+        history.directory = number
+        history.origin = origin(header)
+        history.lineage = lineage(header)
+        // An earlier release does not say who its leader is.
+        if header(quorumName.lowercased()) != nil { history.leader = id }
+        if let report { history.take(report) }
+        return history
+    }
+
+    static func refusal(in response: HTTP1ClientResponse, text: String) -> Encounter.Answer {
+        if response.header(refusedName.lowercased()) != nil { return .lostData(text) }
+        guard response.status == 403 || response.status == 410 else { return .refused }
+        return .removed(spare: response.header(spareName.lowercased()).flatMap { member($0) })
     }
 
     static func lineage(_ header: (String) -> String?) -> Lineage {

@@ -45,7 +45,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         transport.loop.cancel(timer)
         let identity = transport.identity
         var request = HTTP1ClientRequest(
-            "GET", "\(kind.endpoint)/\(identity.memberID.hex)", headers: link.requestHeaders + [("X-Raft-To", link.id.hex)])
+            "GET", "\(kind.endpoint)/\(identity.memberID.hex)", headers: link.requestHeaders)
         request.headTimeout = transport.limits.dialTimeout
         request.silenceTimeout = transport.limits.readTimeout
         response = nil
@@ -109,7 +109,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
             let version = response.header("x-server-version") ?? "unknown"
             return giveUp(connection, "dial", "the remote peer's version \(version) is too old")
         }
-        if let objection = transport.objection(toAnswerOf: link.id, response, text: "") { return giveUp(connection, "dial", objection) }
+        if let objection = transport.meet(at: link.id, response, text: "") { return giveUp(connection, "dial", objection) }
         delay = transport.limits.redialDelay
         lastWarning = ""
         isUp = true
@@ -203,7 +203,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
     private func refused(_ connection: HTTP1ClientConnection) {
         let text = String(decoding: refusalText.span.array, as: UTF8.self).filter { $0 != "\n" }
         let status = response?.status ?? 0
-        if let response, let objection = transport.objection(toAnswerOf: link.id, response, text: text) { return dialFailed(connection, objection) }
+        if let response, let objection = transport.meet(at: link.id, response, text: text) { return dialFailed(connection, objection) }
         switch status {
         case 404: dialFailed(connection, "peer \(link.id.hex) failed to find local node \(transport.identity.memberID.hex)")
         case 412 where text == "incompatible version":

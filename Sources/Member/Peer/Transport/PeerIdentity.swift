@@ -14,13 +14,16 @@ package struct PeerIdentity: Sendable {
     package var incarnation: UInt64
     /// With which data this member's cluster began; nil as long as it does not know.
     package var origin: Origin?
-    /// The last takeover in its data, as `Lineage` has it.
-    package var takeover: (revision: Int64, seconds: Int64) = (0, 0)
+    /// As the replica has told it last.
+    var published: MemberHistory? { didSet { report = PeerHeaders.text(of: published?.report) } }
+    /// The value of its header.
+    private(set) var report: String = PeerHeaders.text(of: nil)
 
-    var lineage: Lineage {
-        var lineage: Lineage = Lineage(origin)
-        (lineage.takeoverRevision, lineage.takenOverAt) = takeover
-        return lineage
+    package var history: MemberHistory {
+        var history: MemberHistory = published ?? MemberHistory(memberID)
+        history.directory = incarnation == 0 ? nil : incarnation
+        history.origin = origin
+        return history
     }
 
     package init(memberID: MemberID, clusterID: ClusterID, serverVersion: String, peerURLs: [String], incarnation: UInt64 = 0) {

@@ -91,7 +91,7 @@ final class PeerLink {
     /// Of every request to `/raft…`.
     var requestHeaders: [(name: String, value: String)] {
         let expected = transport.delegate.incarnation(of: id).map { [(name: PeerHeaders.expectedName, value: Incarnations.hex16($0))] }
-        return PeerHeaders.all(transport.identity) + (expected ?? [])
+        return PeerHeaders.all(transport.identity) + [("X-Raft-To", id.hex)] + (expected ?? [])
     }
 
     // MARK: State

@@ -4,14 +4,24 @@ import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
 
-/// What members say about their data directories when they connect. Two things keep a member out: it began with other data (`Origin`), or it has lost what
-/// it had (`Incarnations`).
+/// What members say about their data directories when they connect. Three things keep a member out: it began with other data (`Origin`), it has lost what
+/// it had (`Incarnations`), or it runs on an old image (`Situation`).
 extension PeerTransport {
+    static var oldImage: String { "one of the two members runs on an old copy of its data directory" }
+
     /// False: the request was answered with an error.
     func isSameDirectory(_ stream: StreamHandle, _ request: HTTPRequest, _ headers: [(String, String)]) -> Bool {
         guard let from = sender(of: request) else { return true }
-        noteHistory(of: request, from: from)
+        let encounter: Encounter = meet(request, from: from)
+        if request.path.hasPrefix(StreamKind.message.endpoint + "/"), encounter.needsFence(from: identity.history) {
+            sendFence(stream, encounter)
+            return false
+        }
         guard !removed.contains(from) else { return true }
+        guard !encounter.situation(of: identity.history).hasOldImage else {
+            refuse(stream, 412, Self.oldImage, headers + [clusterHeader])
+            return false
+        }
         if let reason = Origin.conflict(PeerHeaders.origin { request.header($0) }, with: identity.origin) {
             // Anybody may have sent this. What the member's own address answers is what counts, and what the log is told of.
             link(to: from)?.isHeardOf()
@@ -59,21 +69,14 @@ extension PeerTransport {
     func objection(toAnswerOf id: MemberID, status: Int, header: (String) -> String?, text: String) -> String? {
         // The address may belong to a member of another cluster, or to another service.
         guard header("x-etcd-cluster-id") == identity.clusterID.hex, link(to: id)?.isConfirmed != false else { return nil }
-        let isYounger: Bool = noteHistory(at: id, status: status, header: header)
         let answerer = header(PeerHeaders.memberName.lowercased())
         guard answerer.map({ $0 == id.hex }) ?? (text != "to field mismatch") else {
             return
                 "to field mismatch: another member\(answerer.map { " (\($0.prefix(16)))" } ?? "") answers at this address. If it is left from an earlier cluster or "
                 + "was removed, stop it, and start the new member there with an empty data directory and --wal-dir. Otherwise check the address and its DNS record"
         }
-        let hasQuorum = header(PeerHeaders.quorumName.lowercased()) != nil
-        if header(PeerHeaders.refusedName.lowercased()) != nil, !isYounger {
-            delegate.met(Encounter(with: id, .otherData(text), hasQuorum: hasQuorum))
-            return "it refuses this member's data directory"
-        }
-        let origin = PeerHeaders.origin(header)
-        delegate.met(Encounter(with: id, .origin(origin, isYounger: isYounger)))
-        if let conflict = Origin.conflict(origin, with: identity.origin) { return conflict }
+        if header(PeerHeaders.refusedName.lowercased()) != nil { return "it refuses this member's data directory" }
+        if let conflict = Origin.conflict(PeerHeaders.origin(header), with: identity.origin) { return conflict }
         // A number counts as the member's own only once the two have accepted each other.
         if let number = PeerHeaders.incarnation(header(PeerHeaders.incarnationName.lowercased())),
             let reason = delegate.judge(id, incarnation: number, isConfirmed: status == 200)
@@ -84,12 +87,11 @@ extension PeerTransport {
             return "the remote peer's data directory is refused"
         }
         guard status == 403 || status == 410 else { return nil }
-        let isSuperseded: Bool =
-            header(PeerHeaders.takeoverName.lowercased()) != nil && PeerHeaders.lineage(header).relation(to: identity.lineage) == .superseded
-        guard !isYounger, !isSuperseded else { return "it has removed this member from another history of the cluster" }
-        let spare = header(PeerHeaders.spareName.lowercased()).flatMap(PeerHeaders.member)
-        delegate.met(Encounter(with: id, .removed(spare: spare), hasQuorum: hasQuorum))
+        // Programs that read the log delete the data directory when they find etcd's words for a removal.
+        let isOfOtherHistory: Bool = PeerHeaders.lineage(header).relation(to: identity.history.lineage) == .superseded
+        guard header(PeerHeaders.takeoverName.lowercased()) == nil || !isOfOtherHistory else {
+            return "it has removed this member from another history of the cluster"
+        }
         return "the member has been permanently removed from the cluster"
     }
-
 }

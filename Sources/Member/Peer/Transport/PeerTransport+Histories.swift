@@ -3,84 +3,137 @@ import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import Raft
 import Replica
 
-/// Notices peers of another history, before membership is looked at, and asks them for their state. `Disputes` and `TakeoverNews` decide what follows.
-///
-/// The direction matters. A copy that was forced at addresses of its own dials the original while it replays its log, but nobody dials the copy. So an older
-/// history counts only when it dials this member, and a younger one only when it answers at the address of a member.
+/// What a peer has told besides its headers. Upstream members and earlier releases have to be asked for their members.
+struct PeerDetails {
+    /// They hold for this data directory and origin.
+    let directory: UInt64?
+    let origin: Origin?
+    var expiresAt: Instant
+    var state: Sitepb.MemberState?
+    var members: [ClusterMember]?
+    /// It has posted a heartbeat lately.
+    var leadsUntil: Instant?
+    var nextQuestion: Instant = .init(nanoseconds: .min)
+}
+
+/// Gathers the facts of each dial, and reports them. `Situation` decides what they mean.
 extension PeerTransport {
-    func noteHistory(of request: HTTPRequest, from id: MemberID) {
-        let (own, theirs): (Lineage, Lineage) = (identity.lineage, PeerHeaders.lineage { request.header($0) })
-        let relation: Lineage.Relation = theirs.relation(to: own)
-        let number: UInt64? = PeerHeaders.incarnation(request.header(PeerHeaders.incarnationName.lowercased()))
-        let known: UInt64? = delegate.incarnation(of: id)
-        // A cluster of one adds its members itself, so whoever else dials it belongs to another history. A member that starts has no peers either,
-        // until it has replayed its log, but it does not lead.
-        let isAlone: Bool = peers.isEmpty && delegate.isLeader
-        var isOlder: Bool = isAlone && !removed.contains(id) && (number == nil || relation == .beganEarlier || theirs.origin == 0 && own.origin != 0)
-        guard isOlder || number != nil && known ?? number == number else { return }
-        // It has accepted a member at this address before. A directory of etcd has no origin, and a forced start has removed its member.
-        if !isOlder, let expected = PeerHeaders.incarnation(request.header(PeerHeaders.expectedName.lowercased())) {
-            isOlder =
-                relation == .beganEarlier
-                || known == nil && (expected != identity.incarnation || removed.contains(id) && own.isRewound(since: theirs))
+    /// A peer has dialled this member.
+    func meet(_ request: HTTPRequest, from id: MemberID) -> Encounter {
+        let peer: MemberHistory = PeerHeaders.history(of: id) { request.header($0) }
+        let target: MemberID = request.header("x-raft-to").flatMap { PeerHeaders.member($0) } ?? identity.memberID
+        let expected: UInt64? = PeerHeaders.incarnation(request.header(PeerHeaders.expectedName.lowercased()))
+        var encounter = Encounter(with: peer, target: target, expected: expected, answer: nil)
+        if encounter.needsMembers(for: identity.history), isHeartbeat(request) {
+            updateDetails(of: peer) { $0.leadsUntil = loop.now + limits.redialDelayMax }
         }
-        guard isOlder || relation == .supersedes || isAlone && relation == .same else { return }
-        askState(of: id, at: PeerHeaders.urls(request.header("x-peerurls") ?? ""), number: number, theirs) { [isOlder, identity] state in
-            if isOlder { return .older(state) }
-            if relation == .supersedes { return .successor(state) }
-            // The lineage is the same also while a copy of this cluster replays its log, and for a member that was removed.
-            let listsAddress: Bool = state.listed.contains { $0.peerURLs.contains(where: identity.peerURLs.contains) }
-            let hasOtherLeader: Bool = state.leader != 0 && state.leader != identity.memberID.rawValue
-            return listsAddress && hasOtherLeader && state.members.contains(state.id) ? .older(state) : nil
-        }
+        askIfNeeded(encounter, at: PeerHeaders.urls(request.header("x-peerurls") ?? ""))
+        encounter.peer = withDetails(peer)
+        // Behind a link that works in one direction, each message is a request.
+        let isRoutine: Bool = request.method == "POST" && encounter.situation(of: identity.history) == .sameHistory
+        if !isRoutine { delegate.met(encounter) }
+        return encounter
     }
 
-    /// For an answer from the address of that member, whoever has given it. Returns whether a younger history is there.
-    func noteHistory(at id: MemberID, status: Int, header: (String) -> String?) -> Bool {
-        guard let number = PeerHeaders.incarnation(header(PeerHeaders.incarnationName.lowercased())), let urls = link(to: id)?.urlsInOrder else {
-            return false
-        }
-        let (own, theirs): (Lineage, Lineage) = (identity.lineage, PeerHeaders.lineage(header))
-        let relation: Lineage.Relation = theirs.relation(to: own)
-        let answerer: MemberID = header(PeerHeaders.memberName.lowercased()).flatMap(PeerHeaders.member) ?? id
-        let hasBegunAnew: Bool = delegate.incarnation(of: id).map { answerer == id && $0 != number || relation == .beganLater } == true
-        if hasBegunAnew || status == 410 && !isJoining && theirs.isRewound(since: own) {
-            askState(of: id, at: urls, number: number, theirs, Encounter.Finding.younger)
-            return true
-        }
-        if relation == .supersedes, status != 200 { askState(of: answerer, at: urls, number: number, theirs, Encounter.Finding.successor) }
-        return false
+    /// Somebody has answered this member's dial, at the address of that member. Returns why the two do not fit together, if they do not.
+    func meet(at id: MemberID, _ response: HTTP1ClientResponse, text: String) -> String? {
+        guard response.header("x-etcd-cluster-id") == identity.clusterID.hex, let link = link(to: id), link.isConfirmed else { return nil }
+        // Before `objection` learns a number.
+        let expected: UInt64? = delegate.incarnation(of: id)
+        let objection: String? = objection(toAnswerOf: id, response, text: text)
+        let answerer: MemberID = response.header(PeerHeaders.memberName.lowercased()).flatMap { PeerHeaders.member($0) } ?? id
+        let peer: MemberHistory = PeerHeaders.history(of: answerer) { response.header($0) }
+        let isAccepted: Bool = response.status == 200 && objection == nil
+        let answer: Encounter.Answer = isAccepted ? .accepted : PeerHeaders.refusal(in: response, text: text)
+        var encounter = Encounter(with: peer, target: id, expected: expected, answer: answer)
+        if !isAccepted { askIfNeeded(encounter, at: link.urlsInOrder) }
+        encounter.peer = withDetails(peer)
+        delegate.met(encounter)
+        return objection ?? (encounter.situation(of: identity.history).hasOldImage ? Self.oldImage : nil)
     }
 
-    /// The answer counts if it comes from the data directory with that `number` and origin; an upstream member has neither. Anybody can cause such questions,
-    /// so their rate is limited.
-    private func askState(
-        of id: MemberID, at urls: [TransportURL], number: UInt64?, _ lineage: Lineage, _ finding: @escaping (Sitepb.MemberState) -> Encounter.Finding?
-    ) {
-        stateQuestions = stateQuestions.filter { $0.value > loop.now }
-        guard stateQuestions[id] == nil, stateQuestions.count < limits.remotesMax || peers[id] != nil else { return }
-        stateQuestions[id] = .distantFuture
-        var question: HTTP1ClientRequest = HTTP1ClientRequest("GET", number == nil ? "/members" : PeerRoute.of(.peerState).path)
+    /// Answers the dial of a member of an earlier release with a stream whose only message fences it. Our headers would make it refuse the stream.
+    func sendFence(_ stream: StreamHandle, _ encounter: Encounter) {
+        let message: Bytes = RaftpbCodec.encode(Message.fence(from: encounter.target, to: encounter.peer.id))
+        var body = ByteBuffer()
+        body.append(littleEndian: UInt64(message.count).byteSwapped)
+        body.append(message.span)
+        server?.respond(stream, status: 200, headers: [("X-Server-Version", identity.serverVersion), clusterHeader], body: Bytes(body.freeze()))
+    }
+
+    // MARK: Details
+
+    private func isHeartbeat(_ request: HTTPRequest) -> Bool {
+        request.path == "/raft" && (try? RaftpbCodec.decode(request.body, limits: limits.codec))?.kind == .heartbeat
+    }
+
+    private func details(of peer: MemberHistory) -> PeerDetails? {
+        guard let known = peerDetails[peer.id], loop.now < known.expiresAt else { return nil }
+        return known.directory == peer.directory && known.origin == peer.origin ? known : nil
+    }
+
+    private func updateDetails(of peer: MemberHistory, _ change: (inout PeerDetails) -> Void) {
+        peerDetails = peerDetails.filter { loop.now < $0.value.expiresAt }
+        let hasPlace: Bool = peerDetails[peer.id] != nil || peers[peer.id] != nil || peerDetails.count < limits.remotesMax
+        guard hasPlace else { return }
+        var known: PeerDetails = details(of: peer) ?? PeerDetails(directory: peer.directory, origin: peer.origin, expiresAt: loop.now)
+        known.expiresAt = loop.now + limits.redialDelayMax.scaled(by: 2)
+        change(&known)
+        peerDetails[peer.id] = known
+    }
+
+    private func withDetails(_ peer: MemberHistory) -> MemberHistory {
+        guard peer.program != .current, let known = details(of: peer) else { return peer }
+        var peer: MemberHistory = peer
+        if let state = known.state { peer.take(state) }
+        if let members = known.members { peer.take(members) }
+        if let until = known.leadsUntil, loop.now < until { peer.takeHeartbeat(to: identity.memberID) }
+        return peer
+    }
+
+    /// Anybody can cause such questions, so their rate is limited.
+    private func askIfNeeded(_ encounter: Encounter, at urls: [TransportURL]) {
+        let peer: MemberHistory = encounter.peer
+        let hasKnownDirectory: Bool = delegate.incarnation(of: peer.id) ?? peer.directory == peer.directory
+        let showsTakeover: Bool = hasKnownDirectory && encounter.showsTakeover(to: identity.history)
+        guard showsTakeover || encounter.needsMembers(for: identity.history) else { return }
+        var isDue: Bool = false
+        updateDetails(of: peer) { known in
+            isDue = known.nextQuestion <= loop.now
+            if isDue { known.nextQuestion = .distantFuture }
+        }
+        guard isDue else { return }
+        var question = HTTP1ClientRequest("GET", peer.program == .upstream ? "/members" : PeerRoute.of(.peerState).path)
         question.deadline = limits.callTimeout
         client.send(question, to: Array(urls.prefix(4)), bodyBytesMax: limits.callResponseBytesMax) { [weak self] result in
             guard let self, !isClosed else { return }
-            stateQuestions[id] = loop.now + limits.redialDelay
-            guard case .success(let response) = result, response.status == 200, response.header("x-etcd-cluster-id") == identity.clusterID.hex,
-                PeerHeaders.incarnation(response.header(PeerHeaders.incarnationName.lowercased())) == number,
-                PeerHeaders.lineage({ response.header($0) }).origin == lineage.origin
-            else { return }
-            let state: Sitepb.MemberState? =
-                if number == nil { try? Sitepb.MemberState(of: id, listing: [ClusterMember](membersJSON: response.body.span)) } else {
-                    try? Sitepb.MemberState(decoding: response.body.span)
-                }
-            if let found = state.flatMap(finding) { delegate.met(Encounter(with: id, found)) }
+            noteDetails(in: try? result.get(), of: peer)
+            if showsTakeover, let state = details(of: peer)?.state { delegate.metSuccessor(peer.id, state) }
+            // A caller that was accepted does not dial again.
+            guard encounter.answer == nil else { return }
+            var completed: Encounter = encounter
+            completed.peer = withDetails(peer)
+            delegate.met(completed)
         }
     }
-}
 
-extension Lineage {
-    /// This history was restored or forced, and the other member has never followed it: it would have taken its origin.
-    fileprivate func isRewound(since other: Lineage) -> Bool { beganAt > 0 && other.origin == 0 }
+    /// The answer counts if it comes from the same data directory and origin.
+    private func noteDetails(in response: PooledHTTPClient.Response?, of peer: MemberHistory) {
+        updateDetails(of: peer) { known in
+            known.nextQuestion = loop.now + limits.redialDelay
+            known.state = nil
+            known.members = nil
+            guard let response, response.status == 200, response.header("x-etcd-cluster-id") == identity.clusterID.hex else { return }
+            let answerer: MemberHistory = PeerHeaders.history(of: peer.id) { response.header($0) }
+            guard answerer.directory == peer.directory, answerer.origin == peer.origin else { return }
+            if peer.program == .upstream {
+                known.members = try? [ClusterMember](membersJSON: response.body.span)
+            } else {
+                known.state = try? Sitepb.MemberState(decoding: response.body.span)
+            }
+        }
+    }
 }

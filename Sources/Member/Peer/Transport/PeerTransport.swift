@@ -38,8 +38,7 @@ package final class PeerTransport: TimerHandler {
     var remotes: [MemberID: PeerLink] = [:]
     var nextInquiry = Instant(nanoseconds: 0)
     var inquiries = 0
-    /// When a peer of another history may be asked for its state again.
-    var stateQuestions: [MemberID: Instant] = [:]
+    var peerDetails: [MemberID: PeerDetails] = [:]
     private(set) var removed: Set<MemberID> = []
     private(set) var isJoining = false
 
@@ -139,7 +138,7 @@ package final class PeerTransport: TimerHandler {
         guard server != nil else { return }
         removed = list.removed
         isJoining = list.isJoining
-        identity.takeover = (list.lineage.takeoverRevision, list.lineage.takenOverAt)
+        identity.published = list.history
         let wanted = Set(list.members.map(\.id))
         for id in peers.keys where !wanted.contains(id) { drop(id) }
         for id in remotes.keys where wanted.contains(id) || removed.contains(id) { remotes.removeValue(forKey: id)?.stop() }

@@ -1,5 +1,6 @@
 import Cluster
 import EtcdBase
+import EtcdWire
 import Raft
 import Replica
 
@@ -25,8 +26,10 @@ package protocol PeerTransportDelegate: AnyObject {
     func answered(_ call: UInt64, _ answer: PeerAnswer)
     /// A peer asks something. Answer with `PeerTransport.answer`, now or later.
     func requested(_ request: PeerRequest)
-    /// A peer's own address says something about its history, or this member's. It says so again with each answer.
+    /// A peer has dialled this member, or has answered its dial. While the two refuse each other, that happens at least once a second.
     func met(_ encounter: Encounter)
+    /// A peer knows of a later takeover than this member.
+    func metSuccessor(_ id: MemberID, _ state: Sitepb.MemberState)
     /// Messages have begun or ceased to reach the member.
     func activityChanged(of id: MemberID, isActive: Bool)
     /// The member has answered a question after that time; nil: it has not.
@@ -63,6 +66,7 @@ extension PeerTransportDelegate {
     package func measured(_ id: MemberID, roundTrip: Interval?) {}
     package func link(_ id: MemberID, isUp: Bool) {}
     package func ended(_ id: MemberID) {}
+    package func metSuccessor(_ id: MemberID, _ state: Sitepb.MemberState) {}
     package func spare(replacing id: MemberID) -> MemberID? { nil }
     package func appendsBegin(from id: MemberID) {}
     package func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? { nil }

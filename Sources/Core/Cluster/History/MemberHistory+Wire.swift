@@ -1,0 +1,73 @@
+import EtcdBase
+import EtcdWire
+
+/// The forms in which the three kinds of programs tell their facts. The id, the directory, the origin and the takeover have headers of their own.
+extension MemberHistory {
+    package var report: Sitepb.HistoryReport {
+        var report = Sitepb.HistoryReport()
+        report.descent = descent
+        report.leader = leader?.rawValue ?? 0
+        report.voters = voters.map(\.rawValue)
+        report.learners = learners.map(\.rawValue)
+        report.unstarted = unstarted.map(\.rawValue)
+        report.shutOut = shutOut.map(\.rawValue)
+        report.view = view.rawValue
+        report.blank = isBlank
+        report.fenced = isFenced
+        report.onlyVoter = isOnlyVoter
+        report.hasSites = hasSites
+        return report
+    }
+
+    package mutating func take(_ report: Sitepb.HistoryReport) {
+        descent = report.descent ?? Descent()
+        leader = report.leader == 0 ? nil : MemberID(report.leader)
+        voters = Self.ids(report.voters)
+        learners = Self.ids(report.learners)
+        unstarted = Self.ids(report.unstarted)
+        shutOut = Self.ids(report.shutOut)
+        view = View(rawValue: report.view) ?? .unknown
+        isBlank = report.blank
+        isFenced = report.fenced
+        isOnlyVoter = report.onlyVoter
+        hasSites = report.hasSites
+    }
+
+    /// The state of a member of an earlier release.
+    package mutating func take(_ state: Sitepb.MemberState) {
+        take(state.listed.map(ClusterMember.init))
+        leader = state.leader == 0 ? nil : MemberID(state.leader)
+        shutOut = Self.ids(state.takeovers.last(where: \.confirmed)?.shutOut ?? [])
+        isBlank = state.blank
+        isFenced = state.fenced || state.shutOut
+        let followsLeader: Bool = leader != nil && state.appliedTerm == state.term
+        let hasAppliedAll: Bool = state.appliedIndex == state.lastIndex
+        if view == .settled, !followsLeader, !hasAppliedAll { view = .changing }
+        if state.lacksData { view = .unknown }
+    }
+
+    /// The member list of an upstream member.
+    package mutating func take(_ members: [ClusterMember]) {
+        list(members)
+        view = hasSeenStart(of: id) ? .settled : .unknown
+    }
+
+    /// A heartbeat shows, without a question back, that its sender leads and counts the receiver as a member.
+    package mutating func takeHeartbeat(to receiver: MemberID) {
+        leader = id
+        guard voters.isEmpty else { return }
+        voters = [id, receiver]
+        view = .changing
+    }
+
+    private static func ids(_ numbers: [UInt64]) -> Set<MemberID> { Set(numbers.map { MemberID($0) }) }
+}
+
+extension ClusterMember {
+    package init(_ message: Etcdserverpb.Member) {
+        self.init(
+            id: MemberID(message.id), name: message.name, peerURLs: message.peerURLs, clientURLs: message.clientURLs, isLearner: message.isLearner)
+        site = message.site
+        neverLeads = message.neverLeads
+    }
+}

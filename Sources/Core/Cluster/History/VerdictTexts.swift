@@ -1,0 +1,73 @@
+import EtcdBase
+
+/// Says to the operator why a member has come to its `Verdict`, and what to do. Decides nothing.
+package struct VerdictTexts {
+    private let own: MemberHistory
+    private let members: [ClusterMember]
+
+    private static let restoreAlike: String =
+        "Keep all data directories and snapshots, and decide which data is the right one. Then either stop all members and restore the same snapshot "
+        + "on each into a new directory, or, if a majority has the right data, remove the others from the cluster and add them again with empty directories"
+
+    package init(_ own: MemberHistory, among members: [ClusterMember]) {
+        self.own = own
+        self.members = members
+    }
+
+    package func text(_ reason: Verdict.Reason) -> String {
+        switch reason {
+        case .clusterServes(let peer):
+            "this member was restored and serves no clients, because \(place(of: peer)) still runs with the cluster's earlier data. To finish the "
+                + "restore, stop that member, and restore it too. To keep the earlier data, stop this member, and replace it"
+        case .peerHasData(let peer):
+            "this member \(own.isBlank ? "is empty" : "began anew") and serves no clients, because \(place(of: peer)) has the cluster's data and "
+                + "counts it as a member. To keep that data, stop this member, and replace it. To go on without that data, stop that member"
+        case .leftOver(let peer):
+            "member \(peer.hex) has another data directory than before, and works in a cluster without this member: that cluster was founded anew, and "
+                + "this data directory is left from the earlier one. To join the new cluster, move the directory away, and add this member as a new "
+                + "one. Keep the directory if the earlier cluster's data is needed: it may hold the last copy"
+        case .lostData(let text): text
+        case .notRestored(let strangers):
+            "\(difference(strangers)). Restore the same snapshot for this member too, into a new data directory. \(Self.restoreAlike)"
+        case .restoredDifferently(let strangers): "\(difference(strangers)). This member serves no clients. \(Self.restoreAlike)"
+        }
+    }
+
+    package func yielded(to peer: MemberID) -> String {
+        "it was bootstrapped empty, restored, forced or started on an old copy of its data, but a majority of its cluster runs and counts it as a "
+            + "member, says \(place(of: peer))"
+    }
+
+    package func superseded(at peer: MemberID, sharedRevision: Int64) -> String {
+        let loss: String = sharedRevision == 0 ? "" : ", without the writes that this member has after revision \(sharedRevision)"
+        return "the cluster was restored or forced at the address of \(place(of: peer)), and goes on there" + loss
+    }
+
+    /// What a member that goes on has to report.
+    package func complaints(_ disputes: Disputes) -> [String] {
+        var lines: [String] = disputes.refusals(of: own).map(doubt)
+        let strangers: [MemberID: Origin] = disputes.strangers(to: own)
+        if !strangers.isEmpty { lines.append("\(difference(strangers)). They are refused. \(Self.restoreAlike)") }
+        return lines
+    }
+
+    private func doubt(_ refusal: Encounter) -> String {
+        var charge: String = "its data contradicts that of this member"
+        if case .removed = refusal.answer { charge = "it says that this member was removed" }
+        return
+            "\(place(of: refusal.peer.id)) disputes this member's place in the cluster: \(charge). This member ends only if a quorum agrees. If it "
+            + "goes on with a leader, the other one has the wrong data, perhaps of an earlier cluster: stop that one, and replace it. \(Advice.keepData)"
+    }
+
+    private func place(of id: MemberID) -> String {
+        let urls: [String] = members.first { $0.id == id }?.peerURLs ?? []
+        return "member \(id.hex)" + (urls.isEmpty ? "" : " at \(urls.joined(separator: ","))")
+    }
+
+    private func difference(_ strangers: [MemberID: Origin]) -> String {
+        let others: [String] = strangers.ordered { $0.key < $1.key }.map { id, origin in
+            "member \(id.hex) (\"\(members.first { $0.id == id }?.name ?? "")\") with \(origin)"
+        }
+        return "this member began with \(own.origin?.description ?? ""), but \(others.joined(separator: ", "))"
+    }
+}

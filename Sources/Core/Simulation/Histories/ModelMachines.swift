@@ -1,0 +1,167 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+
+/// The machines of `HistoryModel`, each with a fixed address, and what an operator's steps do to their disks.
+///
+/// Raft is left out: the running members of a history have a leader if they are a majority, and a change reaches all of them at once.
+package struct ModelMachines {
+    struct Disk {
+        /// All that the member knows, and so all that `Situation` gets.
+        var facts: MemberHistory
+        var addresses: [MemberID: Int]
+        var knownDirectories: [MemberID: UInt64] = [:]
+        var forcedOut: Set<MemberID> = []
+        /// Which history it really belongs to. Only the checks and the stand-in for Raft look at it.
+        var history: Int
+    }
+
+    enum Beginning { case founded, emptyStart, image, recovery }
+
+    struct History {
+        let beginning: Beginning
+        var hasWritten: Bool = false
+    }
+
+    struct Link: Hashable {
+        let from: Int
+        let to: Int
+    }
+
+    /// By address.
+    var disks: [Disk?]
+    var running: Set<Int>
+    /// In the order in which they began.
+    var histories: [History] = [History(beginning: .founded, hasWritten: true)]
+    /// Of the first machine, from when it was the only voter.
+    var image: Disk?
+    var cut: Link?
+    var stepsTaken: Int = 0
+    var violation: String?
+    private var lastNumber: UInt64 = 1
+
+    /// The first member's flags name only itself, so it has this id at every empty start and restore.
+    private static let founder: MemberID = .init(1)
+
+    /// A cluster that has grown from its first member. `others`: the program of the other two.
+    init(machines: Int, others: MemberHistory.Program) {
+        disks = Array(repeating: nil, count: machines)
+        running = [0]
+        disks[0] = newDisk(origin: Origin(text: "0 0 0"), history: 0)
+        disks[0]?.facts.isBlank = false
+        image = disks[0]
+        for address in 1...2 { add(address, through: 0, program: others) }
+    }
+
+    private mutating func draw() -> UInt64 {
+        lastNumber += 1
+        return lastNumber
+    }
+
+    private mutating func newDisk(origin: Origin?, history: Int) -> Disk {
+        var facts = MemberHistory(Self.founder)
+        facts.directory = draw()
+        facts.origin = origin
+        facts.descent = Sitepb.Memory().descent(of: origin)
+        facts.voters = [Self.founder]
+        facts.removed = []
+        facts.view = .settled
+        facts.isBlank = origin?.isEmpty == true
+        return Disk(facts: facts, addresses: [Self.founder: 0], history: history)
+    }
+
+    private mutating func begin(_ beginning: Beginning) -> Int {
+        histories.append(History(beginning: beginning))
+        return histories.count - 1
+    }
+
+    // MARK: In place of Raft
+
+    /// The running members that form a quorum with this one, ascending. Empty if there is none.
+    func quorum(of address: Int) -> [Int] {
+        guard let disk = disks[address], running.contains(address), !disk.facts.isFenced else { return [] }
+        let members: [Int] = running.ordered().filter { other in
+            guard let theirs = disks[other], theirs.history == disk.history, !theirs.facts.isFenced else { return false }
+            return disk.facts.lists(theirs.facts.id) && theirs.facts.lists(disk.facts.id)
+        }
+        return members.count * 2 > disk.facts.voters.count ? members : []
+    }
+
+    /// As the member would compute them now.
+    func facts(of address: Int) -> MemberHistory? {
+        guard running.contains(address), var facts = disks[address]?.facts else { return nil }
+        facts.leader = quorum(of: address).first.flatMap { disks[$0]?.facts.id }
+        facts.isOnlyVoter = facts.voters == [facts.id]
+        facts.lineage = Lineage(facts.origin)
+        return facts
+    }
+
+    mutating func write(at address: Int, _ change: (inout Disk) -> Void = { $0.facts.isBlank = false }) {
+        for member in quorum(of: address) {
+            guard var disk = disks[member] else { continue }
+            disk.facts.descent.provisionalTerm = 0
+            disk.facts.removed?.formUnion(disk.forcedOut)
+            disk.forcedOut = []
+            change(&disk)
+            disks[member] = disk
+            histories[disk.history].hasWritten = true
+        }
+    }
+
+    // MARK: The operator's steps
+
+    mutating func add(_ address: Int, through member: Int, program: MemberHistory.Program = .current) {
+        let id = MemberID(draw())
+        let directory: UInt64? = program == .upstream ? nil : draw()
+        write(at: member) { disk in
+            disk.facts.voters.insert(id)
+            disk.addresses[id] = address
+            disk.knownDirectories[id] = directory
+        }
+        guard var disk = disks[member] else { return }
+        disk.knownDirectories[disk.facts.id] = disk.facts.directory
+        disk.facts.id = id
+        disk.facts.program = program
+        disk.facts.directory = directory
+        disks[address] = disk
+        running.insert(address)
+    }
+
+    mutating func wipeFirst() {
+        let history: Int = begin(.emptyStart)
+        disks[0] = newDisk(origin: Origin(text: "0 0 0"), history: history)
+        running.insert(0)
+    }
+
+    /// Always the same snapshot, and by a clock that stands still.
+    mutating func restoreFirst() {
+        guard let origin = Origin(text: "5 5 1") else { preconditionFailure("the text is an origin") }
+        let history: Int = begin(.recovery)
+        var disk: Disk = newDisk(origin: origin, history: history)
+        disk.facts.descent = Descent().child
+        disk.facts.descent.begin(origin, number: draw(), after: Term(1))
+        disks[0] = disk
+        running.insert(0)
+    }
+
+    mutating func bootImage() {
+        let history: Int = begin(.image)
+        disks[0] = image
+        disks[0]?.history = history
+        running.insert(0)
+    }
+
+    mutating func force(_ address: Int) {
+        guard var disk = disks[address], let origin = Origin(text: "9 \(draw()) 1") else { return }
+        disk.history = begin(.recovery)
+        disk.facts.origin = origin
+        disk.facts.descent = disk.facts.descent.child
+        disk.facts.descent.begin(origin, number: draw(), after: Term(1))
+        disk.facts.isFenced = false
+        disk.forcedOut.formUnion(disk.facts.voters.subtracting([disk.facts.id]))
+        disk.facts.voters = [disk.facts.id]
+        disk.addresses = [disk.facts.id: address]
+        disks[address] = disk
+        running.insert(address)
+    }
+}

@@ -1,0 +1,160 @@
+"""A restore or a forced start that has acknowledged a write is the cluster. Before that write, and for an accident, the running majority is."""
+
+import json
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from etcdtest import ctl, paths, utl
+from etcdtest.pair import http
+from etcdtest.waiting import PATIENCE, until
+from test_bad_disk import contents
+from test_histories import FORCE, grow, restore, wait_fenced
+
+LENIENT = ["--strict-reconfig-check=false"]
+
+
+def kill(members) -> None:
+    for member in members:
+        member.kill()
+
+
+def spawn(members) -> None:
+    for member in members:
+        member.spawn()
+
+
+def findings(members) -> list[dict]:
+    command = [paths.ETCDCTL, "--endpoints", ",".join(member.address for member in members), "doctor", "--observe=500ms", "-w", "json"]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, env=ctl.environment())
+    return json.loads(done.stdout or "{}").get("findings", [])
+
+
+def take_image(member, place):
+    member.stop()
+    image = shutil.copytree(member.data, place)
+    member.start()
+    return image
+
+
+def boot(member, image) -> None:
+    member.kill()
+    member.forget()
+    shutil.move(image, member.data)
+    member.spawn()
+
+
+@pytest.mark.parametrize("way", ["forced", "restored"])
+def test_the_old_majority_is_fenced_after_the_first_write_and_doctor_names_what_only_it_has(clusters, tmp_path, way):
+    cluster = clusters("ours", flags=LENIENT)
+    first, old = cluster.members[0], grow(cluster)
+    first.put(b"shared", b"v")
+    snapshot = utl.save(first, tmp_path / "snapshot")
+    first.kill()
+    until(lambda: old[0].put(b"only-old"), cluster.tails)
+    for member in old:
+        member.stop()
+    if way == "forced":
+        first.flags.append(FORCE)
+    else:
+        restore(first, snapshot, "--bump-revision=1000", "--mark-compacted")
+    first.start().put(b"k", b"new")
+    first.kill()
+    first.start()
+    spawn(old)
+    wait_fenced(*old)
+    assert first.get(b"k") == b"new"
+
+    def named() -> list[str]:
+        return [one["evidence"] for one in findings([first, old[0]]) if one["name"] == "fenced" and "keys" in one["evidence"]]
+
+    [evidence] = until(named, "the finding")
+    assert evidence.endswith('of the keys "only-old"')
+    kill(cluster.members)
+    spawn(old)
+    wait_fenced(*old)
+
+
+def test_upstream_members_exit_only_after_the_first_write(clusters):
+    cluster = clusters("ours", "3.5.16", "3.5.16")
+    first, second, _ = cluster.members
+    first.put(b"k", b"v")
+    kill(cluster.members)
+    first.flags.append(FORCE)
+    first.start()
+    second.spawn()
+    until(lambda: "is starting a new election" in second.log() or not second.running(), second.log)
+    assert first.answer("Put", key=b"k", lease=7).code == "NOT_FOUND"
+    assert second.running()
+    first.put(b"k", b"new")
+    second.wait_exit()
+    assert "permanently removed" in second.log()
+
+
+def test_a_forced_start_that_is_stopped_at_once_has_changed_no_file(three):
+    first = three.members[0]
+    first.put(b"k", b"v")
+    three.stop()
+
+    def is_stopped_in_time() -> bool:
+        before = contents(first.data)
+        first.spawn()
+        until(lambda: http(first.peer_url + "/members")[0] == 200, first.log)
+        first.stop()
+        is_in_time = "has no data to save" in first.log()
+        assert not is_in_time or contents(first.data) == before
+        return is_in_time
+
+    image = shutil.copytree(first.data, three.directory / "image")
+    first.flags.append(FORCE)
+    for _ in range(10):
+        if is_stopped_in_time():
+            return
+        first.forget()
+        shutil.copytree(image, first.data)
+    pytest.fail(first.log())
+
+
+def test_images_of_removed_members_exit_and_the_last_voter_goes_on(clusters, tmp_path):
+    cluster = clusters("ours", flags=LENIENT)
+    first, others = cluster.members[0], grow(cluster)
+    images = [take_image(member, tmp_path / member.name) for member in others]
+    cluster.move_leader(first)
+    for member in others:
+        until(lambda member=member: first.call("MemberRemove", ID=member.id), cluster.tails)
+    first.put(b"k", b"new")
+    kill(others)
+    for member, image in zip(others, images, strict=True):
+        boot(member, image)
+    assert [member.wait_exit() for member in others] == [0, 0]
+    assert first.get(b"k") == b"new"
+
+
+def test_an_image_of_a_forced_member_yields_to_the_cluster_that_was_restored_from_it(clusters, tmp_path):
+    cluster = clusters("ours", flags=LENIENT)
+    [first] = cluster.members
+    first.stop()
+    first.flags.append(FORCE)
+    first.start().put(b"k", b"old")
+    first.flags.remove(FORCE)
+    image = take_image(first, tmp_path / "image")
+    snapshot = utl.save(first, tmp_path / "snapshot")
+    first.kill()
+    restore(first, snapshot)
+    first.start().put(b"k", b"new")
+    others = grow(cluster)
+    boot(first, image)
+    wait_fenced(first)
+    assert until(lambda: others[0].get(b"k"), cluster.tails) == b"new"
+
+
+def test_the_manual_has_the_rows_of_the_code():
+    source = (paths.ROOT / "Sources/Core/Cluster/History/Situation.swift").read_text()
+    words = dict(re.findall(r'case (\w+) = "(.*)"', source))
+    rules = re.findall(r"case \.(\w+): \(caller: \.(\w+), answerer: \.(\w+)\)", source)
+    manual = (paths.ROOT / "docs/recover/histories.md").read_text()
+    rows = re.findall(r"^\| ([a-z ]+) \| [A-Z].*? \| ([a-z, ]+) \| ([a-z, ]+) \|$", manual, re.M)
+    assert len(rows) > 10
+    assert rows == [tuple(words[name] for name in rule) for rule in rules]

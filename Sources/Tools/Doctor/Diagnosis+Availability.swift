@@ -9,6 +9,8 @@ extension Diagnosis {
 
     mutating func checkAvailability() {
         guard !facts.members.allSatisfy(isShutOut) else { return }
+        // Their cluster goes on elsewhere, so no quorum is to be brought back here.
+        guard answering.isEmpty || !answering.allSatisfy({ has(.fenced, for: $0.id) }) else { return }
         let silent = facts.members.filter { member in !answering.contains { $0.id == member.id } && !isShutOut(member) }
         if let failure = facts.listFailure {
             omit(.availability, for: nil, "without the member list, members are known by their ids, and all count as voters: " + failure)

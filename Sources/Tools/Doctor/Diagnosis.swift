@@ -37,6 +37,7 @@ package struct Diagnosis {
         self.limits = limits
         answering = facts.members.filter { $0.status != nil && ($0.answeredAt ?? 0) >= facts.seconds - Self.silenceSeconds }
         checkCertificates()
+        checkFenced()
         guard !facts.members.isEmpty else { return }
         checkDisks()
         checkLinks()

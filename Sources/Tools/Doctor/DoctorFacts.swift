@@ -78,6 +78,7 @@ package struct DoctorFacts {
     var members: [Member] = []
     /// Why no endpoint has listed the members. Then `members` has the ids from a voter's metrics, without names, URLs and roles.
     var listFailure: String?
+    var fenced: [Fenced] = []
     var listeners: [Listener] = []
     /// Those of `--cert` and `--cacert`.
     var identity: File?

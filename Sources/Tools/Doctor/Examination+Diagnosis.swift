@@ -9,8 +9,8 @@ extension Examination {
         diagnosis.findings.removeAll { ignored.contains($0.name) }
         let failure = "no endpoint lists the members: " + (facts.listFailure ?? "")
         if facts.members.isEmpty {
-            // An expired certificate is the one cause that can be seen without an answer.
-            guard diagnosis.findings.contains(where: { $0.name == .certificateExpired }) else {
+            // These causes can be seen without a member list.
+            guard diagnosis.findings.contains(where: { $0.name == .certificateExpired || $0.name == .fenced }) else {
                 throw ExitError(ExitError.Status.badConnection, DoctorReport.printable(failure))
             }
             for check in OmittedChecks.Check.allCases where check != .certificates { diagnosis.omit(check, for: nil, failure) }

@@ -37,6 +37,8 @@ package final class Examination {
         var failures: [DoctorFacts.Question: String] = [:]
         var clock: DoctorFacts.ClockOffset?
         var isOfOtherCluster = false
+        /// By the last metrics that it gave.
+        var fencedMember: UInt64?
 
         init(_ endpoint: Endpoint, isTLS: Bool) {
             self.endpoint = endpoint
@@ -113,6 +115,7 @@ package final class Examination {
             compareHashes()
             surveySpace()
         }
+        surveyFenced()
         collect()
         return facts
     }
@@ -303,6 +306,7 @@ package final class Examination {
                 }
                 let metrics = ScrapedMetrics(page: response.body.span.array)
                 if metrics.memberID == nil { address.failures[.metrics] = "\(url.text)/metrics is no member's page (status \(response.status))" }
+                address.fencedMember = metrics.labels(.status, "status") == ["fenced"] ? metrics.memberID : nil
                 done(metrics)
             }
         }

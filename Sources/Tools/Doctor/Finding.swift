@@ -7,6 +7,7 @@ package struct Finding {
         case splitCluster = "split-cluster"
         case forcedCluster = "forced-cluster"
         case shutOut = "shut-out"
+        case fenced
         case memberDown = "member-down"
         case memberCutOff = "member-cut-off"
         case memberLagging = "member-lagging"

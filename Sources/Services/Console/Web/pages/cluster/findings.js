@@ -24,6 +24,7 @@ const FINDINGS = {
   "no-quorum": ["There is no quorum"],
   "no-tolerance": ["The next failure stops all writes"],
   "split-cluster": ["Two clusters have the same ID"],
+  fenced: ["A member is fenced"],
   "forced-cluster": ["The cluster was forced down to one member"],
   "member-down": ["A member is down"],
   "member-cut-off": ["A member is cut off"],

@@ -1,0 +1,31 @@
+import CommandLine
+import EtcdWire
+
+/// The rule about members that have yielded to another history, or were superseded by one.
+extension Diagnosis {
+    private static let keysNamedMax: Int = 10
+
+    mutating func checkFenced() {
+        let cure: String =
+            "Keep its data directory until you have what you need of it. Then replace the member. See docs/recover/recovery.md, \"A member is fenced\"."
+        for member in facts.fenced {
+            let name: String = member.state?.listed.first { $0.id == member.id }?.name ?? GoText.hex(member.id)
+            let evidence: String =
+                "\(name) at \(member.endpoint) serves nothing, because another history of the cluster goes on; \(Self.loss(member))"
+            let listed: [UInt64] = facts.members.map(\.id).filter { $0 == member.id }
+            findings.append(Finding(.fenced, hasQuorum ? .warning : .critical, listed, evidence, cure: cure))
+        }
+    }
+
+    private static func loss(_ member: DoctorFacts.Fenced) -> String {
+        guard let state = member.state else { return "it does not tell what it has, which needs the role root" }
+        guard state.revision > max(1, state.sharedRevision) else { return "it has applied no change of a key that the other history lacks" }
+        guard state.sharedRevision > 0 else { return "it has revision \(state.revision), and it is not known where the two histories part" }
+        let revisions: String = "only its history has the changes after revision \(state.sharedRevision), up to \(state.revision)"
+        guard !member.keys.isEmpty else { return revisions }
+        let named: [String] = member.keys.prefix(keysNamedMax).map { GoText.quote(Array($0.prefix(200))) }
+        let rest: Int = member.keys.count - named.count
+        let others: String = member.hasMoreKeys ? " and more" : rest > 0 ? " and \(rest) more" : ""
+        return "\(revisions), of the keys \(named.joined(separator: ", "))\(others)"
+    }
+}

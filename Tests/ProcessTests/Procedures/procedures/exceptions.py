@@ -1,0 +1,127 @@
+"""The deliberate exceptions: when our member may refuse clients although etcd's serves them, or the other way round.
+
+None excuses a member that serves without a write that its own history has acknowledged.
+"""
+
+import dataclasses
+from collections.abc import Callable
+
+from .ledger import Ledger, Origin
+
+
+def _holders_of_other_data(ledger: Ledger, name: str) -> list[str]:
+    own = ledger.disks[name].history
+    return [other for other, disk in ledger.neighbours(name).items() if disk.history is not own and disk.view.keys]
+
+
+def _yields(ledger: Ledger, name: str) -> bool:
+    history = ledger.disks[name].history
+    is_questioned = history.origin is Origin.RECOVERY and not history.has_acknowledged
+    rivals = [other for other in _holders_of_other_data(ledger, name) if not history.supersedes(ledger.disks[other].history)]
+    return is_questioned and _is_counted_by_majority(ledger, name, rivals)
+
+
+def _is_superseded(ledger: Ledger, name: str) -> bool:
+    own = ledger.disks[name].history
+    for disk in ledger.neighbours(name).values():
+        is_superseded_peer = disk.history is own and disk.fence == "superseded"
+        if disk.history.supersedes(own) or is_superseded_peer:
+            return True
+    return False
+
+
+def _holders_of_lost_data(ledger: Ledger, name: str) -> list[str]:
+    began_empty = ledger.disks[name].history.origin is Origin.EMPTY_START
+    return _holders_of_other_data(ledger, name) if began_empty else []
+
+
+def _holders_of_newer_data(ledger: Ledger, name: str) -> list[str]:
+    own = ledger.disks[name]
+    if own.image_step is None:
+        return []
+    with_data = {other: disk for other, disk in ledger.neighbours(name).items() if disk.view.keys}
+    related = {other: disk for other, disk in with_data.items() if disk.history.first_step >= own.history.first_step}
+    return [other for other, disk in related.items() if disk.image_step is None or disk.image_step > own.image_step]
+
+
+def _is_accident_beside_majority(ledger: Ledger, name: str) -> bool:
+    rivals = _holders_of_lost_data(ledger, name) + _holders_of_newer_data(ledger, name)
+    return _is_counted_by_majority(ledger, name, rivals)
+
+
+def _is_counted_by_majority(ledger: Ledger, name: str, rivals: list[str]) -> bool:
+    counting = [other for other in rivals if name in ledger.disks[other].view.members]
+    return any(ledger.has_majority(other, without=[name]) for other in counting)
+
+
+def _needs_other_history(ledger: Ledger, name: str) -> bool:
+    own = ledger.disks[name]
+    strangers = [other for other, disk in ledger.neighbours(name).items() if disk.history is not own.history]
+    return any(other in own.view.voters for other in strangers) and not ledger.has_majority(name)
+
+
+def _needs_peers_despite_flag(ledger: Ledger, name: str) -> bool:
+    return ledger.disks[name].history in ledger.ignored_flags and not ledger.has_majority(name)
+
+
+def _needs_excused_peer(ledger: Ledger, name: str) -> bool:
+    refusing = in_doubt(ledger)
+    has_cause = ledger.has_diverged or bool(refusing.keys() & ledger.disks[name].view.voters)
+    return has_cause and not ledger.has_majority(name, without=refusing)
+
+
+def _is_forced_apart(ledger: Ledger, name: str) -> bool:
+    was_forced = ledger.disks[name].history.parent is not None
+    return was_forced and not any(ledger.has_majority(other) for other in ledger.neighbours(name))
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    name: str
+    applies: Callable[[Ledger, str], object]
+    reason: str
+
+
+# These last until the member is forced, or gets other data.
+FENCES = [
+    Row("yielded", _yields, "Until its first write, a forced or restored member yields to a running majority that counts it."),
+    Row("superseded", _is_superseded, "A recovery that has acknowledged a write is the cluster. Earlier members stop when they meet it."),
+    Row("accident", _is_accident_beside_majority, "An empty start or an old image yields to a running majority that counts it."),
+]
+# These end with their cause.
+REFUSALS = [
+    Row("empty", _holders_of_lost_data, "An empty start displaces no data: it need not serve while a member with the data runs."),
+    Row("old-image", _holders_of_newer_data, "An old image displaces no data: it need not serve while a member with a later state runs."),
+]
+# Nothing is wrong with the member itself, but it lacks a quorum that it has in etcd.
+LOST_QUORUMS = [
+    Row("no-mixing", _needs_other_history, "Members that began with different data form no quorum, even if their ids match."),
+    Row("flag-ignored", _needs_peers_despite_flag, "A force flag left in the unit is ignored beside a majority, so the member keeps its peers."),
+    Row("peer-excused", _needs_excused_peer, "The quorum needs a member to which another exception applies or has applied."),
+]
+# The only case in which a member that does not serve in etcd may serve one more history.
+FORCED_APART = Row("forced-apart", _is_forced_apart, "Forcing works even on a removed member, unlike in etcd. No majority meets it then.")
+REASONS = {row.name: row.reason for row in [*FENCES, *REFUSALS, *LOST_QUORUMS, FORCED_APART]}
+
+
+def _first(rows: list[Row], ledger: Ledger, name: str) -> str | None:
+    return next((row.name for row in rows if row.applies(ledger, name)), None)
+
+
+def note_fences(ledger: Ledger) -> None:
+    # The second round reaches those who hear of a recovery only from a peer.
+    for name in ledger.switched_on() * 2:
+        disk = ledger.disks[name]
+        disk.fence = disk.fence or _first(FENCES, ledger, name)
+
+
+def in_doubt(ledger: Ledger) -> dict[str, str]:
+    """The members whose own data is the reason, each with its exception."""
+    found = {name: ledger.disks[name].fence or _first(REFUSALS, ledger, name) for name in ledger.switched_on()}
+    return {name: exception for name, exception in found.items() if exception}
+
+
+def excused(ledger: Ledger) -> dict[str, str]:
+    """All members that may refuse clients now, each with its exception."""
+    found = {name: _first(LOST_QUORUMS, ledger, name) for name in ledger.switched_on()}
+    return {name: exception for name, exception in found.items() if exception} | in_doubt(ledger)

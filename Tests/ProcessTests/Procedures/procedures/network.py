@@ -1,0 +1,64 @@
+"""The network of one run: a namespace with an address for each machine, and a firewall between them. It needs root."""
+
+import concurrent.futures
+import ctypes
+import os
+import subprocess
+from collections.abc import Callable
+
+from etcdtest.partition import Unavailable
+
+from .steps import MACHINES
+
+CLIENT_PORT = 2379
+PEER_PORT = 2380
+_CLONE_NEWNET = 0x40000000
+
+
+def host(machine: str) -> str:
+    """An address for examples, RFC 5737. Members treat loopback addresses differently."""
+    return f"192.0.2.{10 + MACHINES.index(machine)}"
+
+
+def peer_url(machine: str) -> str:
+    return f"http://{host(machine)}:{PEER_PORT}"
+
+
+def group_id(machine: str) -> str:
+    """The firewall knows a machine's connections by the group of its process."""
+    return str(60_000 + MACHINES.index(machine))
+
+
+def in_own_network(work: Callable):
+    """Returns the result of `work`, which runs on a new thread. Only that thread and its children enter the namespace."""
+    def enter_and_work():
+        if ctypes.CDLL(None, use_errno=True).unshare(_CLONE_NEWNET) != 0:
+            raise Unavailable(f"unshare: {os.strerror(ctypes.get_errno())}")
+        subprocess.run(["ip", "-batch", "-"], input=b"link set lo up\naddress add 192.0.2.1/24 dev lo\n", check=True)
+        return work()
+
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        return thread.submit(enter_and_work).result()
+
+
+class Firewall:
+    def __init__(self):
+        # Pairs of a machine and one that it cannot dial.
+        self.cuts: set[tuple[str, str]] = set()
+
+    def connects(self, one: str, other: str) -> bool:
+        """Raft works as long as one of the two can dial the other."""
+        return not {(one, other), (other, one)} <= self.cuts
+
+    def cut(self, senders, receivers) -> None:
+        self.cuts |= {(sender, receiver) for sender in senders for receiver in receivers if sender != receiver}
+        self._apply()
+
+    def heal(self) -> None:
+        self.cuts = set()
+        self._apply()
+
+    def _apply(self) -> None:
+        reject = f"-p tcp --dport {CLIENT_PORT}:{PEER_PORT} -j REJECT --reject-with tcp-reset"
+        rules = [f"-A OUTPUT -m owner --gid-owner {group_id(sender)} -d {host(receiver)} {reject}" for sender, receiver in self.cuts]
+        subprocess.run(["iptables-restore", "--wait"], input="\n".join(["*filter", *rules, "COMMIT\n"]), text=True, check=True)

@@ -130,6 +130,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/Cluster/test_mixed_cluster.py Tests/ProcessTests/Member/test_crash.py
 	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/Member/test_crash.py
 	SWAPS=$${SWAPS:-200} $(PYTEST) Tests/ProcessTests/Cluster/test_rollback.py
+	PYTHONPATH=Tests/Support .build/venv/bin/python Tests/ProcessTests/Procedures/compare_procedures.py --runbooks --seeds 1..$${PROCEDURES:-500}
 	ALL_ADVICE=1 $(PYTEST) Tests/ProcessTests/Advice Tests/ProcessTests/Tools/test_doctor.py
 	SWEEP=all $(PYTEST) -n 3 --dist load Tests/ProcessTests/Disk
 	.ci/earlier.sh

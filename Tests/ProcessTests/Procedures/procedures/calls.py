@@ -69,6 +69,15 @@ def stored_membership(machine: str, seconds: float) -> tuple[str, dict[str, dict
     return headers["X-Etcd-Cluster-ID"], _by_machine(json.loads(content) or [])
 
 
+def is_alive(machine: str, seconds: float) -> bool:
+    """Our members answer this also while they serve no data."""
+    try:
+        _exchange(machine, CLIENT_PORT, "/livez", None, seconds)
+    except Refused:
+        return False
+    return True
+
+
 def view(machine: str, seconds: float) -> View | None:
     """None unless the member answers a linearizable read."""
     try:

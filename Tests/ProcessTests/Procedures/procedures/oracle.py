@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import os
 import time
 
 from etcdtest import paths
@@ -19,6 +20,8 @@ EXIT_SECONDS = 1.2
 READ_SECONDS = 2
 # The wait for a member that has a majority. Some never serve, for example because their logs do not match.
 ELECTION_SECONDS = 8
+# Above this load for each core, that wait grows with the load.
+USUAL_LOAD = 8
 
 
 @dataclasses.dataclass
@@ -63,7 +66,7 @@ class _Oracle:
             return Outcome(False, self.views)
         is_done = True
         try:
-            self.fleet.do(step, key, ELECTION_SECONDS * self.slowness)
+            self.fleet.do(step, key, self._election_seconds())
         except calls.Refused:
             if step.verb in BOOTSTRAPS:
                 raise
@@ -89,6 +92,11 @@ class _Oracle:
                     calls.put(name, f"last-{name}")
         self._observe()
         return Outcome(True, {name: view for name, view in self.views.items() if has_last_write(view)})
+
+    def _election_seconds(self) -> float:
+        """If etcd gets too little time, it seems to achieve less, and so less is asked of us."""
+        overload = os.getloadavg()[0] / os.cpu_count() / USUAL_LOAD
+        return min(PATIENCE, ELECTION_SECONDS * self.slowness * max(1, overload))
 
     def _is_possible(self, step: Step) -> bool:
         """No request goes to a member that does not serve: it could take effect at any later time."""
@@ -148,7 +156,7 @@ class _Oracle:
         return not has_started and not self._is_exiting(name)
 
     def _observe(self) -> None:
-        end = time.monotonic() + ELECTION_SECONDS * self.slowness
+        end = time.monotonic() + self._election_seconds()
         views = {}
         while True:
             starting = set(filter(self._is_starting, self.fleet.running()))

@@ -168,8 +168,16 @@ class _Trial:
         views = [self.ours.get(name) for name in switched_on]
         all_agree = all(view and view == views[0] for view in views)
         if len(switched_on) > 1 and not all_agree:
+            self._await_starts()
             time.sleep(MEETING_SECONDS)
             self._await(check)
+
+    def _await_starts(self) -> None:
+        """On a busy machine, a start can take longer than a meeting."""
+        end = time.monotonic() + self.patience
+        for name, machine in self.fleet.machines.items():
+            while machine.running() and time.monotonic() < end and not calls.is_alive(name, READ_SECONDS):
+                time.sleep(PAUSE_SECONDS)
 
     def _await(self, check) -> None:
         end = time.monotonic() + self.patience

@@ -22,7 +22,9 @@ JOBS = 5
 ALWAYS = {"openshift-quorum-restore/both-return", "etcd-guide/forced-later", "pacemaker/peer-lost-twice", "images-together/removed-members"}
 BOOKS = [book for book in RUNBOOKS if book.name in ALWAYS]
 BOOKS += random.Random(SEED).sample([book for book in RUNBOOKS if book.name not in ALWAYS], 6)
-SEEDS = random.Random(SEED).sample(range(1, 501), 10)
+# Members that boot an image forget their votes, so that chance may decide who serves. Such seeds are left to the long test.
+STEADY_SEEDS = [seed for seed in range(1, 501) if all(step.verb != "boot" for step in draw(seed))]
+SEEDS = random.Random(SEED).sample(STEADY_SEEDS, 10)
 
 
 @pytest.fixture(scope="module")

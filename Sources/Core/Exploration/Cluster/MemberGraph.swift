@@ -44,6 +44,8 @@ final class MemberGraph {
 
     private let layout: ModelLayout
     private(set) var vertices: Numbering<UInt64, Vertex> = Numbering()
+    /// One for each vertex. They are kept apart, because every step copies vertices and few need a view.
+    private(set) var views: [MemberView] = []
     private(set) var packets: Numbering<UInt64, ModelPacket> = Numbering()
     private var actions: Numbering<MemberAction, MemberAction> = Numbering()
     private var edges: [Int: Edge] = [:]
@@ -65,7 +67,10 @@ final class MemberGraph {
             }
         if let edge = edges[key] { return edge }
         let member: ModelMember = replay(source)
+        member.audit = StepAudit(member)
         var effects: ModelEffects = feed(input, to: member)
+        effects.violation = member.audit?.violation
+        effects.conclusions = member.audit?.conclusions ?? []
         let sent: [Transit] = exchange(&effects.sent, with: []).map {
             Transit(packet: Int32(packets.number(of: $0.fingerprint, $0)), from: UInt8(member.node.id.rawValue), to: UInt8($0.message.to.rawValue))
         }
@@ -94,10 +99,12 @@ final class MemberGraph {
 
     /// Without fingerprints every state counts as new, which is enough for scripts.
     private func vertex(of member: ModelMember, source: (vertex: Int, input: Input)?) -> Int {
-        vertices.number(
+        let number: Int = vertices.number(
             of: member.fingerprint ?? UInt64(vertices.count),
             Vertex(
                 id: member.node.id, source: source, facts: ledgers.number(ofList: member.facts), term: member.node.term,
                 history: member.store.history, readsBegun: member.readsBegun, isUp: member.isUp, hasWrites: !member.writes.isEmpty))
+        if number == views.count { views.append(MemberView(member)) }
+        return number
     }
 }

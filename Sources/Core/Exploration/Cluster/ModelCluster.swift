@@ -59,8 +59,10 @@ struct ModelCluster {
 
     private mutating func feed(_ input: MemberGraph.Input, to id: MemberID, in graph: MemberGraph) -> MemberGraph.Edge {
         let edge: MemberGraph.Edge = graph.edge(from: vertex(of: id), by: input)
+        let earlierLedger: Int = ledger
         check(edge.effects, before: graph.vertices[vertex(of: id)], after: graph.vertices[edge.target], in: graph)
         members[Int(id.rawValue) - 1] = edge.target
+        violation = violation ?? edge.effects.violation ?? refute(edge.effects.conclusions, of: id, after: earlierLedger, in: graph)
         for transit in edge.sent where graph.vertices[members[Int(transit.to) - 1]].isUp {
             network.insert(transit, at: network.firstIndex { $0.link > transit.link } ?? network.count)
         }
@@ -86,6 +88,13 @@ struct ModelCluster {
         if violation == nil, !mayHaveForked, let refusal = effects.refusals.first(where: \.isContradiction) {
             violation = "the logs of members \(refusal.from) and \(after.id) contradict each other: \(refusal.reason)"
         }
+    }
+
+    private func refute(_ conclusions: [Conclusion], of id: MemberID, after ledger: Int, in graph: MemberGraph) -> String? {
+        guard !conclusions.isEmpty else { return nil }
+        let committed: LogIndex = graph.ledgers.lastCommitted(in: .zero, of: ledger)
+        let evidence = Conclusion.Evidence(members: members.map { graph.views[$0] }, committed: committed, mayHaveForked: mayHaveForked)
+        return conclusions.compactMap { $0.violation(by: id, in: evidence) }.first
     }
 
     func add(to hasher: inout StateHasher) {

@@ -48,6 +48,9 @@ struct ModelEffects {
     var sent: [ModelPacket] = []
     var served: [ReadState] = []
     var refusals: [Refusal] = []
+    /// What the `StepAudit` has found.
+    var violation: String?
+    var conclusions: [Conclusion] = []
     /// Why the action was not carried out.
     var failure: String?
 }

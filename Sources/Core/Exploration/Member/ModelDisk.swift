@@ -9,6 +9,9 @@ struct ModelDisk {
         var snapshot: ModelStore?
     }
 
+    /// The entry with which all members begin.
+    static let founding: LogPosition = .init(index: LogIndex(1), term: Term(1))
+
     private(set) var hardState: HardState
     private(set) var base: LogPosition
     private(set) var entries: [Entry] = []
@@ -16,7 +19,7 @@ struct ModelDisk {
     var store: ModelStore?
 
     init(founding confState: ConfState) {
-        base = LogPosition(index: LogIndex(1), term: Term(1))
+        base = Self.founding
         hardState = HardState(term: base.term, commit: base.index)
         store = ModelStore(applied: base, confState: confState)
     }

@@ -19,6 +19,10 @@ final class ModelMember {
     private(set) var isUp: Bool = true
     private(set) var starts: UInt64 = 0
     private(set) var readsBegun: UInt64 = 0
+    /// Of the last takeover that it has begun.
+    private(set) var takeoverVoters: [MemberID] = []
+    /// Nil while steps are replayed, which have been checked before.
+    var audit: StepAudit?
     private var effects: ModelEffects = ModelEffects()
 
     init(_ id: MemberID, of layout: ModelLayout) {
@@ -44,6 +48,7 @@ final class ModelMember {
         guard isUp, store.admits(packet.message.from) else { return ModelEffects() }
         // A snapshot comes by a connection that its sender has opened.
         node.step(packet.message, isConfirmed: packet.store == nil)
+        audit?.observe(received: packet.message, by: self)
         if let snapshot = packet.store, node.offeredSnapshot == snapshot.applied { offered = snapshot }
         return finishStep()
     }
@@ -105,7 +110,7 @@ final class ModelMember {
     private func takeOver(with voters: [MemberID]) {
         let term: Term = Term((node.term.rawValue / 100 + 1) * 100 + 10 * node.id.rawValue)
         let isBegun: Bool = node.takeOver(with: voters, in: term, entry: ConfigurationChange(takeoverBy: voters).encodedV1())
-        if !isBegun { effects.failure = "a takeover is not possible now" }
+        if isBegun { takeoverVoters = voters } else { effects.failure = "a takeover is not possible now" }
     }
 
     private func restart() {
@@ -113,6 +118,7 @@ final class ModelMember {
         node = Self.recover(configuration, from: disk, starts: starts)
         (store, clients) = (disk.store ?? ModelStore(), ModelClients())
         (writes, outbox, offered, heard) = ([], [], nil, .zero)
+        audit?.observeStart(of: self)
         noteNewcomer()
     }
 
@@ -126,12 +132,14 @@ final class ModelMember {
             let waits: Bool = item.after > node.durableWrite || outbox.contains { $0.packet.message.to == item.packet.message.to }
             if waits { outbox.append(item) } else { effects.sent.append(item.packet) }
         }
+        for packet in effects.sent { audit?.observe(sent: packet.message) }
         effects.served = clients.takeReads(through: store.applied.index)
         return exchange(&effects, with: ModelEffects())
     }
 
     /// Returns false if there was nothing to do.
     private func takeTurn(losingHeartbeats: Bool) -> Bool {
+        audit?.observe(self)
         if store.applied.index.next >= node.firstIndex { clients.propose(to: &node, applied: store.applied) }
         var output: RaftOutput = RaftOutput()
         node.takeOutput(into: &output)
@@ -142,6 +150,7 @@ final class ModelMember {
         }
         if node.leader != .zero, !node.isLeader { heard = node.leader }
         for outgoing in output.messages where !losingHeartbeats || outgoing.message.kind != .heartbeat { send(outgoing) }
+        audit?.observe(self)
         if output.hasEntriesToApply { apply(through: output.lastToApply) }
         clients.reads += output.readStates
         effects.refusals += output.refusals
@@ -173,6 +182,7 @@ final class ModelMember {
             let entry: Entry = node.entry(at: store.applied.index.next)
             store.apply(entry, to: &node)
             clients.noteApplied(entry)
+            audit?.observe(self)
         }
         node.applied(through: last)
         noteNewcomer()
@@ -186,6 +196,11 @@ final class ModelMember {
         #endif
         node.setNewcomer(store.newcomer)
     }
+
+    /// False while its store is lost, or is being replaced by a snapshot.
+    var hasStore: Bool { disk.store != nil && store.applied.index.next >= node.firstIndex }
+
+    var unappliedChanges: [Entry] { entries.filter { $0.kind != .normal && $0.index > store.applied.index } }
 
     /// The entries in the node's memory.
     var entries: [Entry] { (node.firstIndex.rawValue..<node.lastIndex.next.rawValue).map { node.entry(at: LogIndex($0)) } }

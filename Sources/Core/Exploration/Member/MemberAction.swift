@@ -24,6 +24,8 @@ enum MemberAction: Hashable {
         case crash
         /// It starts from its disk. If it runs, it crashes first.
         case restart
+        /// It restarts during its oldest write, of which the entries reach the disk and the hard state does not.
+        case tear
         /// It restarts with its log and without its store.
         case loseStore = "lose-store"
         /// It proposes the entry that ends its time as the newcomer.
@@ -33,6 +35,8 @@ enum MemberAction: Hashable {
     case plain(Plain)
     case propose(String)
     case change(ConfigurationChange.Kind, MemberID)
+    /// It proposes a joint change that leads to these voters.
+    case setVoters([MemberID])
     case transfer(to: MemberID)
     case takeover(voters: [MemberID])
 }

@@ -1,7 +1,7 @@
 import EtcdBase
 import Raft
 
-/// What a member finds after a crash. A write is there wholly or not at all, and the store is as old as it can be: that of the last snapshot.
+/// What a member finds after a crash. The store is as old as it can be: that of the last snapshot.
 struct ModelDisk {
     struct Write {
         var header: LogWrite
@@ -35,6 +35,14 @@ struct ModelDisk {
         if let snapshot = write.snapshot { save(snapshot) }
         if let first = write.entries.first { entries = entries.filter { $0.index < first.index } + write.entries }
         hardState = write.header.hardState ?? hardState
+    }
+
+    /// The hard state is the last part of a write. A write with a snapshot is lost as a whole.
+    mutating func tear(_ write: Write) {
+        guard write.snapshot == nil else { return }
+        var torn: Write = write
+        torn.header.hardState = nil
+        carryOut(torn)
     }
 
     /// Later entries stay only if they continue the snapshot.

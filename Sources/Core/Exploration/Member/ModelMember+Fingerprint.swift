@@ -62,6 +62,7 @@ extension StateHasher {
         guard let store else { return add(count: 0) }
         add([store.applied.index.rawValue, store.applied.term.rawValue, store.lastChange.rawValue, store.newcomer.rawValue])
         add(store.confState.voters.map(\.rawValue))
+        add(store.confState.votersOutgoing.map(\.rawValue))
         add(store.confState.learners.map(\.rawValue))
         add([UInt64(store.writes.count), UInt64(store.takeovers.count)])
         for write in store.writes { add(write) }

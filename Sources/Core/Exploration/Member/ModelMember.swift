@@ -6,6 +6,7 @@ final class ModelMember {
     private let configuration: RaftConfiguration
     /// Its writes wait for `persist`. Otherwise they are durable within the step.
     private let hasSlowDisk: Bool
+    private let trustsSnapshots: Bool
     private(set) var node: RaftNode
     private(set) var disk: ModelDisk
     private(set) var store: ModelStore
@@ -26,11 +27,13 @@ final class ModelMember {
     private var effects: ModelEffects = ModelEffects()
 
     init(_ id: MemberID, of layout: ModelLayout) {
-        let configuration: RaftConfiguration = RaftConfiguration(id: id, preVote: layout.hasPreVote, checkQuorum: layout.hasPreVote)
+        var configuration = RaftConfiguration(id: id, preVote: layout.hasPreVote, checkQuorum: layout.hasPreVote)
+        if layout.hasSmallAppends { configuration.messageBytesMax = 1 }
         let disk: ModelDisk = ModelDisk(founding: ConfState(voters: layout.voters, learners: layout.learners))
         self.configuration = configuration
         self.disk = disk
         hasSlowDisk = layout.slowDisks.contains(id)
+        trustsSnapshots = layout.trustsSnapshots
         store = disk.store ?? ModelStore()
         node = Self.recover(configuration, from: disk, starts: 0)
     }
@@ -47,9 +50,9 @@ final class ModelMember {
     func receive(_ packet: ModelPacket) -> ModelEffects {
         guard isUp, store.admits(packet.message.from) else { return ModelEffects() }
         // A snapshot comes by a connection that its sender has opened.
-        node.step(packet.message, isConfirmed: packet.store == nil)
+        node.step(packet.message, isConfirmed: packet.store == nil || trustsSnapshots)
         audit?.observe(received: packet.message, by: self)
-        if let snapshot = packet.store, node.offeredSnapshot == snapshot.applied { offered = snapshot }
+        if let snapshot = packet.store, trustsSnapshots || node.offeredSnapshot == snapshot.applied { offered = snapshot }
         return finishStep()
     }
 
@@ -61,6 +64,9 @@ final class ModelMember {
             case .propose(let name): clients.held.append(Bytes(name))
             case .change(let kind, let member):
                 _ = try node.propose(configurationChange: ConfigurationChange([.init(kind, member)]).encodedV1(), kind: .configurationChange)
+            case .setVoters(let voters):
+                let change = ConfigurationChange(from: store.confState.voters, to: voters)
+                _ = try node.propose(configurationChange: change.encodedV2(), kind: .configurationChangeV2)
             case .transfer(let target): try node.transferLeadership(to: target)
             case .takeover(let voters): takeOver(with: voters)
             }
@@ -85,7 +91,8 @@ final class ModelMember {
             guard !node.needsSnapshot else { return }
             disk.save(store)
             node.compact(through: store.applied.index)
-        case .crash, .restart, .loseStore:
+        case .crash, .restart, .tear, .loseStore:
+            if action == .tear, let write = writes.first { disk.tear(write) }
             if action == .loseStore { disk.store = nil }
             restart()
             isUp = action != .crash

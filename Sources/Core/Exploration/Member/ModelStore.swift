@@ -44,7 +44,8 @@ struct ModelStore {
         } else if node.applyTakeover(voters: change.takeoverVoters, at: applied.index) {
             takeovers.append(Takeover(position: applied, voters: change.takeoverVoters))
         }
-        let (after, member): (ConfState, MemberID) = (node.confState, change.changes[0].member)
+        let after: ConfState = node.confState
+        let member: MemberID = change.isJoint ? .zero : change.changes.first?.member ?? .zero
         if after.voters != confState.voters { newcomer = confState.voters.count == 1 && !confState.contains(member) ? member : .zero }
         (confState, lastChange) = (after, applied.index)
     }
@@ -55,8 +56,14 @@ extension Entry {
     var change: ConfigurationChange? { kind == .normal ? nil : try? ConfigurationChange(decoding: data, kind: kind) }
 }
 
-/// The context of a takeover has one byte for each voter.
 extension ConfigurationChange {
+    init(from old: [MemberID], to new: [MemberID]) {
+        let additions: [Single] = new.filter { !old.contains($0) }.map { Single(.addVoter, $0) }
+        let removals: [Single] = old.filter { !new.contains($0) }.map { Single(.removeMember, $0) }
+        self.init(transition: .jointImplicit, additions + removals)
+    }
+
+    /// The context of a takeover has one byte for each voter.
     init(takeoverBy voters: [MemberID]) { self.init(takeover: Bytes(voters.map { UInt8($0.rawValue) })) }
 
     var takeoverVoters: [MemberID] { context.array.map { MemberID(UInt64($0)) } }

@@ -6,7 +6,8 @@ extension ModelStep {
     private static let changes: [ConfigurationChange.Kind] = [.addVoter, .addLearner, .removeMember]
 
     private static var usage: String {
-        "write deliver|drop FROM TO [NTH], propose MEMBER NAME, add-voter|add-learner|remove|transfer MEMBER OTHER, takeover MEMBER VOTER,VOTER, "
+        "write deliver|drop FROM TO [NTH], propose MEMBER NAME, add-voter|add-learner|remove|transfer MEMBER OTHER, "
+            + "takeover|set-voters MEMBER VOTER,VOTER, "
             + "\(MemberAction.Plain.allCases.map(\.rawValue).joined(separator: "|")) MEMBER, drop-all MEMBER, or settle [MEMBER ...]"
     }
 
@@ -20,7 +21,8 @@ extension ModelStep {
             self = words[0] == "drop" ? .drop(from: id, to: to, position: nth - 1) : .deliver(from: id, to: to, position: nth - 1)
         case ("propose", 3): self = .act(id, .propose(words[2]))
         case ("transfer", 3): self = .act(id, .transfer(to: try layout.member(words[2])))
-        case ("takeover", 3): self = .act(id, .takeover(voters: try words[2].split(separator: ",").map(String.init).map(layout.member).sorted()))
+        case ("takeover", 3): self = .act(id, .takeover(voters: try layout.members(words[2])))
+        case ("set-voters", 3): self = .act(id, .setVoters(try layout.members(words[2])))
         case (let verb, 3):
             guard let kind = Self.changes.first(where: { $0.scriptText == verb }) else { throw ScriptMistake(Self.usage) }
             self = .act(id, .change(kind, try layout.member(words[2])))
@@ -37,6 +39,7 @@ extension ModelStep {
         case .act(let id, .plain(let plain)): "\(plain.rawValue) \(id)"
         case .act(let id, .propose(let name)): "propose \(id) \(name)"
         case .act(let id, .change(let kind, let member)): "\(kind.scriptText) \(id) \(member)"
+        case .act(let id, .setVoters(let voters)): "set-voters \(id) \(voters.scriptText)"
         case .act(let id, .transfer(let target)): "transfer \(id) \(target)"
         case .act(let id, .takeover(let voters)): "takeover \(id) \(voters.scriptText)"
         }

@@ -27,7 +27,8 @@ extension Entry {
         let place: String = index == .zero ? "" : "\(index)@\(term):"
         guard let change else { return place + (isFence ? "fence" : data.string) }
         if change.isTakeover { return place + "takeover(\(change.takeoverVoters.scriptText))" }
-        return place + "\(change.changes[0].kind.scriptText)(\(change.changes[0].member))"
+        if change.leavesJoint { return place + "leave-joint" }
+        return place + change.changes.map { "\($0.kind.scriptText)(\($0.member))" }.joined(separator: "+")
     }
 }
 
@@ -72,6 +73,7 @@ extension ModelMember {
         var words: [String] = ["\(node.role)"]
         words += fields(["term": node.term, "vote": node.hardState.vote, "leader": node.leader, "commit": node.committed])
         words += fields(["voters": store.confState.voters.scriptText, "learners": store.confState.learners.scriptText, "newcomer": node.newcomer])
+        words += fields(["outgoing": store.confState.votersOutgoing.scriptText])
         words += fields(["history": store.history, "unconfirmed": store.takeovers.last?.isConfirmed == false, "storeLost": node.needsSnapshot])
         words += fields(["unwritten": writes.count, "held": clients.held.map(\.string).joined(separator: ",")])
         words += fields(["applied": store.writes.map(\.string).joined(separator: ",")])

@@ -6,6 +6,10 @@ enum ModelStep: Equatable {
     case act(MemberID, MemberAction)
     case deliver(from: MemberID, to: MemberID, position: Int)
     case drop(from: MemberID, to: MemberID, position: Int)
+    /// Sets the oldest message of the link aside, so that any number of later ones can overtake it.
+    case delay(from: MemberID, to: MemberID)
+    /// Delivers the message that was first set aside.
+    case release(from: MemberID, to: MemberID)
 }
 
 /// One state of a cluster: its members, the messages under way, and what the rules need to know of its past. Its numbers refer to a `MemberGraph`.
@@ -22,6 +26,7 @@ struct ModelCluster {
     private(set) var members: [Int]
     /// Ordered by link, and on each link by age.
     private(set) var network: [MemberGraph.Transit] = []
+    private(set) var delayed: [MemberGraph.Transit] = []
     private var ledger: Int = 0
     private var reads: [Read] = []
     /// After a takeover, logs may contradict each other. The replica then decides who is shut out.
@@ -38,6 +43,9 @@ struct ModelCluster {
         return position < network.count - first && network[first + position].link == network[first].link ? first + position : nil
     }
 
+    /// The place of a message in `delayed`.
+    func delayedPlace(from: MemberID, to: MemberID) -> Int? { delayed.firstIndex { $0.from == from.rawValue && $0.to == to.rawValue } }
+
     /// Returns what a member did; nil if none was involved. Requires that the step's message exists.
     mutating func take(_ step: ModelStep, in graph: MemberGraph) -> MemberGraph.Edge? {
         switch step {
@@ -45,16 +53,22 @@ struct ModelCluster {
             if case .takeover = action { mayHaveForked = true }
             if case .plain(.crash) = action { network.removeAll { $0.to == id.rawValue } }
             return feed(graph.input(for: action), to: id, in: graph)
-        case .deliver(let from, let to, let position): return feed(.packet(remove(from: from, to: to, position: position)), to: to, in: graph)
+        case .deliver(let from, let to, let position): return feed(.packet(Int(remove(from: from, to: to, position: position).packet)), to: to, in: graph)
         case .drop(let from, let to, let position):
             _ = remove(from: from, to: to, position: position)
             return nil
+        case .delay(let from, let to):
+            delayed.append(remove(from: from, to: to, position: 0))
+            return nil
+        case .release(let from, let to):
+            guard let place = delayedPlace(from: from, to: to) else { preconditionFailure("no such message is delayed") }
+            return feed(.packet(Int(delayed.remove(at: place).packet)), to: to, in: graph)
         }
     }
 
-    private mutating func remove(from: MemberID, to: MemberID, position: Int) -> Int {
+    private mutating func remove(from: MemberID, to: MemberID, position: Int) -> MemberGraph.Transit {
         guard let place = place(from: from, to: to, position: position) else { preconditionFailure("no such message is under way") }
-        return Int(network.remove(at: place).packet)
+        return network.remove(at: place)
     }
 
     private mutating func feed(_ input: MemberGraph.Input, to id: MemberID, in graph: MemberGraph) -> MemberGraph.Edge {
@@ -102,6 +116,8 @@ struct ModelCluster {
         hasher.add(count: ledger << 1 | (mayHaveForked ? 1 : 0))
         hasher.add(count: network.count)
         for transit in network { hasher.add(count: Int(transit.packet) << 16 | transit.link) }
+        hasher.add(count: delayed.count)
+        for transit in delayed { hasher.add(count: Int(transit.packet) << 16 | transit.link) }
         for read in reads { hasher.add([read.member.rawValue, read.context, read.history.rawValue, read.floor.rawValue]) }
     }
 

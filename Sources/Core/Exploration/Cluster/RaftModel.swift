@@ -20,12 +20,14 @@ struct RaftModel: ExplorableModel {
         case drop
         case reorder
         case deliver
+        case delay
 
         init(_ words: [String], in layout: ModelLayout) throws(ScriptMistake) {
             switch words {
             case ["drop"]: self = .drop
             case ["reorder"]: self = .reorder
             case ["deliver"]: self = .deliver
+            case ["delay"]: self = .delay
             default: self = .step(try ModelStep(words, in: layout))
             }
         }
@@ -64,6 +66,9 @@ struct RaftModel: ExplorableModel {
 
     func steps(from state: State) -> [Step] {
         var steps: [Step] = state.cluster.dueSteps(in: graph).map { Step(step: $0, beginsExchange: delivery == .exchanges) }
+        for transit in state.cluster.delayed {
+            steps.append(Step(step: .release(from: MemberID(UInt64(transit.from)), to: MemberID(UInt64(transit.to)))))
+        }
         for event in events where state.spent & (event.bit | event.earlierBit) == event.earlierBit {
             func allow(_ step: ModelStep) { steps.append(Step(step: step, cost: event.bit)) }
             for choice in event.choices {
@@ -72,6 +77,7 @@ struct RaftModel: ExplorableModel {
                 // Nobody can tell whether a message was lost before it became the oldest.
                 case .drop: state.cluster.forEachMessage { if $2 == 0 { allow(.drop(from: $0, to: $1, position: 0)) } }
                 case .deliver: state.cluster.forEachMessage { if $2 == 0 { allow(.deliver(from: $0, to: $1, position: 0)) } }
+                case .delay: state.cluster.forEachMessage { if $2 == 0 { allow(.delay(from: $0, to: $1)) } }
                 case .reorder: state.cluster.forEachMessage { if $2 > 0 { allow(.deliver(from: $0, to: $1, position: $2)) } }
                 }
             }

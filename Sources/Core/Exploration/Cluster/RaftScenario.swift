@@ -13,7 +13,8 @@ package struct RaftScenario: ExplorableScenario {
     /// The lines of a script that leads to the first state.
     let opening: [String]
     /// Each line allows one step, at any time: one of those that `|` separates. `drop` loses any message, and `reorder` lets any message overtake
-    /// the earlier ones on its link. `deliver` lets a single message arrive, also where delivery is by exchanges.
+    /// the earlier ones on its link. `delay` lets any message arrive at any later time. `deliver` lets a single message arrive,
+    /// also where delivery is by exchanges.
     let events: [String]
     /// Needed where a split election repeats by itself.
     let termMax: UInt64?

@@ -64,7 +64,7 @@ package struct InteractionScript {
             let steps: [ModelStep] = cluster.dueSteps(in: graph).filter { step in
                 switch step {
                 case .act(let id, _): members.contains(id)
-                case .deliver(let from, let to, _), .drop(let from, let to, _): members.contains(from) && members.contains(to)
+                case .deliver(let from, let to, _), .drop(let from, let to, _), .delay(let from, let to), .release(let from, let to): members.contains(from) && members.contains(to)
                 }
             }
             guard !steps.isEmpty, cluster.violation == nil else { return output }
@@ -83,12 +83,16 @@ package struct InteractionScript {
 
     /// Also names the message that the step is about.
     private mutating func take(_ step: ModelStep) throws(ScriptMistake) -> [String] {
+        let transit: MemberGraph.Transit?
         switch step {
         case .act: return effects(of: step)
         case .deliver(let from, let to, let position), .drop(let from, let to, let position):
-            guard let place = cluster.place(from: from, to: to, position: position) else { throw ScriptMistake("no such message is under way") }
-            return ["(\(text(of: cluster.network[place])))"] + effects(of: step)
+            transit = cluster.place(from: from, to: to, position: position).map { cluster.network[$0] }
+        case .delay(let from, let to): transit = cluster.place(from: from, to: to, position: 0).map { cluster.network[$0] }
+        case .release(let from, let to): transit = cluster.delayedPlace(from: from, to: to).map { cluster.delayed[$0] }
         }
+        guard let transit else { throw ScriptMistake("no such message is under way") }
+        return ["(\(text(of: transit)))"] + effects(of: step)
     }
 
     private mutating func effects(of step: ModelStep) -> [String] {

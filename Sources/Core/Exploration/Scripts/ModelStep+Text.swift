@@ -6,7 +6,7 @@ extension ModelStep {
     private static let changes: [ConfigurationChange.Kind] = [.addVoter, .addLearner, .removeMember]
 
     private static var usage: String {
-        "write deliver|drop FROM TO [NTH], propose MEMBER NAME, add-voter|add-learner|remove|transfer MEMBER OTHER, "
+        "write deliver|drop FROM TO [NTH], delay|release FROM TO, propose MEMBER NAME, add-voter|add-learner|remove|transfer MEMBER OTHER, "
             + "takeover|set-voters MEMBER VOTER,VOTER, "
             + "\(MemberAction.Plain.allCases.map(\.rawValue).joined(separator: "|")) MEMBER, drop-all MEMBER, or settle [MEMBER ...]"
     }
@@ -19,6 +19,8 @@ extension ModelStep {
             guard let nth = words.count == 4 ? Int(words[3]) : 1, nth >= 1 else { throw ScriptMistake("count the messages of a link from 1") }
             let to: MemberID = try layout.member(words[2])
             self = words[0] == "drop" ? .drop(from: id, to: to, position: nth - 1) : .deliver(from: id, to: to, position: nth - 1)
+        case ("delay", 3): self = .delay(from: id, to: try layout.member(words[2]))
+        case ("release", 3): self = .release(from: id, to: try layout.member(words[2]))
         case ("propose", 3): self = .act(id, .propose(words[2]))
         case ("transfer", 3): self = .act(id, .transfer(to: try layout.member(words[2])))
         case ("takeover", 3): self = .act(id, .takeover(voters: try layout.members(words[2])))
@@ -36,6 +38,8 @@ extension ModelStep {
         switch self {
         case .deliver(let from, let to, let position): "deliver \(from) \(to)" + (position == 0 ? "" : " \(position + 1)")
         case .drop(let from, let to, let position): "drop \(from) \(to)" + (position == 0 ? "" : " \(position + 1)")
+        case .delay(let from, let to): "delay \(from) \(to)"
+        case .release(let from, let to): "release \(from) \(to)"
         case .act(let id, .plain(let plain)): "\(plain.rawValue) \(id)"
         case .act(let id, .propose(let name)): "propose \(id) \(name)"
         case .act(let id, .change(let kind, let member)): "\(kind.scriptText) \(id) \(member)"

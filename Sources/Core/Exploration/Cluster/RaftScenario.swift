@@ -36,7 +36,10 @@ package struct RaftScenario: ExplorableScenario {
 
     package func explore(statesMax: Int) -> SearchResult<String> {
         let model: RaftModel
-        do throws(ScriptMistake) { model = try RaftModel(self) } catch { preconditionFailure("scenario \(name): \(error)") }
+        do throws(ScriptMistake) { model = try RaftModel(self) } catch {
+            // An opening names messages, which a changed node may no longer send.
+            return SearchResult(states: 0, depth: 0, end: .violation("the scenario cannot be played: \(error)", path: opening))
+        }
         return model.search(statesMax: statesMax).described { path in
             do throws(ScriptMistake) { return try InteractionScript.run(opening + model.singleSteps(of: path).map(\.scriptText)) } catch {
                 preconditionFailure("the violation in scenario \(name) cannot be repeated: \(error)")

@@ -167,6 +167,16 @@ struct ReplicatedLog: ~Copyable {
         return false
     }
 
+    /// Requires `end` ≤ lastIndex + 1.
+    func lastUncommittedChange(before end: LogIndex) -> LogIndex? {
+        var index: LogIndex = end.previous
+        while index > committed {
+            if ring.kind(at: offset(of: index)) != .normal { return index }
+            index = index.previous
+        }
+        return nil
+    }
+
     // MARK: Writing
 
     mutating func reserve(_ extra: Int) { ring.reserve(extra) }

@@ -32,7 +32,17 @@ extension RaftNode {
         return !log.hasConfigurationChange(after: log.applied, through: log.committed) && !holdsTakeover
     }
 
+    /// A leader appends a change only when the one before is committed, so all changes in a log but the last are committed. A torn write can keep
+    /// the entries and lose the commit index that says so. Votes would then be counted two changes behind, where quorums need not overlap.
+    private mutating func commitEarlierChanges() {
+        // The entry of a takeover waits for no earlier one.
+        guard role != .leader, !isTakingOver, !holdsTakeover else { return }
+        guard let last = log.lastUncommittedChange(before: log.lastIndex.next), let earlier = log.lastUncommittedChange(before: last) else { return }
+        _ = log.commit(to: earlier)
+    }
+
     mutating func startElection(_ campaign: Campaign) {
+        commitEarlierChanges()
         guard mayCampaign else { return }
         campaignedByTransfer = campaign == .transfer
         switch campaign {

@@ -31,6 +31,8 @@ struct ModelCluster {
     private var reads: [Read] = []
     /// After a takeover, logs may contradict each other. The replica then decides who is shut out.
     private var mayHaveForked: Bool = false
+    /// The model goes on where the replica would decide, so from then on an acknowledgement proves nothing.
+    private var hasContradiction: Bool = false
     private(set) var violation: String?
 
     init(_ layout: ModelLayout) { members = Array(layout.members.indices) }
@@ -53,7 +55,8 @@ struct ModelCluster {
             if case .takeover = action { mayHaveForked = true }
             if case .plain(.crash) = action { network.removeAll { $0.to == id.rawValue } }
             return feed(graph.input(for: action), to: id, in: graph)
-        case .deliver(let from, let to, let position): return feed(.packet(Int(remove(from: from, to: to, position: position).packet)), to: to, in: graph)
+        case .deliver(let from, let to, let position):
+            return feed(.packet(Int(remove(from: from, to: to, position: position).packet)), to: to, in: graph)
         case .drop(let from, let to, let position):
             _ = remove(from: from, to: to, position: position)
             return nil
@@ -99,13 +102,15 @@ struct ModelCluster {
             guard read.history == after.history, answer.index < read.floor else { continue }
             violation = "a read is stale: member \(after.id) serves it at entry \(answer.index), and \(read.floor) was committed before it began"
         }
-        if violation == nil, !mayHaveForked, let refusal = effects.refusals.first(where: \.isContradiction) {
+        guard let refusal = effects.refusals.first(where: \.isContradiction) else { return }
+        hasContradiction = true
+        if violation == nil, !mayHaveForked {
             violation = "the logs of members \(refusal.from) and \(after.id) contradict each other: \(refusal.reason)"
         }
     }
 
     private func refute(_ conclusions: [Conclusion], of id: MemberID, after ledger: Int, in graph: MemberGraph) -> String? {
-        guard !conclusions.isEmpty else { return nil }
+        guard !conclusions.isEmpty, !hasContradiction else { return nil }
         let committed: LogIndex = graph.ledgers.lastCommitted(in: .zero, of: ledger)
         let evidence = Conclusion.Evidence(members: members.map { graph.views[$0] }, committed: committed, mayHaveForked: mayHaveForked)
         return conclusions.compactMap { $0.violation(by: id, in: evidence) }.first
@@ -113,7 +118,7 @@ struct ModelCluster {
 
     func add(to hasher: inout StateHasher) {
         for member in members { hasher.add(count: member) }
-        hasher.add(count: ledger << 1 | (mayHaveForked ? 1 : 0))
+        hasher.add(count: ledger << 2 | (hasContradiction ? 2 : 0) | (mayHaveForked ? 1 : 0))
         hasher.add(count: network.count)
         for transit in network { hasher.add(count: Int(transit.packet) << 16 | transit.link) }
         hasher.add(count: delayed.count)

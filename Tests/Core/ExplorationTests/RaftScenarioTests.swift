@@ -12,6 +12,7 @@ import Testing
             ("cluster voters=1,2,3; timeout 1; settle", "propose 1 a; read 1|read 2"),
             ("cluster voters=1,2; timeout 1; settle", "propose 1 a; lose-store 2; tick 1"),
             ("cluster voters=1 learners=2,3; timeout 1; settle", "takeover 2 2,3; propose 1 a|restart 2"),
+            ("cluster voters=1,2 slow-disks=2 appends=small; timeout 1; settle", "set-voters 1 1; propose 1 a; delay|tear 2"),
         ]
 
         /// In another order, other paths stand for the states. If equal fingerprints hid a difference, the numbers could differ.
@@ -27,8 +28,15 @@ import Testing
             for scenario in RaftScenario.all { #expect(scenario.explore(statesMax: 20).states == 20, "\(scenario.name)") }
         }
 
-        @Test func `a violation prints as a script that repeats it`() throws {
-            let scenario: RaftScenario = RaftScenario("twice", opening: "cluster voters=1,2; timeout 1; settle", events: "propose 2 a; propose 2 a")
+        @Test func `an opening that cannot be played fails its scenario`() {
+            let scenario = RaftScenario("wrong", opening: "cluster voters=1,2; deliver 1 2", events: "tick 1")
+            #expect(scenario.explore(statesMax: 20).path == ["cluster voters=1,2", "deliver 1 2"])
+        }
+
+        @Test(arguments: [RaftScenario.Delivery.single, .exchanges])
+        func `a violation prints as a script that repeats it`(delivery: RaftScenario.Delivery) throws {
+            let opening: String = "cluster voters=1,2; timeout 1; settle; propose 2 a; delay 2 1"
+            let scenario = RaftScenario("twice", opening: opening, events: "propose 2 a", delivery: delivery)
             let script: [String] = try #require(scenario.explore(statesMax: 1000).path)
             #expect(script.last == "    VIOLATION: write a is applied twice")
             #expect(try InteractionScript.run(script) == script)

@@ -32,7 +32,7 @@ import Testing
         #expect(script.last == "    VIOLATION: entry 7@122 has passed from one history into another")
     }
 
-    @Test(arguments: ["tick", "tick 3", "jump 1", "deliver 1 2", "deliver 1 2 0", "remove 1 7", "settle x", "takeover 1 1,3"])
+    @Test(arguments: ["tick", "tick 3", "jump 1", "deliver 1 2", "deliver 1 2 0", "release 1 2", "remove 1 7", "settle x", "takeover 1 1,3"])
     func `a wrong step is reported with its line`(step: String) {
         let mistake: ScriptMistake? = #expect(throws: ScriptMistake.self) { try InteractionScript.run(["cluster voters=1,2", step]) }
         #expect(mistake?.description.hasPrefix("line 2, `\(step)`: ") == true)

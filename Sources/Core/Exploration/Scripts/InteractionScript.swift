@@ -64,7 +64,8 @@ package struct InteractionScript {
             let steps: [ModelStep] = cluster.dueSteps(in: graph).filter { step in
                 switch step {
                 case .act(let id, _): members.contains(id)
-                case .deliver(let from, let to, _), .drop(let from, let to, _), .delay(let from, let to), .release(let from, let to): members.contains(from) && members.contains(to)
+                case .deliver(let from, let to, _), .drop(let from, let to, _), .delay(let from, let to), .release(let from, let to):
+                    members.contains(from) && members.contains(to)
                 }
             }
             guard !steps.isEmpty, cluster.violation == nil else { return output }

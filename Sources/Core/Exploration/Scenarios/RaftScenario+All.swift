@@ -1,6 +1,12 @@
 extension RaftScenario {
+    package static let all: [RaftScenario] = directed + broad
+
+    /// Each begins shortly before a situation in which a safety condition decides. They come first, because they have few states.
+    private static let directed: [RaftScenario] =
+        [ofTerms, ofMembership, ofSnapshots, ofSnapshots.map(\.withTrustedSnapshots), ofReads, ofTakeovers].flatMap { $0 }
+
     /// Each takes seconds in an optimized build. One more event multiplies the states by about ten.
-    package static let all: [RaftScenario] = [
+    private static let broad: [RaftScenario] = [
         RaftScenario(
             "election",
             opening: "cluster voters=1,2,3 slow-disks=3 pre-vote=off",

@@ -34,6 +34,10 @@
         case aloneDespiteChange
         /// A takeover removes the entry of an earlier one, which may be committed.
         case earlierTakeoverCut
+        /// A leader accepts a change of membership before it has applied the last one.
+        case twoChangesAtOnce
+        /// A member campaigns before it has applied a committed change of membership.
+        case campaignBeforeChangeApplied
         // Storage and replica
         /// Entries whose effect is in the database are applied again after a restart.
         case applyTwice

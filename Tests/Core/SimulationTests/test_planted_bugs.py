@@ -76,17 +76,24 @@ BUGS = {
 
 # The scenario of `etcd-sim explore` that finds a bug, and the rule that it breaks.
 EXPLORED_BUGS: dict[str, tuple[str, str]] = {
-    "voteTwice": ("election", "both lead"),
-    "voteForShorterLog": ("replication", "contradict each other"),
+    "voteTwice": ("election", "vote that is not on its disk"),
+    "voteForShorterLog": ("replication", "log that is behind"),
     "fenceIgnored": ("fences", "applied twice"),
     "forwardTwice": ("fences", "applied twice"),
-    "voteGivenUpWithLeader": ("succession-rivals", "both lead"),
-    "eitherOfTwoDecidesAlone": ("newcomer", "stale"),
-    "aloneDespiteChange": ("newcomer-leads", "both committed"),
+    "voteGivenUpWithLeader": ("succession-rivals", "takes back its vote"),
+    "eitherOfTwoDecidesAlone": ("newcomer", "without the votes of a quorum"),
+    "aloneDespiteChange": ("newcomer-leads", "without the votes of a quorum"),
     "readWithoutQuorum": ("reads", "stale"),
     "readBeforeTermCommitted": ("reads", "stale"),
     "followerReadWithoutQuorum": ("learner-reads", "stale"),
     "earlierTakeoverCut": ("takeover-twice", "both succeed"),
+    "twoChangesAtOnce": ("two-changes", "accepts a change of membership"),
+    "campaignBeforeChangeApplied": ("unapplied-change", "campaigns before it has applied"),
+    "acknowledgeBeforeSync": ("slow-follower", "on its disk"),
+    "commitOlderTerm": ("divergent-tail", "of an earlier term"),
+    "truncateOnOldAppend": ("late-append", "discards entries"),
+    "learnerInQuorum": ("four-voters", "not on the disks of a quorum"),
+    "applyBeforeDurable": ("slow-leader-reads", "applies an entry"),
 }
 
 # The seeds that have exposed a bug, by profile.

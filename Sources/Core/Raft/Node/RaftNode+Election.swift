@@ -28,6 +28,9 @@ extension RaftNode {
     /// Votes are counted in the applied configuration, so every committed change must be applied first (thesis §4).
     var mayCampaign: Bool {
         guard role != .leader, isPromotable, !mayNotLead, !isTakingOver else { return false }
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.campaignBeforeChangeApplied) { return !holdsTakeover }
+        #endif
         guard log.hasConfigurationChange(after: log.applied, through: log.lastIndex) else { return true }
         return !log.hasConfigurationChange(after: log.applied, through: log.committed) && !holdsTakeover
     }

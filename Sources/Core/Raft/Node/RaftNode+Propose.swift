@@ -73,6 +73,9 @@ extension RaftNode {
     }
 
     private func checkConfigurationChange(_ change: ConfigurationChange) throws(RaftError) {
+        #if PLANTED_BUGS
+            if PlantedBug.isActive(.twoChangesAtOnce), pendingChange > log.applied { return }
+        #endif
         guard pendingChange <= log.applied else { throw .configurationChangePending(at: pendingChange) }
         guard !change.isTakeover else { throw .invalidConfigurationChange("a takeover cannot be proposed") }
         let isJoint = membership.isJoint

@@ -8,18 +8,18 @@ FROM swift:6.3-bookworm AS build
 RUN apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends \
         binutils ca-certificates debian-archive-keyring
 WORKDIR /source
-# The C libraries are those of a release.
+# The C libraries are those of a release. Scripts are run with sh, because those of a zip file are not executable.
 COPY Sources/Scripts/setup.sh Sources/Scripts/
-RUN Sources/Scripts/setup.sh "for-$(dpkg --print-architecture)"
+RUN sh Sources/Scripts/setup.sh "for-$(dpkg --print-architecture)"
 # Only what the compiler reads, so that no other change compiles anything again. .dockerignore leaves out the rest of Sources.
 COPY Package.swift ./
 COPY Sources Sources
-RUN ETCD_BUILD_WITHOUT_TESTS=1 RELEASE_FOR="$(dpkg --print-architecture)" Sources/Scripts/release.sh etcd-suite && rm -rf .build/static-*
+RUN ETCD_BUILD_WITHOUT_TESTS=1 RELEASE_FOR="$(dpkg --print-architecture)" sh Sources/Scripts/release.sh etcd-suite && rm -rf .build/static-*
 COPY docker/tree.sh docker/compat.sh docker/
-RUN RELEASE_FOR="$(dpkg --print-architecture)" docker/tree.sh /image
+RUN RELEASE_FOR="$(dpkg --print-architecture)" sh docker/tree.sh /image
 
 FROM build AS compat-files
-RUN RELEASE_FOR="$(dpkg --print-architecture)" docker/compat.sh /image
+RUN RELEASE_FOR="$(dpkg --print-architecture)" sh docker/compat.sh /image
 
 FROM scratch AS compat
 COPY --from=compat-files /image /

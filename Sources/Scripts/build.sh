@@ -14,7 +14,7 @@ printed=0
 set -- -debug-info-format none "$@"
 # The compiler spends a seventh of its time in malloc. Huge pages and larger caches save half of that.
 export GLIBC_TUNABLES="${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000:glibc.malloc.top_pad=67108864}"
-if [ -n "${RELEASE_FOR:-}" ]; then set -- Sources/Scripts/build-for.sh "$RELEASE_FOR" "$@"; else set -- swift build "$@"; fi
+if [ -n "${RELEASE_FOR:-}" ]; then set -- sh Sources/Scripts/build-for.sh "$RELEASE_FOR" "$@"; else set -- swift build "$@"; fi
 echo "build: $name (full output: $log)"
 { "$@" 2>&1 || echo $? >"$log.status"; } | tee "$log" | while IFS= read -r line; do
     case $line in

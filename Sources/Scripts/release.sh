@@ -52,7 +52,7 @@ for name in $shipped; do
     map=
     if [ "$name" = etcd-suite ]; then map="-Xlinker -Map=$scratch/etcd-suite.map"; fi
     # shellcheck disable=SC2086
-    Sources/Scripts/build.sh "$name${target:+-$target}" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $fold $libraries $map ${BUILD_FLAGS:-} --product "$name"
+    sh Sources/Scripts/build.sh "$name${target:+-$target}" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $fold $libraries $map ${BUILD_FLAGS:-} --product "$name"
     # The file is replaced in one step, so that a running member keeps the old one. The two hashes depend on the checkout's path.
     $strip -R .swift_modhash -R .note.gnu.build-id -o "$dist/.$name.new" "$built"
     [ -z "$commit" ] || name_commit "$dist/.$name.new"

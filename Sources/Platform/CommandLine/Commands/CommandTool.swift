@@ -27,6 +27,7 @@ package struct CommandTool: Sendable {
     /// `arguments` without the program's name.
     package func run(_ arguments: [String]) -> Int32 {
         StandardStreams.occupyClosed()
+        EndingSignals.handleInFirstProcess()
         let status = select(ByteText.exact(arguments))
         guard let failure = StandardStreams.outputFailure else { return status }
         printError("Error: \(failure) The output is not complete; what the command has changed stays changed.\n")

@@ -1,5 +1,5 @@
+import CommandLine
 import EtcdPlatform
-import Glibc
 
 /// Turns the signals that would end the tool into events of a loop, until `end` is called. Those that the caller has the tool ignore, as `nohup`
 /// does, stay ignored.
@@ -7,10 +7,7 @@ struct SignalWatch {
     private let signals: Signals?
 
     init(_ loop: EventLoop, _ received: @escaping (Int32) -> Void) {
-        let fatal = [SIGINT, SIGTERM, SIGHUP].filter { number in
-            var action = sigaction()
-            return unsafe sigaction(number, nil, &action) == 0 && action.__sigaction_handler.sa_handler == nil
-        }
+        let fatal: [Int32] = EndingSignals.heeded
         Signals.block()
         signals = try? Signals(loop) { if fatal.contains($0) { received($0) } }
         if signals == nil { Signals.unblock() }

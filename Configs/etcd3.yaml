@@ -16,6 +16,8 @@ initial-advertise-peer-urls: http://etcd3:2380
 # The list holds all members, including this one.
 initial-cluster: etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380
 initial-cluster-state: existing
+# With this it may be started first, and waits until it is announced.
+#join-when-added: true
 initial-cluster-token: etcd-swift
 
 # TLS for clients and metrics, and for other members: the URLs above then begin with https. Changed files are read again.

@@ -7,7 +7,7 @@ scrape_configs:
   # The rules expect "etcd" in the job's name.
   - job_name: etcd
     static_configs: [{targets: ["etcd0:2381", "etcd1:2381", "etcd2:2381"]}]
-    # The learner is there only after it was started, and the last two only in sites.yml: a fixed target would be reported as a member that is down.
+    # The learner may be left out, and the last two are only in sites.yml: a fixed target would be reported as a member that is down.
     dns_sd_configs: [{names: [etcd3, etcd4, etcd5], type: A, port: 2381, refresh_interval: 10s}]
     relabel_configs:
       - {source_labels: [__meta_dns_name], regex: (.+), target_label: instance, replacement: "$1:2381"}

@@ -5,7 +5,7 @@ import EtcdPlatform
 /// Values that etcd derives from the machine, and values that it starts on although they make no sense.
 extension EtcdConfiguration {
     /// True if the member has started before, so that the settings for its first start have no effect.
-    var hasLog: Bool {
+    package var hasLog: Bool {
         ((try? Files.list(walDirectory ?? dataDirectory + "/member/wal")) ?? []).contains { $0.hasSuffix(".wal") }
     }
 

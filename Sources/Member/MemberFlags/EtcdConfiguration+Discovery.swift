@@ -74,6 +74,12 @@ extension EtcdConfiguration {
             discovery = .cluster(try RunningCluster(flags))
         }
         fallsBackToProxy = flags.text("discovery-fallback") == "proxy"
+        let joinsByList: Bool = ways == ["initial-cluster"] && initialClusterState == .existing
+        joinsWhenAdded = flags.bool("join-when-added") && joinsByList
+        // This is no error, since a user's Compose file may give our fourth member another way to join.
+        if flags.bool("join-when-added"), !joinsByList {
+            notes.append("\(flags.describe("join-when-added")) has no effect without --initial-cluster and --initial-cluster-state=existing")
+        }
         guard discovery != nil else { return }
         initialCluster = [Member(name: name, peerURLs: advertisePeerURLs)]
         if initialClusterState == .existing, flags.text("discovery-srv").isEmpty, flags.list("join").isEmpty, !hasLog {

@@ -53,6 +53,8 @@ package struct EtcdConfiguration: Sendable {
     /// The founding members, by name; only a member without data uses them, see `checkBootstrap`.
     package var initialCluster: [Member] = []
     package var initialClusterState = ClusterState.new
+    /// The member starts only when the cluster lists it.
+    package var joinsWhenAdded: Bool = false
     package var initialClusterToken = "etcd-cluster"
     /// How to find the founding members; nil: `initialCluster` has them.
     package var discovery: Discovery?

@@ -13,6 +13,9 @@ extension EtcdFlags {
             "File for the word new. If there is no cluster to join, write it there while the members wait: the one with the first address of join "
                 + "then bootstraps a cluster."),
         .init(
+            "join-when-added", .bool, "false", section,
+            "Wait until another member of initial-cluster lists this one, instead of failing. Needs initial-cluster-state existing; not in etcd."),
+        .init(
             "discovery-srv", .string, "", section,
             "Domain whose DNS records list the members: _etcd-server-ssl._tcp for those with TLS, _etcd-server._tcp for others."),
         .init("discovery-srv-name", .string, "", section, "Name that those records have behind _etcd-server or _etcd-server-ssl."),

@@ -90,6 +90,7 @@ package enum EtcdProgram {
             ])
         MemoryLimit.adopt(logger)
         do throws(StartError) {
+            let flags: EtcdConfiguration = try AdditionWait(flags: flags, logger: logger).run()
             try RestoreWatch.begin(flags.dataDirectory, logger)
             let member = try Member(flags, logger: logger) { () throws(UsageError) in
                 guard case .serve(let flags, _) = try read(arguments) else { return flags }

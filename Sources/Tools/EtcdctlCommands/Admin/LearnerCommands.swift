@@ -9,7 +9,8 @@ import Offline
 enum LearnerCommands {
     static var add: Command {
         Command(
-            "add-learner <name>", "Announce a member of --joiners to the cluster, as a learner", text: "Start the member afterwards.",
+            "add-learner <name>", "Announce a member of --joiners to the cluster, as a learner",
+            text: "A member that waits with --join-when-added then joins by itself. Start any other afterwards.",
             examples: "etcd-admin --joiners m4=http://10.0.0.4:2380 add-learner m4"
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
@@ -57,7 +58,7 @@ enum LearnerCommands {
             ExitError.Status.error,
             """
             \(member.name) has the data of member \(GoText.hex(owner.member.rawValue)), which is of an earlier cluster or was removed, and cannot join \
-            with it. Nothing was changed. (`docker compose down --volumes` leaves a service of a profile running, with its volume.)
+            with it. Nothing was changed.
             `restore-member \(member.name)` stops it, keeps that data aside, and adds it to this cluster. With Docker Compose:
                 docker compose run --rm admin restore-member \(member.name)
                 docker compose up --detach \(member.name)

@@ -106,8 +106,8 @@ function instructions(cluster, member) {
     commands(Object.entries(settings).map(([name, value]) => `${name}=${shellWord(value)}`).join("\n")),
   ];
   const withCompose = [
-    h("p", "The Compose files have the service ", h("code", "etcd3"), " for a learner with that host name. Add ", h("code", "-f compose/FILE"),
-      " if you started the cluster with it."),
+    h("p", "The Compose files have the service ", h("code", "etcd3"), " for a learner with that host name. It joins by itself if it runs. ",
+      "Otherwise start it, with ", h("code", "-f compose/FILE"), " if you started the cluster with it."),
     commands("docker compose up --detach etcd3"),
   ];
   const isCompose = /^etcd3\b/.test(hostOf(member));

@@ -1,0 +1,111 @@
+import Cluster
+import CommandLine
+import Discovery
+import EtcdBase
+import EtcdHTTP
+import EtcdPlatform
+import EtcdWire
+import MemberFlags
+import Service
+
+/// Holds a member back until the cluster lists it (`--join-when-added`), so that it can be started together with the founders.
+///
+/// It does not open its data directory meanwhile: for a restore it is no member, and data of an earlier cluster reaches nobody. It answers only
+/// scrapers, who would otherwise report a member that is down. Start-up thread.
+struct AdditionWait {
+    let flags: EtcdConfiguration
+    let logger: Logger
+
+    private enum Finding {
+        /// With all members.
+        case listed([ClusterMember])
+        case unlisted
+        case noAnswer
+    }
+
+    /// A member with data may be the last one that is left, so it starts when no other has answered for this long.
+    private static let silenceMax: Interval = .seconds(10)
+
+    /// Returns the settings with which the member starts.
+    func run() throws(StartError) -> EtcdConfiguration {
+        guard flags.joinsWhenAdded, !flags.forceNewCluster else { return flags }
+        do {
+            let loop: EventLoop = try EventLoop()
+            let signals: Signals = try FounderSearch.endOnSignal(loop, logger)
+            defer { signals.cancel() }
+            let security: MemberSecurity = try MemberSecurity(flags, logger: Logger(level: .error))
+            let scrapers: HTTPServer = try serveScrapers(loop, security)
+            defer { scrapers.shutDown() }
+            let client: PooledHTTPClient = PooledHTTPClient(loop, dialer: security.dialer)
+            defer { client.close() }
+            return wait(client, loop)
+        } catch { throw StartError("\(error)") }
+    }
+
+    private func wait(_ client: PooledHTTPClient, _ loop: EventLoop) -> EtcdConfiguration {
+        let patientUntil: Instant = Clock.now + Self.silenceMax
+        var wasUnlisted: Bool = false
+        if !flags.hasLog { logger.info("this member waits until it is added to the cluster, and then joins by itself") }
+        while true {
+            switch ask(client, loop) {
+            case .listed(let members): return joining(members)
+            case .unlisted:
+                if flags.hasLog, !wasUnlisted { logger.warn(Self.leftoverText) }
+                wasUnlisted = true
+            case .noAnswer:
+                let mayBeLast: Bool = flags.hasLog && !wasUnlisted
+                if mayBeLast, patientUntil <= Clock.now { return flags }
+            }
+            loop.pause(wasUnlisted ? .seconds(1) : .milliseconds(250))
+        }
+    }
+
+    private static let leftoverText: String =
+        "the cluster does not list this member, which keeps its data and waits: it was removed, or the data is of an earlier cluster. "
+        + "etcd-admin restore-member moves the data aside, and adds the member"
+
+    /// Asks all others at once, since some may be down or behind.
+    private func ask(_ client: PooledHTTPClient, _ loop: EventLoop) -> Finding {
+        let urls: [TransportURL] = flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs)
+        var lists: [[ClusterMember]] = []
+        var request: HTTP1ClientRequest = HTTP1ClientRequest("GET", "/members")
+        request.lookupTimeout = .seconds(2)
+        request.deadline = .seconds(2)
+        for url in urls {
+            client.send(request, to: [url]) { outcome in
+                guard let response = try? outcome.get(), response.status == 200 else { return lists.append([]) }
+                lists.append((try? [ClusterMember](membersJSON: response.body.span)) ?? [])
+            }
+        }
+        let limit: Instant = Clock.now + .seconds(4)
+        while Clock.now < limit, lists.count < urls.count, !lists.joined().contains(where: isOwn) { loop.turn(until: limit) }
+        if let members = lists.first(where: { $0.contains(where: isOwn) }) { return .listed(members) }
+        return lists.joined().isEmpty ? .noAnswer : .unlisted
+    }
+
+    /// A member has no name before it has started, and its address may be changed later.
+    private func isOwn(_ member: ClusterMember) -> Bool {
+        member.name == flags.name || flags.advertisePeerURLs.contains { member.peerURLs.contains($0.text) }
+    }
+
+    /// The members may have changed since the settings were written.
+    private func joining(_ members: [ClusterMember]) -> EtcdConfiguration {
+        guard !flags.hasLog else { return flags }
+        var joining: EtcdConfiguration = flags
+        joining.initialCluster = members.filter { !isOwn($0) }.map { member in
+            EtcdConfiguration.Member(name: member.id.hex, peerURLs: member.peerURLs.compactMap { try? TransportURL($0) })
+        }
+        joining.initialCluster.append(EtcdConfiguration.Member(name: flags.name, peerURLs: flags.advertisePeerURLs))
+        return joining
+    }
+
+    private func serveScrapers(_ loop: EventLoop, _ security: MemberSecurity) throws -> HTTPServer {
+        let pages: PageService = PageService(HTTPRoute.standard(MetricsRegistry()) { "this member waits until it is added to the cluster" })
+        let server: HTTPServer = HTTPServer(loop: loop, limits: .forScrapers(connections: 16), group: ServerGroup(), http: pages)
+        pages.server = server
+        for listener in try Listeners.open(flags.listenMetricsURLs, Socket.ListenOptions(), security.clients, flag: "listen-metrics-urls") {
+            try server.serve(listener)
+        }
+        return server
+    }
+}

@@ -16,6 +16,11 @@ package struct RestoreMarks: Sendable {
     package var stopFile: String { folder + "/stop" }
     /// Exists while some members of the cluster may have their new data and others not. Holds the name under which the old data is kept.
     package var replacingFile: String { folder + "/replacing" }
+    /// Made by a member that stops for a restore, and will start again by itself.
+    package var returnFile: String { folder + "/returns" }
+
+    /// If this fails, the restore only ends before the member is back.
+    package func promiseReturn() { _ = try? FileDescriptor(returnFile, [.write, .create]) }
 
     package var isStopRequested: Bool {
         guard Files.stamp(stopFile) != nil, let file = try? FileDescriptor(stopFile, .write) else { return false }

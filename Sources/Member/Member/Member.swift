@@ -45,7 +45,7 @@ package final class Member {
     /// The member stops in order, but not with success.
     private var hasLostFile = false
     var isStopping = false
-    /// The member has stopped in order to start again, which puts its data aside.
+    /// The member has stopped in order to start again, on other data.
     private(set) var startsAgain: Bool = false
     private var drainedCount = 0
 
@@ -317,7 +317,7 @@ package final class Member {
                 if number == SIGHUP, !terminal.isGone { return readSettingsAgain() }
                 let name = number == SIGINT ? "interrupt" : number == SIGHUP ? "hangup" : "terminated"
                 logger.info("received signal; shutting down", ["signal": .string(name)])
-                startsAgain = false
+                startsAgain = RestoreWatch.takeRestart() && !isStopping
                 stop()
             }
             loop.run()

@@ -2,16 +2,19 @@
 
 import fcntl
 import json
+import os
 import re
 import shutil
 import struct
 import subprocess
+import types
 
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.pair import http
 from etcdtest.rpc import watch
-from etcdtest.server import Server
+from etcdtest.server import Server, free_port
 from etcdtest.waiting import PATIENCE, until
 
 ADMIN = paths.OURS.parent / "etcd-admin"
@@ -246,3 +249,54 @@ def test_a_member_that_does_not_stop_keeps_its_data(clusters, tmp_path):
     done = subprocess.run(admin.command("--wait=1s", "restore", snapshot), capture_output=True, text=True, timeout=PATIENCE)
     assert done.returncode == 1 and "m1 still runs, and nothing was replaced" in done.stderr, done
     assert official.any().get(b"key") == b"later" and admin("kept").stdout == ""
+
+
+def test_a_restore_that_is_interrupted_before_it_replaces_anything_is_undone(clusters, tmp_path):
+    # This member does not stop, so that the restore waits.
+    official = clusters("3.5.16")
+    admin, marks = Admin(official, tmp_path), official.any().data / ".restore"
+    snapshot = admin.save(official.any())
+    official.any().put(b"key", b"later")
+    with subprocess.Popen(admin.command("restore", snapshot), stderr=subprocess.PIPE, text=True) as restore:
+        until((marks / "stop").exists, "the restore asks the member to stop")
+        restore.terminate()
+        assert "the restore is undone" in restore.stderr.read() and restore.wait() == 143
+    assert official.any().get(b"key") == b"later" and admin("kept").stdout == "" and not (marks / "new").exists()
+
+
+def test_a_restore_that_is_interrupted_later_is_finished(admin, three):
+    snapshot = admin.save(three.any())
+    three.any().put(b"key", b"later")
+    # A full pipe holds the restore up before it ends.
+    reader, writer = os.pipe()
+    os.write(writer, bytes(fcntl.fcntl(writer, fcntl.F_GETPIPE_SZ)))
+    with subprocess.Popen(admin.command("restore", snapshot), stdout=writer, stderr=subprocess.PIPE, text=True) as restore, open(reader) as printed:
+        os.close(writer)
+        until((three.members[0].data / ".before-restore").exists, "the restore replaces the data")
+        restore.terminate()
+        assert "it is being finished" in restore.stderr.readline()
+        assert "Restored m1" in printed.read() and restore.wait() == 0
+    admin.restart(*three.members)
+    assert three.any().get(b"key") == b"saved"
+
+
+def test_a_waiting_member_joins_when_it_is_added_and_waits_again_when_it_was_removed(clusters, tmp_path):
+    cluster = clusters("ours")
+    founder, admin = cluster.any(), Admin(cluster, tmp_path)
+    founder.put(b"key", b"value")
+    peer, client, metrics = (f"http://127.0.0.1:{free_port()}" for _ in range(3))
+    admin.joiners.append(types.SimpleNamespace(name="late", peer_url=peer, data=tmp_path / "late"))
+    command = [
+        paths.OURS, "--name=late", f"--data-dir={tmp_path}/late", f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
+        f"--listen-client-urls={client}", f"--advertise-client-urls={client}", f"--listen-metrics-urls={metrics}", "--join-when-added",
+        f"--initial-cluster=m1={founder.peer_url},gone=http://127.0.0.1:{free_port()},late={peer}", "--initial-cluster-state=existing"]
+    for said, cure in (("waits until it is added", "add-learner"), ("etcd-admin restore-member", "restore-member")):
+        member = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
+        try:
+            assert any(said in line for line in member.stderr) and http(f"{metrics}/metrics")[0] == 200
+            admin(cure, "late")
+            assert any("ready to serve" in line for line in member.stderr)
+            founder.call("MemberRemove", ID=next(one.ID for one in founder.call("MemberList").members if one.isLearner))
+            assert member.wait(PATIENCE) == 0
+        finally:
+            member.kill()

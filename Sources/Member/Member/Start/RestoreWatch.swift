@@ -4,12 +4,18 @@ import Discovery
 import EtcdBase
 import EtcdPlatform
 import Service
+import Synchronization
 
 /// Gives the data directory up to a restore (`RestoreMarks`): the member stops when one asks, and does not start before it is over.
 ///
-/// Whoever runs the member starts it again, on the restored data. The check has a thread of its own, because it must also reach a member that
-/// still looks for its cluster.
+/// Whoever runs the member starts it again, on the restored data. Process 1 of a container does that by itself: Docker would pause first, and call
+/// the container unhealthy meanwhile. The check has a thread of its own, because it must also reach a member that still looks for its cluster.
 enum RestoreWatch {
+    private static let wantsRestart: Atomic<Bool> = Atomic(false)
+
+    /// Whether the member starts again after the signal that it has just got. True only once: a further signal is a user's.
+    static func takeRestart() -> Bool { wantsRestart.exchange(false, ordering: .acquiringAndReleasing) }
+
     /// Returns when the member may open `dataDirectory`.
     static func begin(_ dataDirectory: String, _ logger: Logger) throws(StartError) {
         let marks = RestoreMarks(dataDirectory)
@@ -37,6 +43,10 @@ enum RestoreWatch {
         let waker = Waker()
         while !marks.isStopRequested { waker.park(until: Clock.now.nextWholeSecond) }
         logger.warn("a restore needs the data directory; this member stops", ["data-dir": .string(marks.dataDirectory)])
+        if getpid() == 1 {
+            wantsRestart.store(true, ordering: .releasing)
+            marks.promiseReturn()
+        }
         kill(getpid(), SIGTERM)
     }
 }

@@ -69,6 +69,40 @@ struct AdminContext {
                 + "without a PWD (sudo, Windows) the root of the repository. Name the file relative to that")
     }
 
+    /// Runs a command that replaces data. `replace` returns the members to wait for, so that the user's next command finds them.
+    static func restoring(_ invocation: Invocation, _ replace: (AdminContext) throws(ExitError) -> [String]) throws(ExitError) {
+        try RestoreInterruption.watching { () throws(ExitError) in
+            let admin: AdminContext = try AdminContext(invocation)
+            let returning: [String] = try replace(admin)
+            RestoreInterruption.enter(.finished)
+            if !returning.isEmpty { try admin.awaitReturn(of: returning) }
+        }
+    }
+
+    /// Of a restore of all members: the founders that start again by themselves, if they can serve without the others.
+    func returningMajority(_ replacement: DataReplacement) -> [String] {
+        let returning: [String] = replacement.returning
+        return 2 * returning.count > replacement.names.count ? founders.map(\.name).filter(returning.contains) : []
+    }
+
+    /// A member announces its client URLs through the log, so it serves when they are listed.
+    private func awaitReturn(of names: [String]) throws(ExitError) {
+        let client: EtcdClient = try command.client()
+        client.channel.onAttemptFailed = nil
+        let awaited: [EtcdConfiguration.Member] = (founders + joiners).filter { names.contains($0.name) }
+        let limit: Instant = Clock.now + wait
+        while Clock.now < limit {
+            do throws(ClientError) {
+                if try awaited.compactMap(client.memberList().find).allSatisfy({ !$0.clientURLs.isEmpty }) { return }
+            } catch {
+                // A refused login is an answer too: the restored data may have other users.
+                guard error.passes else { return }
+            }
+            Waker().park(until: Clock.now + .milliseconds(100))
+        }
+        Terminal.error("The data is in place, but not all of \(names.joined(separator: ", ")) serve yet; their logs say why\n")
+    }
+
     /// Repeats `step` while it fails for a reason that passes. It may have had its effect before, so it has to look at the members first.
     func patiently<Value>(_ action: String, whenDown: String = "", _ step: (EtcdClient) throws(ClientError) -> Value) throws(ExitError) -> Value {
         func advice(_ error: ClientError) -> String {

@@ -22,31 +22,36 @@ enum ClusterRestore {
                 UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
         ) { invocation throws(ExitError) in
-            let admin = try AdminContext(invocation)
-            let snapshot = try admin.argument("the snapshot file")
-            guard let bump = UInt64(exactly: invocation.int("bump-revision")) else {
-                throw .arguments("--bump-revision is \(invocation.int("bump-revision")): it cannot be negative")
-            }
-            try admin.checkSnapshot(snapshot)
-            let directories = try admin.directories()
-            try offline { () throws(ToolError) in
-                let hadData = directories.hasData
-                let replacement = try DataReplacement(directories, directories.names)
-                var learners: [EtcdConfiguration.Member] = []
-                for joiner in admin.joiners where try replacement.isRunning(joiner.name) { learners.append(joiner) }
-                try replacement.prepare(
-                    snapshot: snapshot, voters: admin.founders, learners: learners, token: token(invocation), revisionBump: bump,
-                    skipsHashCheck: invocation.bool("skip-hash-check"), identityPath: invocation.text("identity"),
-                    takesUncommitted: invocation.bool("with-uncommitted"))
-                try replacement.stopMembers(timeout: admin.wait)
-                let kept = try replacement.commit()
-                let names = admin.founders.map(\.name) + learners.map { $0.name + " (as a learner)" }
-                Terminal.print("Restored \(names.joined(separator: ", ")) from \(snapshot)\n")
-                Terminal.print(
-                    hadData
-                        ? KeptCommands.advice(kept)
-                        : "No member had data here, so this is a new cluster. One that runs elsewhere, as from another compose file, is unchanged\n")
-            }
+            try AdminContext.restoring(invocation) { admin throws(ExitError) in try restore(admin, invocation) }
+        }
+    }
+
+    private static func restore(_ admin: AdminContext, _ invocation: Invocation) throws(ExitError) -> [String] {
+        let snapshot = try admin.argument("the snapshot file")
+        guard let bump = UInt64(exactly: invocation.int("bump-revision")) else {
+            throw .arguments("--bump-revision is \(invocation.int("bump-revision")): it cannot be negative")
+        }
+        try admin.checkSnapshot(snapshot)
+        let directories = try admin.directories()
+        return try offline { () throws(ToolError) in
+            let hadData = directories.hasData
+            let replacement = try RestoreInterruption.replacement(directories, directories.names)
+            var learners: [EtcdConfiguration.Member] = []
+            for joiner in admin.joiners where try replacement.isRunning(joiner.name) { learners.append(joiner) }
+            try replacement.prepare(
+                snapshot: snapshot, voters: admin.founders, learners: learners, token: token(invocation), revisionBump: bump,
+                skipsHashCheck: invocation.bool("skip-hash-check"), identityPath: invocation.text("identity"),
+                takesUncommitted: invocation.bool("with-uncommitted"))
+            try replacement.stopMembers(timeout: admin.wait)
+            RestoreInterruption.enter(.replacing)
+            let kept = try replacement.commit()
+            let names = admin.founders.map(\.name) + learners.map { $0.name + " (as a learner)" }
+            Terminal.print("Restored \(names.joined(separator: ", ")) from \(snapshot)\n")
+            Terminal.print(
+                hadData
+                    ? KeptCommands.advice(kept)
+                    : "No member had data here, so this is a new cluster. One that runs elsewhere, as from another compose file, is unchanged\n")
+            return admin.returningMajority(replacement)
         }
     }
 

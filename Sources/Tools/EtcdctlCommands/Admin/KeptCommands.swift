@@ -20,15 +20,20 @@ enum KeptCommands {
         Command(
             "put-back <name>", "Give all members the data that they had before a restore", text: "What they have now is kept in turn."
         ) { invocation throws(ExitError) in
-            let admin = try AdminContext(invocation)
-            let name = try admin.argument("one of the entries that `kept` lists")
-            let directories = try admin.directories()
-            try offline { () throws(ToolError) in
-                let replacement = try DataReplacement(directories, directories.names)
-                try replacement.prepare(kept: name, founders: admin.founders.map(\.name))
-                try replacement.stopMembers(timeout: admin.wait)
-                Terminal.print("Put back \(name)\n" + advice(try replacement.commit()))
-            }
+            try AdminContext.restoring(invocation, putBackKept)
+        }
+    }
+
+    private static func putBackKept(_ admin: AdminContext) throws(ExitError) -> [String] {
+        let name = try admin.argument("one of the entries that `kept` lists")
+        let directories = try admin.directories()
+        return try offline { () throws(ToolError) in
+            let replacement = try RestoreInterruption.replacement(directories, directories.names)
+            try replacement.prepare(kept: name, founders: admin.founders.map(\.name))
+            try replacement.stopMembers(timeout: admin.wait)
+            RestoreInterruption.enter(.replacing)
+            Terminal.print("Put back \(name)\n" + advice(try replacement.commit()))
+            return admin.returningMajority(replacement)
         }
     }
 

@@ -20,10 +20,11 @@ struct MemberRestore {
                 """,
             examples: "etcd-admin restore-member m2 backup.db", flags: [ClusterRestore.skipHashCheck, UnpackedFile.identityFlag]
         ) { invocation throws(ExitError) in
-            let admin = try AdminContext(invocation)
             let arguments = invocation.arguments
             guard (1...2).contains(arguments.count) else { throw .arguments("name the member, and then the snapshot file if there is one") }
-            try MemberRestore(admin: admin, member: admin.member(arguments[0]), snapshot: arguments.dropFirst().first).run()
+            try AdminContext.restoring(invocation) { admin throws(ExitError) in
+                try MemberRestore(admin: admin, member: admin.member(arguments[0]), snapshot: arguments.dropFirst().first).run()
+            }
         }
     }
 
@@ -31,10 +32,11 @@ struct MemberRestore {
     let member: EtcdConfiguration.Member
     let snapshot: String?
 
-    private func run() throws(ExitError) {
+    /// Returns the member's name if it starts again by itself.
+    private func run() throws(ExitError) -> [String] {
         if let snapshot { try admin.checkSnapshot(snapshot) }
         let directories = try admin.directories()
-        let replacement = try offline { () throws(ToolError) in try DataReplacement(directories, [member.name]) }
+        let replacement = try offline { () throws(ToolError) in try RestoreInterruption.replacement(directories, [member.name]) }
         var data = try offline { () throws(ToolError) in try RejoiningData(replacement, name: member.name) }
         let (list, witness) = try findMajority()
         let source = try load(into: &data, list, witness)
@@ -42,6 +44,7 @@ struct MemberRestore {
         let hasPlace = admin.founders.contains { $0.name == member.name } && list.members.count { !$0.isLearner } < admin.founders.count
         let isLearner = list.find(member)?.isLearner ?? !hasPlace
         try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
+        RestoreInterruption.enter(.replacing)
         let id = try renew(asLearner: isLearner)
         let kept = try offline { () throws(ToolError) in
             try data.finish(memberID: id, clusterID: list.header?.clusterID ?? 0)
@@ -49,6 +52,7 @@ struct MemberRestore {
         }
         Terminal.print("Restored \(member.name) as member \(GoText.hex(id)); \(source)\nIts earlier data is kept as \(kept)\n")
         if isLearner, list.find(member) == nil { Terminal.print("It is a learner: `promote \(member.name)` gives it a vote\n") }
+        return replacement.returning
     }
 
     /// The members, and another one that answers. The others have to be a majority, since this member is stopped first.

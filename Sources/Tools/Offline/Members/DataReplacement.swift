@@ -37,6 +37,7 @@ package final class DataReplacement {
         for name in claimed {
             try? Files.removeTree(staging(name))
             try? Files.remove(marks(name).stopFile)
+            try? Files.remove(marks(name).returnFile)
         }
     }
 
@@ -44,7 +45,7 @@ package final class DataReplacement {
     private func member(_ name: String) -> String { directories.path(name) + "/member" }
 
     /// A data directory in which to build the member's new data. If it stays empty, the member gets none.
-    func staging(_ name: String) -> String { marks(name).folder + "/new" }
+    package func staging(_ name: String) -> String { marks(name).folder + "/new" }
 
     private func claim(_ name: String) throws {
         let (path, folder) = (directories.path(name), marks(name).folder)
@@ -60,6 +61,7 @@ package final class DataReplacement {
         // A volume that was made anew belongs to root.
         if try Files.permissions(path) & 0o002 == 0, try Files.kind(member(name)) == nil { try directories.owner?.take(path) }
         try directories.owner?.takeTree(folder)
+        try? Files.remove(marks(name).returnFile)
         try Files.removeTree(staging(name))
         try Files.makeDirectories(staging(name))
     }
@@ -99,6 +101,9 @@ package final class DataReplacement {
             }
         }
     }
+
+    /// The members that have stopped, and start again by themselves when this value is gone.
+    package var returning: [String] { names.filter { Files.stamp(marks($0).returnFile) != nil } }
 
     /// The file gets its name when it is locked and the member may open it.
     private func requestStop(_ name: String) throws {

@@ -15,17 +15,19 @@ import Peer
 enum HealthCheck {
     static let help = """
         Usage:
-          etcd healthcheck [--endpoint URL] [--quorum]
+          etcd healthcheck [--endpoint URL] [--quorum] [--wait DURATION]
 
         Asks a member whether it is alive and exits with 0 if it is, with 1 if not. Without --endpoint it asks the member that
         runs as process 1 of this container. With --quorum the member must also serve a linearizable read, and have no alarm.
+        With --wait, or ETCD_HEALTHCHECK_WAIT, it asks again for so long before it fails.
         """
 
     private static let flags = FlagSet(
-        program: "etcd healthcheck", environmentPrefix: nil,
+        program: "etcd healthcheck", environmentPrefix: "ETCD_HEALTHCHECK",
         [
             FlagDefinition("endpoint", .urls, "", "General", "The member's client URL."),
             FlagDefinition("quorum", .bool, "false", "General", "Fail unless the member serves."),
+            FlagDefinition("wait", .duration, "0s", "General", "How long to ask again."),
         ])
 
     /// Returns the exit status.
@@ -35,8 +37,13 @@ enum HealthCheck {
             return 0
         }
         do throws(UsageError) {
-            let settings = try flags.parse(arguments, environment: [])
-            return ask(try target(settings), needsQuorum: settings.bool("quorum"))
+            let settings = try flags.parse(arguments, environment: ProcessEnvironment.all.filter { $0.name == "ETCD_HEALTHCHECK_WAIT" })
+            let limit: Instant = Clock.now + settings.duration("wait")
+            while ask(try target(settings), needsQuorum: settings.bool("quorum")) != 0 {
+                guard Clock.now < limit else { return 1 }
+                Waker().park(until: Clock.now + .milliseconds(250))
+            }
+            return 0
         } catch {
             StandardStreams.errorLine(error.message)
             return error.status

@@ -28,6 +28,7 @@ package final class ConsolePages: HTTPService, TurnHandler {
     }
 
     package func request(_ stream: StreamHandle, _ request: HTTPRequest) {
+        if Self.isBrowserAtRoot(request) { return send(stream, PlainAnswer(status: 302, headers: [("Location", "ui/")])) }
         guard let route = ConsoleRoute(request.target) else { return pass(stream, request) }
         switch route {
         case .entrance: send(stream, PlainAnswer(status: 301, headers: [("Location", "ui/")]))
@@ -44,6 +45,12 @@ package final class ConsolePages: HTTPService, TurnHandler {
             cluster.ask(route, request, later(stream))
         case .call, .unknown: send(stream, ConsoleGate.unknown)
         }
+    }
+
+    /// Programs get 404 there, as from etcd.
+    private static func isBrowserAtRoot(_ request: HTTPRequest) -> Bool {
+        guard request.path == "/", ["GET", "HEAD"].contains(request.method) else { return false }
+        return request.header("accept")?.contains("text/html") == true
     }
 
     package func requestClosed(_ stream: StreamHandle) { next?.requestClosed(stream) }

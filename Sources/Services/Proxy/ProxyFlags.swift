@@ -13,7 +13,7 @@ enum ProxyFlags {
 
     static let gateway =
         members + connecting + [
-            listenAddress,
+            listenAddress, readyNotice,
             CommandFlag("trusted-ca-file", nil, .string, "", "authorities that may sign the certificates of members found by --discovery-srv"),
             CommandFlag("retry-delay", nil, .duration, "1m0s", "how long a member that cannot be reached is left out"),
             CommandFlag("enable-ui", nil, .bool, "false", "refused: this mode does not look into connections", isHidden: true),
@@ -24,8 +24,11 @@ enum ProxyFlags {
 
     private static let listenAddress = CommandFlag("listen-addr", nil, .string, "127.0.0.1:23790", "host and port at which to serve clients")
 
+    private static let readyNotice: CommandFlag = CommandFlag(
+        "ready-notice", nil, .string, "", "text to print on standard output once the cluster serves; also ETCD_PROXY_READY_NOTICE")
+
     private static let listening = [
-        listenAddress,
+        listenAddress, readyNotice,
         CommandFlag("metrics-addr", nil, .string, "", "URL of one more listener, which serves only metrics and health"),
         CommandFlag("data-dir", nil, .string, "default.proxy", "where the certificate of --auto-tls is kept"),
     ]
@@ -108,7 +111,7 @@ enum ProxyFlags {
         -> CommandFlags
     {
         var flags = given
-        for flag in (isGateway ? [] : web) + connecting.filter({ ["cacert", "cert", "key"].contains($0.name) }) {
+        for flag in (isGateway ? [] : web) + [readyNotice] + connecting.filter({ ["cacert", "cert", "key"].contains($0.name) }) {
             let variable = "ETCD_PROXY_" + flag.name.replacing("-", with: "_").uppercased()
             guard let value = environment.first(where: { $0.name == variable })?.value, !value.isEmpty else { continue }
             if let fault = flags.supply(flag.name, value) { throw UsageError("\(variable) is \"\(value)\": \(fault)") }

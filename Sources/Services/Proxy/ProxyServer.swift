@@ -87,6 +87,8 @@ struct ProxyServer {
                     "endpoints": .strings(channel.configuration.endpoints.map(\.text)),
                 ])
             settings.console?.announce(settings.listenURLs, listeners, to: logger)
+            let notice: ReadyNotice? = ReadyNotice(settings.readyNotice, on: loop) { directory.members.contains(where: \.state.isFit) }
+            defer { withExtendedLifetime(notice) {} }
             let memoryReturn = MemoryReturn(on: loop)
             try service.run { _ in
                 relay.withdraw {

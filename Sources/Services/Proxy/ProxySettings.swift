@@ -34,6 +34,7 @@ struct ProxySettings: Sendable {
     var times = ReverseProxy.Times()
     var limits = HTTPLimits()
     var logLevel = LogLevel.info
+    var readyNotice: String = ""
 
     init(mode: Mode, listenURLs: [TransportURL], members: MemberSource) {
         self.mode = mode
@@ -63,6 +64,7 @@ struct ProxySettings: Sendable {
         }
         dataDirectory = flags.text("data-dir")
         if flags.bool("debug") { logLevel = .debug }
+        readyNotice = flags.text("ready-notice")
         try setLimits(flags)
         switch mode {
         case .grpc:

@@ -33,6 +33,8 @@ extension TunnelServer {
             while !members.isSettled, Clock.now < limit { loop.turn(until: limit) }
             try server.start()
             logger.info("ready to proxy client requests", ["endpoints": .strings(given)])
+            let notice: ReadyNotice? = ReadyNotice(settings.readyNotice, on: loop) { members.hasFitMember }
+            defer { withExtendedLifetime(notice) {} }
             try service.run { _ in server.beginDrain() }
             return 0
         } catch { throw StartError("\(error)") }

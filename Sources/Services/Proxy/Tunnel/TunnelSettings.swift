@@ -15,6 +15,7 @@ struct TunnelSettings: Sendable {
     var members: MemberSource
     /// The longest pause before a member that could not be reached is tried again.
     var retryDelay: Interval
+    var readyNotice: String = ""
 
     /// Faults are in the words of `etcd gateway start`.
     init(_ flags: CommandFlags) throws(UsageError) {
@@ -32,6 +33,7 @@ struct TunnelSettings: Sendable {
         do throws(TransportURLError) { listenURL = try TransportURL("http://" + address) } catch {
             throw UsageError("failed to validate listen address: \(address); write host:port")
         }
+        readyNotice = flags.text("ready-notice")
         targets = []
         for text in flags.list("endpoints") {
             // Connections are passed on as they are: with TLS or without is the clients' affair.

@@ -14,6 +14,10 @@ package enum EtcdInvocation: Sendable {
         var bitnami = BitnamiSettings(root: root, program: program)
         var rootPassword: RootPassword?
         var settings = try EtcdFlags.set.parse(arguments, environment: environment) { variables, settings throws(UsageError) in
+            if let compose = ComposeEnvironment(variables) {
+                variables = compose.ofMember
+                for warning in compose.warnings { settings.warn(warning) }
+            }
             rootPassword = try RootPassword(variables)
             // An empty variable in an environment file does not take the password away.
             if rootPassword == nil { rootPassword = try RootPassword(Variables(environment)) }

@@ -106,6 +106,9 @@ struct MetadSettings {
             (cluster.user, cluster.password) = (flags.text("username"), flags.text("password"))
         } else if !flags.text("username").isEmpty {
             warnings.append("username and password have no effect without basic_auth")
+        } else if let password = ComposeEnvironment()?.rootPassword {
+            cluster.user = "root"
+            cluster.password = password
         }
         let files = ["client_ca_keys", "client_cert", "client_key"].map { flags.text($0).isEmpty ? nil : flags.text($0) }
         guard (files[1] == nil) == (files[2] == nil) else {

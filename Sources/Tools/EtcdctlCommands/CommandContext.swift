@@ -128,6 +128,11 @@ final class CommandContext {
             configuration.token = text("auth-jwt-token")
             return
         }
+        if !invocation.isGiven("user"), text("user").isEmpty, let password = ComposeEnvironment()?.rootPassword {
+            configuration.user = "root"
+            configuration.password = password
+            return
+        }
         (configuration.user, configuration.password) = Self.login(text("user"), text("password"), question: "Password: ", on: printsData ? 2 : 1)
     }
 
@@ -150,6 +155,8 @@ final class CommandContext {
         for (variable, value) in ProcessEnvironment.all where variable.hasPrefix("ETCDCTL_") && !ignored.contains(variable) {
             if let flag = known[variable], invocation.isGiven(flag) {
                 if value.isEmpty || invocation.agrees(flag, with: value) { continue }
+                // Who types a command in such a container has not set its variables.
+                if ComposeEnvironment() != nil { continue }
                 logger.fatal(
                     "conflicting environment variable is shadowed by corresponding command-line flag "
                         + "(either unset environment variable or disable flag))",

@@ -52,6 +52,7 @@ import Testing
         Example("restored, without a write", .provisionalRecovery, second, alone.restored()),
         Example("an image of the only voter", .oldImage, second, alone),
         Example("the same of a forced cluster", .oldImage, recovered.colleague(4, of: [1, 4, 5]), recovered),
+        Example("an image that has grown", .oldImage, second, .member(1, of: [1, 4])),
         Example("an image with a learner", .oldImage, second, alone.with { $0.learners = [MemberID(2)] }),
         Example("it dials that learner", .oldImageDials, MemberHistory.member(2, of: [2]).with { $0.learners = [MemberID(1)] }, first),
         Example("a lost disk", .emptyStart, second, alone.with { $0.directory = 99 }),

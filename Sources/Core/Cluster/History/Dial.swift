@@ -32,7 +32,9 @@ struct Dial {
     private var areStrangers: Bool {
         guard answerer.view == .settled, !answerer.lists(caller.id), !saysRemoved else { return false }
         if answerer.isOnlyVoter { return true }
-        return caller.view == .settled && !caller.lists(answerer.id)
+        guard caller.view == .settled else { return false }
+        // In one history, the member that is ahead has heard of all that the other one lists.
+        return !caller.lists(answerer.id) || caller.hasNeverHeard(ofOneOf: answerer.voters)
     }
 
     /// They cannot both be members of one history.
@@ -126,13 +128,13 @@ struct Dial {
     }
 
     var findsOldImage: Bool {
-        guard answerer.isOnlyVoter, !answerer.isProvisional, !hasOtherOrigin else { return false }
+        guard !answerer.isProvisional, !hasOtherOrigin else { return false }
         if answerer.hasMissedPromotion(in: caller) { return true }
         guard hasSameDirectory, caller.view != .unknown, !saysRemoved else { return false }
         return areStrangers || answerer.hasMissedAddition(in: caller)
     }
 
-    var comesFromOldImage: Bool { caller.isOnlyVoter && !hasOtherOrigin && caller.hasMissedPromotion(in: answerer) }
+    var comesFromOldImage: Bool { !hasOtherOrigin && caller.hasMissedPromotion(in: answerer) }
 
     var findsEmptyStart: Bool {
         // The members of a copy may still have the address of the original, which they have never accepted.
@@ -145,14 +147,14 @@ struct Dial {
     var isRefusedAsMember: Bool { reachesTarget && (saysRemoved || saysLostData) }
 }
 
+/// A member that commits alone can miss a change only by going back to an earlier disk.
 extension MemberHistory {
     fileprivate func hasMissedPromotion(in other: MemberHistory) -> Bool {
-        guard other.view != .unknown, !hasSites, !other.hasSites else { return false }
+        guard isOnlyVoter, other.view != .unknown, !hasSites, !other.hasSites else { return false }
         return !learners.isDisjoint(with: other.voters)
     }
 
     fileprivate func hasMissedAddition(in other: MemberHistory) -> Bool {
-        guard let removed, other.leader != id else { return false }
-        return other.voters.contains { !lists($0) && !removed.contains($0) }
+        isOnlyVoter && other.leader != id && hasNeverHeard(ofOneOf: other.voters)
     }
 }

@@ -3,6 +3,9 @@ import EtcdWire
 
 /// The forms in which the three kinds of programs tell their facts. The id, the directory, the origin and the takeover have headers of their own.
 extension MemberHistory {
+    /// With these the header has about 2 kB. A proxy between the members may allow only 4 kB for all headers.
+    private static var removedToldMax: Int { 100 }
+
     package var report: Sitepb.HistoryReport {
         var report = Sitepb.HistoryReport()
         report.descent = descent
@@ -16,6 +19,10 @@ extension MemberHistory {
         report.fenced = isFenced
         report.onlyVoter = isOnlyVoter
         report.hasSites = hasSites
+        if let removed, removed.count <= Self.removedToldMax {
+            report.removed = removed.map(\.rawValue)
+            report.listsRemoved = true
+        }
         return report
     }
 
@@ -31,6 +38,7 @@ extension MemberHistory {
         isFenced = report.fenced
         isOnlyVoter = report.onlyVoter
         hasSites = report.hasSites
+        removed = report.listsRemoved ? Self.ids(report.removed) : nil
     }
 
     /// The state of a member of an earlier release.

@@ -37,7 +37,7 @@ package struct MemberHistory: Sendable, Equatable {
     package var learners: Set<MemberID> = []
     /// The members that have never announced themselves in its history.
     package var unstarted: Set<MemberID> = []
-    /// Nil for a peer, which says in its answer whether it has removed the caller.
+    /// Nil if it does not tell. Its answer still says whether it has removed the caller.
     package var removed: Set<MemberID>?
     package var leader: MemberID?
     /// It commits alone, so no member of its history knows more than it does.
@@ -71,6 +71,11 @@ package struct MemberHistory: Sendable, Equatable {
     package func hasSeenStart(of member: MemberID) -> Bool { lists(member) && !unstarted.contains(member) }
 
     func hasRemoved(_ member: MemberID) -> Bool { removed?.contains(member) == true }
+
+    func hasNeverHeard(ofOneOf members: Set<MemberID>) -> Bool {
+        guard let removed else { return false }
+        return members.contains { !lists($0) && !removed.contains($0) }
+    }
 
     func isMajority(_ members: Set<MemberID>) -> Bool { voters.intersection(members).count * 2 > voters.count }
 

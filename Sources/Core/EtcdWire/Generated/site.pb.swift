@@ -251,6 +251,8 @@ extension Sitepb {
         package var fenced: Bool = false
         package var onlyVoter: Bool = false
         package var hasSites: Bool = false
+        package var removed: [UInt64] = []
+        package var listsRemoved: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -267,6 +269,8 @@ extension Sitepb {
                 case 9: self.fenced = try cursor.bool(span, tag)
                 case 10: self.onlyVoter = try cursor.bool(span, tag)
                 case 11: self.hasSites = try cursor.bool(span, tag)
+                case 12: try cursor.uint64s(span, tag, into: &self.removed)
+                case 13: self.listsRemoved = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -284,6 +288,8 @@ extension Sitepb {
             size &+= FieldSize.of(0x48, bool: self.fenced)
             size &+= FieldSize.of(0x50, bool: self.onlyVoter)
             size &+= FieldSize.of(0x58, bool: self.hasSites)
+            size &+= FieldSize.of(0x62, packed: self.removed)
+            size &+= FieldSize.of(0x68, bool: self.listsRemoved)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -298,8 +304,10 @@ extension Sitepb {
             buffer.field(0x48, bool: self.fenced)
             buffer.field(0x50, bool: self.onlyVoter)
             buffer.field(0x58, bool: self.hasSites)
+            buffer.field(0x62, packed: self.removed)
+            buffer.field(0x68, bool: self.listsRemoved)
         }
-        package static let schema = MessageSchema("descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites", [MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed), MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool)])
+        package static let schema = MessageSchema("descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites,removed,lists_removed|listsRemoved", [MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed), MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool), MessageSchema.Field(12, .uint64, .packed), MessageSchema.Field(13, .bool)])
     }
 }
 

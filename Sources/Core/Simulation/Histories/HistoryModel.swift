@@ -118,10 +118,11 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         for (link, _) in state.dials {
             guard let caller = state.disks[link.from], let answerer = state.disks[link.to], caller.history != answerer.history else { continue }
             let bothServe: Bool = [link.from, link.to].allSatisfy { !state.quorum(of: $0).isEmpty && !waiting.contains($0) }
-            // Only a removal stops an upstream member, and neither a restore nor an image knows whom to remove.
+            // Only a removal stops an upstream member, and only a single voter can tell that it is of another history.
             let other: ModelMachines.History = state.histories[answerer.history]
-            let cannotBeTold: Bool = caller.facts.program == .upstream && other.beginning == .recovery && other.hasWritten
-            if bothServe, !cannotBeTold { return "machine \(link.from) dials machine \(link.to), and both serve different histories" }
+            let goesOn: Bool = other.beginning == .recovery && other.hasWritten || answerer.facts.voters.count > 1
+            let isBeyondReach: Bool = caller.facts.program == .upstream && goesOn
+            if bothServe, !isBeyondReach { return "machine \(link.from) dials machine \(link.to), and both serve different histories" }
         }
         return nil
     }

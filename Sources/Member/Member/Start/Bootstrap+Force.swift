@@ -25,6 +25,7 @@ extension Bootstrap {
         // The start reports a log that cannot be read.
         guard let probe, let found = try? inspectLog(walDirectory, directory) else { return self }
         let stopped = StoppedMember(found, memory, origin: try storedOrigin(directory), flags, directory)
+        logger.info("before it forces a new cluster, this member checks whether a majority of the present one runs")
         var start: Bootstrap = self
         if wasForcedLast, try stopped.findsCluster(probe, within: max(.seconds(3), flags.electionTimeout.scaled(by: 5))) {
             logger.warn(

@@ -16,10 +16,10 @@ services:
     command: [/usr/local/bin/etcd-confd, --backend=etcdv3, --watch, "--metrics-addr=0.0.0.0:2381"]
     environment:
       - CONFD_NODE=http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
-      # These are set only if they have a value; common.yml explains the form.
-      - CONFD_PREFIX${CONFD_PREFIX:+=}${CONFD_PREFIX:-}
-      - CONFD_USERNAME${CONFD_USERNAME:+=}${CONFD_USERNAME:-}
-      - CONFD_PASSWORD${CONFD_PASSWORD:+=}${CONFD_PASSWORD:-}
+      - CONFD_USERNAME=${CONFD_USERNAME:-${ETCD_ROOT_PASSWORD:+root}}
+      - CONFD_PASSWORD=${CONFD_PASSWORD:-${ETCD_ROOT_PASSWORD:-}}
+      # This is set only if it has a value; backup.yml explains the form.
+      - ${CONFD_PREFIX:+CONFD}_PREFIX=${CONFD_PREFIX:-}
     volumes:
       - {type: bind, source: "${ETCD_CONFD_FOLDER:-../Configs/confd}", target: /etc/confd, read_only: true}
       - "${ETCD_CONFD_OUTPUT:-confd}:${ETCD_CONFD_DEST:-/var/lib/confd}"

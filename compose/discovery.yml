@@ -15,21 +15,16 @@ x-founding: &founding
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 services:
-  discovery:
-    extends: {file: common.yml, service: program}
-    command: ["/usr/local/bin/etcd-discovery"]
-    environment:
-      DISCOVERY_LISTEN_URLS: http://0.0.0.0:8087
-      DISCOVERY_DATA_DIR: /etcd-data
-      DISCOVERY_TOKENS: etcd-swift=3
-    healthcheck: {test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=http://127.0.0.1:8087"]}
-    volumes: ["discovery:/etcd-data"]
-
-  proxy: {extends: {file: common.yml, service: proxy}}
+  discovery: {extends: {file: common.yml, service: discovery}}
+  proxy: {extends: {file: common.yml, service: cluster-proxy}, depends_on: [discovery]}
   etcd0: {extends: {file: common.yml, service: etcd0}, environment: *founding}
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}
   etcd3: {extends: {file: common.yml, service: etcd3}}
-  admin: {extends: {file: common.yml, service: admin}, environment: *founding}
+  admin:
+    extends: {file: common.yml, service: admin}
+    profiles: [admin]
+    # backup.yml explains this form.
+    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}", "ETCD_DISCOVERY=${ETCD_DISCOVERY-http://discovery:8087/etcd-swift}"]
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: , discovery: }

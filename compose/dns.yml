@@ -17,16 +17,14 @@ x-founding: &founding
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 x-records: &records
-  dns: ["${ETCD_SUBNET:-172.30.83}.53"]
+  dns: ["${ETCD_SUBNET:-172.30.183}.53"]
+  networks: [default, records]
   # A lookup before the server is there takes five seconds.
   depends_on: [dns]
 
 services:
   dns:
-    extends: {file: common.yml, service: program}
-    image: etcd-dns:latest
-    build: {context: .., dockerfile: docker/Dockerfile.dns}
-    user: 65532:65532
+    extends: {file: common.yml, service: dns}
     command:
       # It answers for the domain alone, and at once.
       - --local=/etcd.test/
@@ -36,17 +34,22 @@ services:
       - --srv-host=_etcd-client._tcp.etcd.test,etcd0,2379
       - --srv-host=_etcd-client._tcp.etcd.test,etcd1,2379
       - --srv-host=_etcd-client._tcp.etcd.test,etcd2,2379
-    networks: {default: {ipv4_address: "${ETCD_SUBNET:-172.30.83}.53"}}
 
-  proxy: {extends: {file: common.yml, service: proxy}}
+  proxy: {extends: {file: common.yml, service: cluster-proxy}}
   etcd0: {extends: {file: common.yml, service: etcd0}, environment: *founding, <<: *records}
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding, <<: *records}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding, <<: *records}
   etcd3: {extends: {file: common.yml, service: etcd3}}
-  admin: {extends: {file: common.yml, service: admin}}
+  admin:
+    extends: {file: common.yml, service: admin}
+    profiles: [admin]
+    # backup.yml explains this form.
+    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}"]
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: }
 
+# The server's fixed address needs a subnet. The default network is the same in all files, so that each can take over a running cluster.
 networks:
-  default:
-    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.83}.0/24"}]}
+  default: {}
+  records:
+    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.183}.0/24"}]}

@@ -19,6 +19,8 @@ services:
       - --prefix=${ETCD_METAD_PREFIX:-/metad}
       - --listen=0.0.0.0:8080
       - --listen_manage=0.0.0.0:9611
+    # By these it signs in as root, if there is a password; common.yml explains them.
+    environment: {ETCDCOMPOSE_IGNORED: "", ETCDCOMPOSE_ROOT_PASSWORD: "${ETCD_ROOT_PASSWORD:-}"}
     ports:
       - "${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_METAD_PORT:-9610}:8080"
       - "127.0.0.1:${ETCD_METAD_MANAGE_PORT:-9611}:9611"

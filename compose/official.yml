@@ -6,3 +6,4 @@ services:
   etcd0: &member {cap_add: [DAC_READ_SEARCH]}
   etcd1: *member
   etcd2: *member
+  etcd3: *member

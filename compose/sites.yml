@@ -25,7 +25,8 @@ x-east: &east
 x-west: &west
   <<: *serving
   ETCD_SITE: west
-  # Only a member without data reads this.
+  # Only a member without data reads these.
+  ETCD_JOIN_USER: ${ETCD_JOIN_USER:-${ETCD_ROOT_PASSWORD:+root:${ETCD_ROOT_PASSWORD:-}}}
   ETCD_JOIN: http://etcd0:2380,http://etcd1:2380,http://etcd2:2380,http://etcd3:2380,http://etcd4:2380,http://etcd5:2380
 
 # No service depends on another, so that each site starts and stops alone.
@@ -89,10 +90,12 @@ services:
     healthcheck: {disable: true}
     entrypoint: [/usr/local/bin/etcdctl]
     command: [--help]
-    environment:
+    environment: &client
       - ETCDCTL_ENDPOINTS=http://etcd0:2379,http://etcd1:2379,http://etcd2:2379,http://etcd3:2379,http://etcd4:2379,http://etcd5:2379
-      # This is set only if it has a value; common.yml explains the form.
-      - ETCDCTL_USER${ETCDCTL_USER:+=}${ETCDCTL_USER:-}
+      - ETCDCOMPOSE_IGNORED=
+      - ETCDCOMPOSE_ROOT_PASSWORD=${ETCD_ROOT_PASSWORD:-}
+      # This is set only if it has a value; backup.yml explains the form.
+      - ${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}
     # Its files outlive the container, in the folder that `admin` reads. They belong to root, unless `run` gets --user.
     user: "0:0"
     cap_add: [DAC_OVERRIDE]
@@ -103,6 +106,7 @@ services:
 
   admin:
     extends: {file: common.yml, service: admin}
+    profiles: [admin]
     entrypoint:
       - /usr/local/bin/etcd-admin
       - --founders=etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380
@@ -110,14 +114,15 @@ services:
       - --data-dirs=/members
       - --no-wal-dir
       - --owner=${ETCD_OWNER:-65532:65532}
-    environment: {ETCDCTL_ENDPOINTS: *members}
+    environment: *client
     volumes: ["etcd4:/members/etcd4", "etcd5:/members/etcd5"]
 
-  backup: {extends: {file: backup.yml, service: backup}, environment: {ETCD_BACKUP_ENDPOINTS: *members}}
-  confd: {extends: {file: confd.yml, service: confd}, environment: {CONFD_NODE: *members}}
+  backup: {extends: {file: backup.yml, service: backup}, profiles: [backup], environment: {ETCD_BACKUP_ENDPOINTS: *members}}
+  confd: {extends: {file: confd.yml, service: confd}, profiles: [confd], environment: {CONFD_NODE: *members}}
 
   metad:
     extends: {file: metad.yml, service: metad}
+    profiles: [metad]
     command:
       - /usr/local/bin/etcd-metad
       - --backend=etcdv3

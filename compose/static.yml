@@ -1,4 +1,4 @@
-# A cluster of three members that know each other's addresses, behind one port:
+# A cluster of three members that know each other's addresses, behind one port. A fourth waits until it is added:
 #
 #   docker compose -f compose/static.yml up --detach
 #   etcdctl --endpoints=http://127.0.0.1:2379 put hello world
@@ -9,9 +9,10 @@
 # how members are restored.
 #
 # In a swarm the volumes stay on the machine where a member first ran, so each service needs a placement constraint there. A swarm publishes
-# ports on all addresses:
+# ports on all addresses, and has no order of starts:
 #
-#   docker compose -f compose/static.yml config | sed '/^name:/d; /host_ip:/d; /published:/s/"//g' | docker stack deploy --compose-file - etcd
+#   docker compose -f compose/static.yml config | sed '/^name:/d; /host_ip:/d; /published:/s/"//g' |
+#     sed '/^    depends_on:/,/^    deploy:/{/deploy:/!d;}' | docker stack deploy --compose-file - etcd
 name: ${ETCD_PROJECT:-etcd}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
@@ -21,11 +22,15 @@ x-founding: &founding
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 services:
-  proxy: {extends: {file: common.yml, service: proxy}}
+  proxy: {extends: {file: common.yml, service: cluster-proxy}}
   etcd0: {extends: {file: common.yml, service: etcd0}, environment: *founding}
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}
   etcd3: {extends: {file: common.yml, service: etcd3}}
-  admin: {extends: {file: common.yml, service: admin}}
+  admin:
+    extends: {file: common.yml, service: admin}
+    profiles: [admin]
+    # backup.yml explains this form.
+    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}"]
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: }

@@ -13,10 +13,11 @@ x-founding: &founding
   # The authority of the service's certificate. `etcd --discovery` has no flag for it.
   SSL_CERT_FILE: /etc/etcd/ca.pem
   ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-}
+  ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 services:
   discovery:
-    extends: {file: discovery.yml, service: discovery}
+    extends: {file: common.yml, service: discovery}
     depends_on: {certificates: {condition: service_completed_successfully}}
     environment:
       DISCOVERY_LISTEN_URLS: https://0.0.0.0:8087
@@ -25,15 +26,19 @@ services:
     healthcheck: {test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=https://127.0.0.1:8087"]}
     volumes: ["certificates:/etc/etcd:ro"]
 
-  certificates: {extends: {file: tls.yml, service: certificates}}
-  proxy: {extends: {file: tls.yml, service: proxy}}
-  backup: {extends: {file: tls.yml, service: backup}}
-  confd: {extends: {file: tls.yml, service: confd}}
-  metad: {extends: {file: tls.yml, service: metad}}
-  etcd0: {extends: {file: tls.yml, service: etcd0}, environment: *founding}
-  etcd1: {extends: {file: tls.yml, service: etcd1}, environment: *founding}
-  etcd2: {extends: {file: tls.yml, service: etcd2}, environment: *founding}
-  etcd3: {extends: {file: tls.yml, service: etcd3}}
-  admin: {extends: {file: tls.yml, service: admin}, environment: *founding}
+  certificates: {extends: {file: common.yml, service: certificates}}
+  proxy: {extends: {file: common.yml, service: tls-proxy}, depends_on: [discovery]}
+  backup: {extends: {file: tls.yml, service: backup}, profiles: [backup]}
+  confd: {extends: {file: tls.yml, service: confd}, profiles: [confd]}
+  metad: {extends: {file: tls.yml, service: metad}, profiles: [metad]}
+  etcd0: {extends: {file: common.yml, service: tls-etcd0}, environment: *founding}
+  etcd1: {extends: {file: common.yml, service: tls-etcd1}, environment: *founding}
+  etcd2: {extends: {file: common.yml, service: tls-etcd2}, environment: *founding}
+  etcd3: {extends: {file: common.yml, service: tls-etcd3}}
+  admin:
+    extends: {file: common.yml, service: tls-admin}
+    profiles: [admin]
+    # backup.yml explains this form.
+    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}", "ETCD_DISCOVERY=${ETCD_DISCOVERY-https://discovery:8087/etcd-swift}"]
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: , confd: , discovery: }

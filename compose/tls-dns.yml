@@ -10,15 +10,17 @@ include: [monitoring.yml]
 x-founding: &founding
   ETCD_DISCOVERY_SRV: ${ETCD_DISCOVERY_SRV-etcd.test}
   ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-}
+  ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 x-records: &records
-  dns: ["${ETCD_SUBNET:-172.30.83}.53"]
+  dns: ["${ETCD_SUBNET:-172.30.183}.53"]
+  networks: [default, records]
   # A lookup before the server is there takes five seconds.
   depends_on: [dns]
 
 services:
   dns:
-    extends: {file: dns.yml, service: dns}
+    extends: {file: common.yml, service: dns}
     # Members with TLS have records of another name.
     command:
       - --local=/etcd.test/
@@ -29,19 +31,25 @@ services:
       - --srv-host=_etcd-client-ssl._tcp.etcd.test,etcd1,2379
       - --srv-host=_etcd-client-ssl._tcp.etcd.test,etcd2,2379
 
-  certificates: {extends: {file: tls.yml, service: certificates}}
-  proxy: {extends: {file: tls.yml, service: proxy}}
-  backup: {extends: {file: tls.yml, service: backup}}
-  confd: {extends: {file: tls.yml, service: confd}}
-  metad: {extends: {file: tls.yml, service: metad}}
-  etcd0: {extends: {file: tls.yml, service: etcd0}, environment: *founding, <<: *records}
-  etcd1: {extends: {file: tls.yml, service: etcd1}, environment: *founding, <<: *records}
-  etcd2: {extends: {file: tls.yml, service: etcd2}, environment: *founding, <<: *records}
-  etcd3: {extends: {file: tls.yml, service: etcd3}}
-  admin: {extends: {file: tls.yml, service: admin}}
+  certificates: {extends: {file: common.yml, service: certificates}}
+  proxy: {extends: {file: common.yml, service: tls-proxy}}
+  backup: {extends: {file: tls.yml, service: backup}, profiles: [backup]}
+  confd: {extends: {file: tls.yml, service: confd}, profiles: [confd]}
+  metad: {extends: {file: tls.yml, service: metad}, profiles: [metad]}
+  etcd0: {extends: {file: common.yml, service: tls-etcd0}, environment: *founding, <<: *records}
+  etcd1: {extends: {file: common.yml, service: tls-etcd1}, environment: *founding, <<: *records}
+  etcd2: {extends: {file: common.yml, service: tls-etcd2}, environment: *founding, <<: *records}
+  etcd3: {extends: {file: common.yml, service: tls-etcd3}}
+  admin:
+    extends: {file: common.yml, service: tls-admin}
+    profiles: [admin]
+    # backup.yml explains this form.
+    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}"]
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: , confd: }
 
+# The server's fixed address needs a subnet. The default network is the same in all files, so that each can take over a running cluster.
 networks:
-  default:
-    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.83}.0/24"}]}
+  default: {}
+  records:
+    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.183}.0/24"}]}

@@ -23,18 +23,6 @@
 name: ${ETCD_PROJECT:-etcd}-tls
 include: [monitoring.yml]
 
-x-secure: &secure
-  ETCD_LISTEN_CLIENT_URLS: https://0.0.0.0:2379
-  ETCD_LISTEN_PEER_URLS: https://0.0.0.0:2380
-  ETCD_TRUSTED_CA_FILE: /etc/etcd/ca.pem
-  ETCD_CLIENT_CERT_AUTH: "true"
-  ETCD_PEER_TRUSTED_CA_FILE: /etc/etcd/ca.pem
-  ETCD_PEER_CLIENT_CERT_AUTH: "true"
-  # For `docker compose -f compose/tls.yml exec etcd0 etcdctl …`
-  ETCDCTL_CACERT: /etc/etcd/ca.pem
-  ETCDCTL_CERT: /etc/etcd/root.pem
-  ETCDCTL_KEY: /etc/etcd/root-key.pem
-
 # Only a member without data reads these.
 x-founding: &founding
   ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=https://etcd0:2380,etcd1=https://etcd1:2380,etcd2=https://etcd2:2380}
@@ -45,105 +33,21 @@ x-certificates: &certificates
   volumes: ["certificates:/etc/etcd:ro"]
 
 services:
-  # When it runs again, it keeps the certificates that are still valid. Members read new files without a restart.
-  certificates:
-    extends: {file: common.yml, service: program}
-    command:
-      - /usr/local/bin/etcdutl
-      - certificates
-      - --dir=/etc/etcd
-      - --ca-key=/etcd-data/ca-key.pem
-      # With --insecure-discovery=false, the official etcdctl checks the certificates for the domain in which it has found the members.
-      - --hosts=localhost,127.0.0.1,proxy,etcd.test,${ETCD_HOSTS:-}
-      - etcd0
-      - etcd1
-      - etcd2
-      - etcd3
-      - proxy
-      # The service of tls-discovery.yml.
-      - discovery
-    restart: "no"
-    healthcheck: {disable: true}
-    # The members do not see the authority's key.
-    volumes: ["certificates:/etc/etcd", "authority:/etcd-data"]
-
-  proxy:
-    extends: {file: common.yml, service: proxy}
-    <<: *certificates
-    environment:
-      ETCD_PROXY_CACERT: /etc/etcd/ca.pem
-      ETCD_PROXY_CERT: /etc/etcd/proxy.pem
-      ETCD_PROXY_KEY: /etc/etcd/proxy-key.pem
-    command: ["/usr/local/bin/etcd-proxy", "gateway", "--listen-addr=0.0.0.0:2379", "--endpoints=etcd0:2379,etcd1:2379,etcd2:2379", "--retry-delay=1s"]
-    healthcheck: {test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=https://127.0.0.1:2379"]}
-
-  etcd0:
-    extends: {file: common.yml, service: etcd0}
-    <<: *certificates
-    environment:
-      <<: [*secure, *founding]
-      ETCD_ADVERTISE_CLIENT_URLS: https://etcd0:2379
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd0:2380
-      ETCD_CERT_FILE: /etc/etcd/etcd0.pem
-      ETCD_KEY_FILE: /etc/etcd/etcd0-key.pem
-      ETCD_PEER_CERT_FILE: /etc/etcd/etcd0.pem
-      ETCD_PEER_KEY_FILE: /etc/etcd/etcd0-key.pem
-
-  etcd1:
-    extends: {file: common.yml, service: etcd1}
-    <<: *certificates
-    environment:
-      <<: [*secure, *founding]
-      ETCD_ADVERTISE_CLIENT_URLS: https://etcd1:2379
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd1:2380
-      ETCD_CERT_FILE: /etc/etcd/etcd1.pem
-      ETCD_KEY_FILE: /etc/etcd/etcd1-key.pem
-      ETCD_PEER_CERT_FILE: /etc/etcd/etcd1.pem
-      ETCD_PEER_KEY_FILE: /etc/etcd/etcd1-key.pem
-
-  etcd2:
-    extends: {file: common.yml, service: etcd2}
-    <<: *certificates
-    environment:
-      <<: [*secure, *founding]
-      ETCD_ADVERTISE_CLIENT_URLS: https://etcd2:2379
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd2:2380
-      ETCD_CERT_FILE: /etc/etcd/etcd2.pem
-      ETCD_KEY_FILE: /etc/etcd/etcd2-key.pem
-      ETCD_PEER_CERT_FILE: /etc/etcd/etcd2.pem
-      ETCD_PEER_KEY_FILE: /etc/etcd/etcd2-key.pem
-
-  etcd3:
-    extends: {file: common.yml, service: etcd3}
-    <<: *certificates
-    environment:
-      <<: *secure
-      ETCD_ADVERTISE_CLIENT_URLS: https://etcd3:2379
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd3:2380
-      ETCD_CERT_FILE: /etc/etcd/etcd3.pem
-      ETCD_KEY_FILE: /etc/etcd/etcd3-key.pem
-      ETCD_PEER_CERT_FILE: /etc/etcd/etcd3.pem
-      ETCD_PEER_KEY_FILE: /etc/etcd/etcd3-key.pem
-      ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=https://etcd0:2380,etcd1=https://etcd1:2380,etcd2=https://etcd2:2380,etcd3=https://etcd3:2380}
-
+  certificates: {extends: {file: common.yml, service: certificates}}
+  proxy: {extends: {file: common.yml, service: tls-proxy}}
+  etcd0: {extends: {file: common.yml, service: tls-etcd0}, environment: *founding}
+  etcd1: {extends: {file: common.yml, service: tls-etcd1}, environment: *founding}
+  etcd2: {extends: {file: common.yml, service: tls-etcd2}, environment: *founding}
+  etcd3: {extends: {file: common.yml, service: tls-etcd3}}
   admin:
-    extends: {file: common.yml, service: admin}
-    entrypoint:
-      - /usr/local/bin/etcd-admin
-      - --founders=etcd0=https://etcd0:2380,etcd1=https://etcd1:2380,etcd2=https://etcd2:2380
-      - --joiners=etcd3=https://etcd3:2380
-      - --data-dirs=/members
-      - --no-wal-dir
-      - --owner=${ETCD_OWNER:-65532:65532}
-    environment:
-      ETCDCTL_ENDPOINTS: https://etcd0:2379,https://etcd1:2379,https://etcd2:2379
-      ETCDCTL_CACERT: /etc/etcd/ca.pem
-      ETCDCTL_CERT: /etc/etcd/root.pem
-      ETCDCTL_KEY: /etc/etcd/root-key.pem
-    volumes: ["certificates:/etc/etcd:ro"]
+    extends: {file: common.yml, service: tls-admin}
+    profiles: [admin]
+    # backup.yml explains this form.
+    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}"]
 
   backup:
     extends: {file: backup.yml, service: backup}
+    profiles: [backup]
     <<: *certificates
     environment:
       ETCD_BACKUP_ENDPOINTS: https://etcd0:2379,https://etcd1:2379,https://etcd2:2379
@@ -153,6 +57,7 @@ services:
 
   confd:
     extends: {file: confd.yml, service: confd}
+    profiles: [confd]
     <<: *certificates
     environment:
       CONFD_NODE: https://etcd0:2379,https://etcd1:2379,https://etcd2:2379
@@ -163,6 +68,7 @@ services:
   # Its own two ports have no TLS.
   metad:
     extends: {file: metad.yml, service: metad}
+    profiles: [metad]
     <<: *certificates
     command:
       - /usr/local/bin/etcd-metad

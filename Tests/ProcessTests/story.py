@@ -44,6 +44,9 @@ class Cluster:
         """Stops a member, deletes its data, and starts it again with the same settings as before."""
         raise NotImplementedError
 
+    def stop_waiting_member(self) -> None:
+        """Where the fourth member runs before it is added."""
+
     def delete_data(self, member: int) -> None:
         """Of a member of a cluster that is down."""
         raise NotImplementedError
@@ -95,6 +98,7 @@ def a_learner_is_refused_promotion_while_behind_and_then_promoted(cluster):
         assert done.returncode == 0 or "unhealthy cluster" in done.stderr, done
         return done if done.returncode == 0 else None
 
+    cluster.stop_waiting_member()
     learner = re.match(r"Member +([0-9a-f]+) added", until(add, "the learner is added").stdout).group(1)
     # It has not started, so it can't be in sync.
     def refused():

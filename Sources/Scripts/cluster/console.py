@@ -5,9 +5,13 @@ program with its status.
 """
 
 import contextlib
+import signal
 import subprocess
 import sys
 import time
+from collections.abc import Callable
+
+import interruption
 
 
 def say(text: str) -> None:
@@ -26,7 +30,10 @@ def run(command, *, shown=None, check=True, **options) -> subprocess.CompletedPr
 
 def quietly(command, *, check=False, **options) -> subprocess.CompletedProcess:
     sys.stdout.flush()
-    done = subprocess.run(list(map(str, command)), text=True, **options)
+    done = subprocess.run(list(map(str, command)), text=True, start_new_session=interruption.is_held(), **options)
+    # Ctrl-C has reached the child before it had a session of its own, and so before the program began.
+    if interruption.is_held() and done.returncode == -signal.SIGINT:
+        return quietly(command, check=check, **options)
     if check and done.returncode != 0:
         sys.exit(done.returncode)
     return done
@@ -38,7 +45,7 @@ def output(command, **options) -> str | None:
     return done.stdout if done.returncode == 0 else None
 
 
-def wait(seconds: float, condition, otherwise: str):
+def wait(seconds: float, condition, otherwise: str | Callable[[], str]):
     """Repeats the condition until it is true; ends the program with the text `otherwise` if that takes too long."""
     end = time.monotonic() + seconds
     while True:
@@ -47,5 +54,5 @@ def wait(seconds: float, condition, otherwise: str):
             if found := condition():
                 return found
         if time.monotonic() > end:
-            sys.exit(otherwise)
+            sys.exit(otherwise() if callable(otherwise) else otherwise)
         time.sleep(0.1)

@@ -6,32 +6,25 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import time
 from typing import Any
 
 import images
 from certificates import Certificates
 from console import output, quietly, run, say, show
+from ownership import Project
 from past import KEPT, Past
 from topology import ROOT, Place, Topology
+
+# Of all files that these verbs know, beside those of the members. Another project of the same name may have more.
+SERVICES: tuple[str, ...] = ("proxy", "admin", "backup", "certificates", "confd", "discovery", "dns", "grafana", "metad", "prometheus")
+VOLUMES: tuple[str, ...] = ("authority", "certificates", "confd", "discovery", "grafana", "prometheus")
+# A member that has failed at each start for so long is reported.
+FAILING_SECONDS_MAX: int = 15
 
 
 def has_engine() -> bool:
     return shutil.which("docker") is not None and quietly(["docker", "info"], capture_output=True).returncode == 0
-
-
-def compose_file(project: str) -> str | None:
-    """The name, without its ending, of the compose file with which the cluster was started; None if it has no containers."""
-    columns = '{{.Label "com.docker.compose.project"}}|{{.Label "com.docker.compose.project.config_files"}}'
-    # What runs counts before what is stopped.
-    for more in ([], ["--all"]):
-        lines = output(["docker", "ps", *more, "--filter", "label=com.docker.compose.service=etcd0", "--format", columns]) or ""
-        for line in lines.splitlines():
-            its_project, files = line.split("|")
-            if its_project in (project, f"{project}-tls"):
-                name = pathlib.Path(files.split(",")[0]).stem
-                # A bare `docker compose up` reads compose.yaml, which includes that file.
-                return "static" if name == "compose" else name
-    return None
 
 
 class Containers:
@@ -41,6 +34,8 @@ class Containers:
         self.directory = directory
         # Copies of data that another user gets. One that is here is complete, and the member still has to get it back.
         self.handover = directory / "handover"
+        self._services: set[str] = {*SERVICES, *(place.name for place in topology.places)}
+        self._failing_since: dict[str, float] = {}
 
     def introduce(self) -> None:
         say(f"with Docker ({self.topology.image})")
@@ -54,6 +49,8 @@ class Containers:
         if not quiet:
             show([*(f"{name}={value}" for name, value in variables.items()), "docker", "compose", *words])
         environment = os.environ | {"ETCD_RUN": str(self.directory.parent), "PWD": str(ROOT)} | variables
+        environment["COMPOSE_PROJECT_NAME"] = self.topology.project
+        environment["COMPOSE_REMOVE_ORPHANS"] = "false"
         return quietly(["docker", "compose", *words], env=environment, **({"check": not quiet} | options))
 
     def admin(self, *arguments: str, snapshot: str = "", mounts: tuple[str, ...] = (), **options: Any) -> subprocess.CompletedProcess:
@@ -73,11 +70,6 @@ class Containers:
 
     def volume(self, place: Place) -> str:
         return f"{self.topology.project}_{place.name}"
-
-    @staticmethod
-    def _profile(place: Place) -> list[str]:
-        """A founder goes without it: compose would make a volume for the learner too."""
-        return [] if place.founder else ["--profile", "learner"]
 
     def has_image(self) -> bool:
         return images.exists(self.topology.image)
@@ -108,7 +100,12 @@ class Containers:
         states = self._states()
         # The engine starts a removed member again and again, and it runs for a moment each time.
         chosen = min(states, key=lambda place: "(healthy)" not in states[place], default=None)
-        return ["docker", "exec", self.container(chosen), "etcdctl"] if chosen else ["false"]
+        return ["docker", "exec", *self._login(), self.container(chosen), "etcdctl"] if chosen else ["false"]
+
+    @staticmethod
+    def _login() -> list[str]:
+        """Docker takes the value from the environment, so that no command line shows it."""
+        return ["--env", "ETCDCTL_USER"] if "ETCDCTL_USER" in os.environ else []
 
     def client_url(self, place: Place) -> str:
         return place.container_client_url
@@ -117,7 +114,14 @@ class Containers:
         return place.container_peer_url
 
     def running(self) -> list[Place]:
+        """Without one that waits to be added."""
+        return [place for place in self.started() if place.founder or not self._is_waiting(place)]
+
+    def started(self) -> list[Place]:
         return list(self._states())
+
+    def _is_waiting(self, place: Place) -> bool:
+        return "is starting" in (output(["docker", "exec", self.container(place), "etcd", "healthcheck"]) or "")
 
     def _states(self) -> dict[Place, str]:
         """Of those that run, such as "Up 5 minutes (healthy)". One call, since each costs more than a request to a member."""
@@ -144,8 +148,38 @@ class Containers:
     def runs(self, place: Place, image: str) -> bool:
         return (output(["docker", "container", "inspect", "--format", "{{.Config.Image}}", self.container(place)]) or "").strip() == image
 
-    def check_alive(self) -> None:
-        """The engine starts a member that has ended again."""
+    def check_alive(self, *needed: Place) -> None:
+        """The engine starts a member that has ended again. One that fails again and again ends the program."""
+        names = [self.container(place) for place in (*self.topology.founders, *needed)]
+        for line in (output(["docker", "ps", "--filter", "status=restarting", "--format", "{{.Names}} {{.Status}}"]) or "").splitlines():
+            name = line.split()[0]
+            has_failed = name in names and "(0)" not in line
+            if has_failed and time.monotonic() - self._failing_since.setdefault(name, time.monotonic()) > FAILING_SECONDS_MAX:
+                quietly(["docker", "logs", "--tail=3", name])
+                sys.exit(f"{name} ends at each start; `make logs` shows more")
+
+    def check_ports(self, *more: Place) -> None:
+        """The engine names a port that is taken."""
+
+    def holds_its_ports(self) -> bool:
+        return f":{self.topology.port}\n" in (output(["docker", "port", f"{self.topology.project}-proxy-1"]) or "")
+
+    def check_owner(self) -> None:
+        """Ends the program if Compose would take what another project has for ours. Tells if another clone has the same cluster."""
+        name = self.topology.project
+        project = Project(name)
+        past = Past(self.directory)
+        for one in project.foreign:
+            if one.service in self._services or not set(one.volumes).isdisjoint(map(self.volume, self.topology.places)):
+                sys.exit(f"the container {one.name} is from {one.file}, whose project is called {name} too, so nothing was done. "
+                         "Give this one another name: export ETCD_PROJECT=NAME")
+        has_no_trace = not project.ours and not any(past.founding)
+        if project.other_clone:
+            past.note_shared()
+            say(f"the cluster {name} was started from {project.other_clone}, and this clone shares it; ETCD_PROJECT=NAME gives it its own")
+        elif has_no_trace and any(map(self.has_data, self.topology.places)):
+            past.note_shared()
+            say(f"there are volumes of a cluster {name}, perhaps another clone's; ETCD_PROJECT=NAME gives this one its own")
 
     def fetch_backup(self, moment: str, file: str) -> None:
         """From where the service of compose/backup.yml keeps them, whether it runs or not."""
@@ -164,7 +198,8 @@ class Containers:
 
     def save_snapshot(self, place: Place, file: str) -> None:
         inside, part = "/tmp/snapshot.db", pathlib.Path(f"{file}.part").resolve()
-        self.compose("exec", "-T", place.name, "etcdctl", "snapshot", "save", inside, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        etcdctl = ["docker", "exec", *self._login(), self.container(place), "etcdctl", f"--endpoints={self.client_url(place)}"]
+        run([*etcdctl, "snapshot", "save", inside], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
         self.compose("cp", f"{place.name}:{inside}", str(part))
         os.sync()
         part.replace(file)
@@ -175,7 +210,9 @@ class Containers:
         """`image` is that of the members, if it is another than the proxy's."""
         if image:
             also = ["compose/official.yml"] if self.topology.scheme == "https" else []
-            self.compose("up", "--detach", variables={"ETCD_MEMBER_IMAGE": image}, also=also)
+            # Another program may not be able to wait until it is added.
+            without = [f"--scale={place.name}=0" for place in self.topology.joiners]
+            self.compose("up", "--detach", *without, variables={"ETCD_MEMBER_IMAGE": image}, also=also)
         else:
             present = self._user(self.topology.image, "image")
             others = [place.name for place in self.running() if self._user(self.container(place)) != present]
@@ -183,7 +220,7 @@ class Containers:
                 sys.exit(
                     f"{', '.join(others)} ran with an image of another user until now, and {self.topology.image} could not read the data: `make upgrade` "
                     "replaces one member after the other, and gives the data to the new user")
-            for place in self.topology.founders:
+            for place in self.topology.places:
                 self.hand_over_data(place)
             self.compose("up", "--detach")
         if self.topology.scheme == "https":
@@ -192,7 +229,7 @@ class Containers:
     def start(self, place: Place) -> None:
         """With the present image, and the data that it has."""
         self.hand_over_data(place)
-        self.compose(*self._profile(place), "up", "--detach", "--no-deps", place.name)
+        self.compose("up", "--detach", "--no-deps", place.name)
 
     upgrade = start
 
@@ -227,7 +264,8 @@ class Containers:
         """The user to whom the member's data belongs; None if there is none."""
         self._create(place)
         with subprocess.Popen(
-                ["docker", "cp", f"{self.container(place)}:/etcd-data/member", "-"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as copy:
+                ["docker", "cp", f"{self.container(place)}:/etcd-data/member", "-"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                start_new_session=True) as copy:
             try:
                 with tarfile.open(fileobj=copy.stdout, mode="r|") as files:
                     return str(files.next().uid)
@@ -264,9 +302,9 @@ class Containers:
         shutil.rmtree(copy, ignore_errors=True)
 
     def _create(self, place: Place) -> None:
-        """The container, if there is none. Those of the other founders come with it, because each call takes half a second."""
+        """The container, if there is none. Those of the other members come with it, because each call takes half a second."""
         if not self._exists(place):
-            self.compose(*self._profile(place), "create", "--no-recreate", *([] if place.founder else [place.name]), quiet=True, capture_output=True)
+            self.compose("create", "--no-recreate", quiet=True, capture_output=True)
 
     def copy_data(self, place: Place, target: pathlib.Path) -> None:
         """Of a stopped member, which keeps it."""
@@ -299,21 +337,58 @@ class Containers:
             sys.exit(packed.returncode)
 
     def logs(self, lines: str) -> None:
-        self.compose("--profile", "learner", "logs", "--tail", lines)
+        self.compose("logs", "--tail", lines)
 
     def down(self, volumes: bool) -> None:
         if volumes:
-            for place in filter(self.has_data, self.topology.places):
-                self._save_kept(place)
-        self.compose("--profile", "*", "down", "--remove-orphans")
+            self._save_before_removal()
+        self._remove_containers()
         if volumes:
-            label = f"label=com.docker.compose.project={self.topology.project}"
-            found = (output(["docker", "volume", "ls", "--filter", label, "--format", "{{.Name}}"]) or "").split()
-            backups = f"{self.topology.project}_backup"
-            if others := [name for name in found if name != backups]:
-                run(["docker", "volume", "rm", *others], stdout=subprocess.DEVNULL)
-            Past(self.directory).forget()
-            say("the cluster is removed with its data" + (f"; its backups stay in the volume {backups}" if backups in found else ""))
+            self._remove_volumes()
         else:
             first = self.volume(self.topology.places[0])
             say(f"the cluster is stopped; its data stays in the volumes {first} … (make down VOLUMES=1 removes them)")
+
+    def _save_before_removal(self) -> None:
+        """Refuses to remove what is somebody else's, and keeps a copy of what may be."""
+        project = Project(self.topology.project)
+        past = Past(self.directory)
+        places = list(filter(self.has_data, self.topology.places))
+        if project.other_clone:
+            sys.exit(f"nothing was removed: to delete that cluster's data, run `make down VOLUMES=1` in {project.other_clone}")
+        # Our files make those of all founders at once.
+        is_unlike_ours = bool(places) and not any(past.founding) and not set(self.topology.founders) <= set(places)
+        if is_unlike_ours:
+            sys.exit(f"nothing was removed: these volumes may be another project's. If not: docker volume rm {' '.join(map(self.volume, places))}")
+        for place in places:
+            self._save_kept(place)
+        if places and past.may_be_shared and self.has_image():
+            folder = past.new_folder()
+            for place in places:
+                self.stop(place)
+                self._take_out(place, folder / place.name)
+            past.copy_token(self.directory, folder)
+            say(f"another clone may need this data, so a copy is kept: `make restore FILE={folder}` puts it back")
+
+    def _remove_containers(self) -> None:
+        """Also those that another of our files has started. Containers of others stay, and so does the network that they need."""
+        project = Project(self.topology.project)
+        names = [one.name for one in project.ours if one.service in self._services]
+        if len(names) == len(project.ours + project.foreign):
+            self.compose("--profile", "*", "down", "--remove-orphans")
+            output(["docker", "network", "rm", f"{self.topology.project}_records"])
+        elif names:
+            run(["docker", "stop", *names], stdout=subprocess.DEVNULL)
+            run(["docker", "rm", "--force", *names], stdout=subprocess.DEVNULL)
+
+    def _remove_volumes(self) -> None:
+        project = self.topology.project
+        found = (output(["docker", "volume", "ls", "--quiet", "--filter", f"label=com.docker.compose.project={project}"]) or "").split()
+        of_members = set(map(self.volume, self.topology.places)).intersection(found)
+        of_services = {f"{project}_{name}" for name in VOLUMES}.intersection(found)
+        of_others = {volume for one in Project(project).foreign for volume in one.volumes}
+        if of_members:
+            run(["docker", "volume", "rm", *sorted(of_members | of_services - of_others)], stdout=subprocess.DEVNULL)
+        Past(self.directory).forget()
+        backups = f"{project}_backup"
+        say("the cluster is removed with its data" + (f"; its backups stay in the volume {backups}" if backups in found else ""))

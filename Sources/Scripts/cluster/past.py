@@ -15,6 +15,8 @@ class Past:
     def __init__(self, directory: pathlib.Path):
         self.directory = directory
         self._founding = directory / "founding"
+        # Exists if the cluster may be another clone's too. Its volumes do not say whose they are.
+        self._shared: pathlib.Path = directory / "shared"
         # compose/common.yml reads it too.
         self._restored = directory / "restored.env"
         # What members had before a verb replaced it. Nothing here removes that: it may be the only copy.
@@ -34,6 +36,13 @@ class Past:
             return "", ""
         engine, way = self._founding.read_text().split()
         return engine, way
+
+    def note_shared(self) -> None:
+        self._shared.touch()
+
+    @property
+    def may_be_shared(self) -> bool:
+        return self._shared.exists()
 
     def new_folder(self) -> pathlib.Path:
         """For data that a verb replaces."""

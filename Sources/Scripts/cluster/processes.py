@@ -3,6 +3,7 @@
 `containers.Containers` has the same methods for containers.
 """
 
+import hashlib
 import os
 import pathlib
 import signal
@@ -10,11 +11,15 @@ import subprocess
 import sys
 from typing import Any
 
+import interruption
+import ports
 from certificates import Certificates
 from console import quietly, run, say, show, wait
 from past import KEPT, Past
 from records import Records
-from topology import Place, Topology, console_variables, failover_variables, initial_cluster, settings, static_bootstrap, tls_flags
+from settings import settings
+from topology import DOMAIN, Place, Topology, initial_cluster, static_bootstrap, tls_flags
+from variables import console_variables, failover_variables, file_variables
 
 # Of the discovery service, and of the cluster unless restored.env has another.
 TOKEN = "etcd-swift"
@@ -27,19 +32,31 @@ COPY = ("cp", "--archive", "--dereference")
 class Process:
     """A server that outlives the program that started it. A file in its directory holds its process id."""
 
-    def __init__(self, directory: pathlib.Path):
+    def __init__(self, directory: pathlib.Path, own_ports: dict[str, int]):
+        """`own_ports` are by the variables that set them."""
+        self.ports: dict[str, int] = own_ports
         self.name = directory.name
         self.directory = directory
         self.data, self.log_path, self.pid_path = directory / "data", directory / "log", directory / "pid"
         self.log_offset = 0
 
-    def start(self, program: pathlib.Path, flags: list, variables: dict[str, str], prefix: tuple[str, ...] = ()) -> None:
-        """Does nothing if it runs. `prefix` goes before the command, and is not shown."""
-        if self.running():
+    @interruption.held()
+    def start(
+            self, program: pathlib.Path, flags: list, variables: dict[str, str], prefix: tuple[str, ...] = (),
+            unshown: dict[str, str] | None = None) -> None:
+        """Does nothing if it runs with these variables and ports. `prefix` goes before the command, and is not shown."""
+        given = (unshown or {}) | variables
+        digest = hashlib.sha256(repr((sorted(given.items()), self.ports)).encode()).hexdigest()
+        digest_path = self.directory / "settings.sha256"
+        if self.running() and digest_path.exists() and digest_path.read_text() == digest:
             return
+        self.end(signal.SIGTERM)
         self.directory.mkdir(parents=True, exist_ok=True)
+        digest_path.touch(mode=0o600)
+        digest_path.write_text(digest)
         show([*(f"{name}={value}" for name, value in variables.items()), program.name, *flags])
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("ETCD")} | variables
+        environment = {name: value for name, value in os.environ.items() if not name.startswith(("ETCD", "DISCOVERY_"))} | given
+        environment["NO_PROXY"] = f".{DOMAIN},{os.environ.get('NO_PROXY') or os.environ.get('no_proxy', '')}"
         with open(self.log_path, "ab") as log:
             self.log_offset = log.tell()
             process = subprocess.Popen(
@@ -61,6 +78,13 @@ class Process:
     def running(self) -> bool:
         return self.pid() is not None
 
+    def missing_ports(self) -> dict[str, int]:
+        """Those of its ports at which it does not listen."""
+        pid = self.pid()
+        held = ports.of_process(pid) if pid else set()
+        return {variable: port for variable, port in self.ports.items() if port not in held}
+
+    @interruption.held()
     def end(self, number: signal.Signals) -> None:
         pid = self.pid()
         if pid is None:
@@ -82,10 +106,13 @@ class Processes:
         self.directory = directory
         self.certificates = Certificates(directory)
         self.programs = programs
-        self.members = {place: Process(directory / place.name) for place in topology.places}
+        self.members = {
+            place: Process(
+                directory / place.name, {f"{place.name.upper()}_PORT": place.client_port, f"{place.name.upper()}_PEER_PORT": place.peer_port})
+            for place in topology.places}
         self.records = Records(topology, directory)
-        self.discovery = Process(directory / "discovery") if topology.bootstrap == "discovery" else None
-        self.proxy = Process(directory / "proxy")
+        self.discovery = Process(directory / "discovery", {"DISCOVERY_PORT": topology.discovery_port}) if topology.bootstrap == "discovery" else None
+        self.proxy = Process(directory / "proxy", {"ETCD_PORT": topology.port})
         self.has_tls = topology.scheme == "https"
         self._etcdctl = programs / "etcdctl"
 
@@ -119,6 +146,8 @@ class Processes:
     def running(self) -> list[Place]:
         return [place for place, member in self.members.items() if member.running()]
 
+    started = running
+
     def has_data(self, place: Place) -> bool:
         return self.members[place].data.is_dir()
 
@@ -135,9 +164,26 @@ class Processes:
         pid = self.members[place].pid()
         return pid is not None and os.readlink(f"/proc/{pid}/exe") == str(pathlib.Path(program).resolve())
 
-    def check_alive(self) -> None:
+    def check_owner(self) -> None:
+        """Each clone has a folder of its own."""
+
+    def _servers(self, *more: Place) -> list[Process]:
+        return list(filter(None, (self.discovery, self.proxy, *(self.members[place] for place in (*self.topology.founders, *more)))))
+
+    def check_ports(self, *more: Place) -> None:
+        """Ends the program if somebody else has a port of the founders, of these members or of the services."""
+        for server in self._servers(*more):
+            for variable, port in server.missing_ports().items():
+                # A server that is starting may have opened it in between.
+                if ports.is_taken(port) and variable in server.missing_ports():
+                    sys.exit(f"another program listens at port {port}, which {server.name} needs: stop it, or set {variable} in compose/.env")
+
+    def holds_its_ports(self) -> bool:
+        return not any(server.missing_ports() for server in self._servers(*self.topology.joiners) if server.running())
+
+    def check_alive(self, *needed: Place) -> None:
         """A founder that has ended while the others wait for it ends the program: nothing starts it again. They wait for none that is removed."""
-        for member in filter(None, (self.discovery, self.proxy, *(self.members[place] for place in self.topology.founders))):
+        for member in self._servers(*needed):
             if not member.running() and REMOVED not in member.log_tail(10):
                 print(member.log_tail(3), file=sys.stderr)
                 sys.exit(f"{member.name} has ended; its log is {member.log_path}")
@@ -184,6 +230,7 @@ class Processes:
     def _initial_cluster(self, *more: Place) -> str:
         return initial_cluster((place.name, self.peer_url(place)) for place in (*self.topology.founders, *more))
 
+    @interruption.held()
     def start_founders(self, program="") -> None:
         """`program` is the members', if it is another than ours."""
         if program and not os.path.isfile(program):
@@ -208,7 +255,9 @@ class Processes:
             if self.discovery and place.founder:
                 # The authority of the service's certificate, as in compose/tls-discovery.yml.
                 variables["SSL_CERT_FILE"] = str(self.certificates.authority)
-        member.start(pathlib.Path(program).resolve() if program else self.programs / "etcd", flags, variables, tuple(self.records.prefix))
+        # They hold the password. Upstream etcd would log it, and refuses a variable beside its flag.
+        unshown = {} if program else file_variables(place)
+        member.start(pathlib.Path(program).resolve() if program else self.programs / "etcd", flags, variables, tuple(self.records.prefix), unshown)
 
     def _start_discovery(self, service: Process) -> None:
         flags = ["--listen-urls", self.topology.discovery_url, "--data-dir", service.data, "--tokens", f"{TOKEN}={len(self.topology.founders)}"]
@@ -219,7 +268,8 @@ class Processes:
 
     def _start_proxy(self) -> None:
         members = ",".join(f"127.0.0.1:{place.client_port}" for place in self.topology.founders)
-        flags = ["--listen-addr", f"127.0.0.1:{self.topology.port}", "--endpoints", members]
+        # With the interval, a promoted member gets calls too, and is not only a reserve.
+        flags = ["--listen-addr", f"127.0.0.1:{self.topology.port}", "--endpoints", members, "--endpoints-auto-sync-interval=5s"]
         variables = console_variables(settings(os.environ), "ETCD_PROXY")
         if self.has_tls:
             # As in compose/tls.yml, TLS passes through. With the certificate, the gateway asks the members how they are.
@@ -228,6 +278,7 @@ class Processes:
             # Clients that ask for the members get the real ones.
             self.proxy.start(self.programs / "etcd-proxy", ["grpc", *flags, "--advertise-client-url="], variables)
 
+    @interruption.held()
     def start(self, place: Place) -> None:
         """A member that has data, or one that `member add` has announced beside the founders."""
         more = [] if place.founder else [place]

@@ -76,6 +76,8 @@ class Topology:
     port: int
     # Of the discovery service, if it is a local process.
     discovery_port: int
+    # At which this machine reaches the proxy.
+    host: str = "127.0.0.1"
 
     @property
     def bootstrap(self) -> str:
@@ -94,7 +96,7 @@ class Topology:
     @property
     def url(self) -> str:
         """The one address for clients."""
-        return f"{self.scheme}://127.0.0.1:{self.port}"
+        return f"{self.scheme}://{self.host}:{self.port}"
 
     @property
     def discovery_url(self) -> str:
@@ -144,28 +146,8 @@ def choose(settings: Mapping[str, str]) -> Topology:
         peer_port = port(settings, f"ETCD{number}_PEER_PORT", client_port + 1)
         return Place(f"etcd{number}", client_port, peer_port, number < 3, "https" if tls else "http")
 
-    project = settings.get("ETCD_PROJECT") or "etcd"
+    # As in Compose, its own variable overrules the name in the files.
+    project = settings.get("COMPOSE_PROJECT_NAME") or (settings.get("ETCD_PROJECT") or "etcd") + ("-tls" if tls else "")
     return Topology(
-        way, f"{project}-tls" if tls else project, settings.get("ETCD_IMAGE") or "etcd-swift:latest", tuple(map(place, range(4))),
+        way, project, settings.get("ETCD_IMAGE") or "etcd-swift:latest", tuple(map(place, range(4))),
         port(settings, "ETCD_PORT", 2379), port(settings, "DISCOVERY_PORT", 8087))
-
-
-def failover_variables(settings: Mapping[str, str], place: Place) -> dict[str, str]:
-    """What compose/common.yml passes on to the member, for a local process. Those that are off are left out."""
-    found = {name: settings.get(name, "") for name in ("ETCD_LEARNER_SERVES_CLIENTS", "ETCD_SPARE_AFTER", "ETCD_SLOW_LEADER_HANDOVER")}
-    found["ETCD_LEADER_PRIORITY"] = settings.get(f"{place.name.upper()}_LEADER_PRIORITY", "")
-    return {name: value for name, value in found.items() if value not in ("", "0", "false")}
-
-
-def console_variables(settings: Mapping[str, str], prefix: str) -> dict[str, str]:
-    """The same for the console and for web pages. `prefix` is ETCD for a member, and ETCD_PROXY for the proxy."""
-    found = {name: settings.get(f"ETCD_{name}", "") for name in ("ENABLE_UI", "UI_READ_ONLY")}
-    found |= {"REFUSE_FOREIGN_SITES": "true", "HOST_WHITELIST": f"*,localhost,*.{DOMAIN},{settings.get('ETCD_HOSTS', '')}", "CORS": settings.get("ETCD_CORS", "")}
-    return {f"{prefix}_{name}": value for name, value in found.items() if value not in ("", "false")}
-
-
-def settings(environment: Mapping[str, str]) -> dict[str, str]:
-    """The variables of compose/.env, which the compose files read too. Those of the environment take precedence unless they are empty."""
-    lines = (ROOT / "compose/.env").read_text().splitlines()
-    defaults = dict(line.split("=", 1) for line in lines if "=" in line and not line.startswith("#"))
-    return defaults | {name: value for name, value in environment.items() if value}

@@ -11,7 +11,8 @@ import pytest
 
 import story
 from etcdtest import paths
-from etcdtest.topology import WAYS, choose, settings
+from etcdtest.settings import settings
+from etcdtest.topology import WAYS, choose
 from etcdtest.waiting import until
 
 IMAGE = "etcd-swift:latest"
@@ -79,6 +80,9 @@ class ComposeCluster(story.Cluster):
         self.compose("rm", "--stop", "--force", f"etcd{member}")
         self.delete_data(member)
         self.compose("up", "--detach", f"etcd{member}")
+
+    def stop_waiting_member(self):
+        self.compose("stop", "etcd3")
 
     def delete_data(self, member: int) -> None:
         self.engine.docker("volume", "rm", f"{self.topology.project}_etcd{member}")

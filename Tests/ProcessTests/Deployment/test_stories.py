@@ -14,7 +14,8 @@ import story
 from etcdtest import paths
 from etcdtest.pair import http
 from etcdtest.server import free_port
-from etcdtest.topology import choose, settings
+from etcdtest.settings import settings
+from etcdtest.topology import choose
 from etcdtest.waiting import until
 
 

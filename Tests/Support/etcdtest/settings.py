@@ -1,0 +1,1 @@
+../../../Sources/Scripts/cluster/settings.py

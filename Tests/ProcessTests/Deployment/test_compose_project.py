@@ -1,0 +1,80 @@
+"""Our Compose project among others: an application's, one of the same name, a second clone's, and that of earlier files."""
+
+import contextlib
+import os
+import subprocess
+
+import pytest
+
+from etcdtest import paths
+from etcdtest.waiting import until
+from test_connect_page import example
+from user_checkout import Checkout
+
+only_long = pytest.mark.skipif(not os.environ.get("ALL_WAYS"), reason="it starts several clusters, so only `make test-long` runs it")
+
+
+@pytest.fixture
+def checkout(engine, tmp_path):
+    with contextlib.closing(Checkout(tmp_path / "etcd-swift", engine)) as checkout:
+        yield checkout
+
+
+def test_an_application_gets_a_cluster_with_the_settings_of_the_file(checkout, tmp_path):
+    (tmp_path / "compose.yaml").write_text("name: app\n" + example("yaml"))
+    checkout.set(ETCD1_LOG_FORMAT="console", ETCD_DATA_DIR="/tmp", ETCD_LOG_LEVL="debug")
+    assert "\nOK\n" in checkout.do("cd .. && docker compose run --rm app")
+    notice = until(lambda: checkout.do("docker logs app-proxy-1 2>/dev/null"), "the notice")
+    assert notice.startswith("etcd is ready.") and "http://127.0.0.1:2379/ui" in notice
+    assert checkout.do(notice.partition("Try:")[2]) == "OK\n"
+    log = checkout.do("docker logs app-etcd0-1")
+    assert "ETCD_DATA_DIR of compose/.env or the shell is ignored" in log and "variable ETCD_LOG_LEVL" in log and log.count("unrecognized") == 1
+    assert log.startswith("{") and not checkout.do("docker logs app-etcd1-1").startswith("{")
+    for port in (2379, 12379):
+        curl = f"curl --silent --location --noproxy '*' http://127.0.0.1:{port}/"
+        assert "<!doctype html>" in checkout.do(f"{curl} --header 'Accept: text/html'").lower()
+        assert checkout.do(curl).startswith("404")
+
+
+def test_make_deletes_nothing_of_another_project_or_clone(engine, checkout, tmp_path):
+    def other_project(service):
+        (tmp_path / "other.yml").write_text(
+            f"name: etcd\nservices: {{{service}: {{image: etcd-swift, volumes: ['data:/etcd-data']}}}}\nvolumes: {{data: }}\n")
+        checkout.do("docker compose -f ../other.yml create")
+
+    other_project("store")
+    checkout.do("docker compose create")
+    assert f"was started from {checkout.folder}" in Checkout(tmp_path / "second", engine).refused("make down VOLUMES=1")
+    checkout.do("make down VOLUMES=1")
+    assert checkout.do("docker volume ls --quiet; docker start $(docker ps --all --format '{{.Names}}')") == "etcd_data\netcd-store-1\n"
+    other_project("etcd1")
+    assert "ETCD_PROJECT=NAME" in checkout.refused("make down VOLUMES=1")
+
+
+@only_long
+@pytest.mark.bounded(1500)
+@pytest.mark.parametrize("way", ["static", "tls-dns"])
+def test_a_cluster_of_the_files_with_a_profile_for_the_learner_comes_up_whole(checkout, tmp_path, way):
+    subprocess.run(f"git -C {paths.ROOT} archive f0bf9c66 compose | tar -x -C {tmp_path}", shell=True, check=True)
+    compose = f"docker compose -f compose/{way}.yml"
+    for words in ("up -d --wait", "run --rm admin add-learner etcd3", "up -d etcd3", "run --rm admin promote etcd3", "exec etcd0 etcdctl put a b"):
+        checkout.do(f"cd .. && {compose} {words}")
+    checkout.do(f"{compose} up --detach --wait && {compose} stop etcd1")
+    assert checkout.do(f"{compose} exec etcd3 etcdctl --command-timeout=30s get a 2>/dev/null") == "a\nb\n"
+
+
+@only_long
+@pytest.mark.bounded(1500)
+@pytest.mark.parametrize("way", ["static", "tls"])
+def test_the_services_sign_in_with_the_password_and_up_ends_a_long_outage(checkout, way):
+    compose = f"docker compose -f compose/{way}.yml"
+    checkout.set(ETCD_ROOT_PASSWORD="pa$s word")
+    checkout.do(f"{compose} --profile backup --profile confd --profile metad up --detach --wait")
+    for key in ("/metad/zone", "/services/web/1"):
+        checkout.do(f"{compose} exec etcd0 etcdctl put {key} value")
+    until(lambda: checkout.run(f"{compose} exec backup etcd-backup fetch /tmp/backup.db").returncode == 0, checkout.logs, pause=1)
+    until(lambda: "value" in checkout.run("curl --silent --noproxy '*' http://127.0.0.1:9611/v1/data").stdout, checkout.logs, pause=1)
+    until(lambda: "value" in checkout.run(f"{compose} cp confd:/var/lib/confd/web.conf -").stdout, checkout.logs, pause=1)
+    checkout.do(f"{compose} stop etcd0 etcd1")
+    until(lambda: "unhealthy" in checkout.do("docker ps --filter name=proxy"), checkout.logs, deadline=180, pause=2)
+    checkout.do(f"{compose} up --detach --wait && {compose} exec etcd0 etcdctl put a b")

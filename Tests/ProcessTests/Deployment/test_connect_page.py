@@ -1,0 +1,40 @@
+"""The programs of docs/applications/connect.md. `test_compose_project` runs its Compose file."""
+
+import os
+import re
+import subprocess
+import sys
+
+import pytest
+
+from etcdtest import paths
+from user_checkout import Checkout
+
+PRINTED = "changed to hello\nholding the lock\n"
+
+
+def example(language, port=2379):
+    page = (paths.ROOT / "docs/applications/connect.md").read_text()
+    return re.search(rf"```{language}\n(.*?)```", page, re.S).group(1).replace("2379", str(port))
+
+
+def port_of(member):
+    return member.address.rpartition(":")[2]
+
+
+def test_the_shell(member, tmp_path):
+    script = f"set -e; export ETCDCTL_ENDPOINTS={member.address}\n{example('sh')}"
+    assert Checkout(tmp_path).run(script, ctrl_c=lambda printed: "hello\n" in printed).stdout == "OK\nPUT\ngreeting\nhello\n"
+
+
+def test_python(member):
+    assert subprocess.check_output([sys.executable, "-c", example("python", port_of(member))], text=True) == PRINTED
+
+
+@pytest.mark.bounded(1500)
+@pytest.mark.skipif(not os.environ.get("ALL_WAYS"), reason="it downloads and compiles the client, so only `make test-long` runs it")
+def test_go(member, tmp_path):
+    (tmp_path / "main.go").write_text(example("go", port_of(member)))
+    # A release that Debian 12's Go can compile.
+    commands = "go mod init app && go get go.etcd.io/etcd/client/v3@v3.5.9 && go run -mod=mod ."
+    assert subprocess.check_output(commands, shell=True, cwd=tmp_path, text=True) == PRINTED

@@ -4,6 +4,9 @@
 .DEFAULT_GOAL := help
 .PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-system test-released test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-arm64 test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate kubernetes-fields references screenshots library-docs check-generated clean setup
 
+# The scripts of a zip file are not executable.
+$(shell [ -x Sources/Scripts/setup.sh ] || chmod +x .ci/run .ci/*.sh docker/*.sh Sources/Scripts/*.sh Sources/Executables/*/*.sh)
+
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
 CLUSTER := command -v python3 >/dev/null || Sources/Scripts/setup.sh packages; python3 Sources/Scripts/cluster
@@ -125,7 +128,7 @@ bad-day: release ## run the whole suite through pairs of faults and operators' a
 	@[ -n "$$SEED$$PAIR" ] || MINUTES=$${MINUTES:-10}; \
 	$(BAD_DAY) $${SEED:+--seed "$$SEED"} $${PAIR:+--pair "$$PAIR"} $${MINUTES:+--minutes "$$MINUTES"} $${JOBS:+--jobs "$$JOBS"} $${KEEP_GOING:+--keep-going}
 
-test-long: release ## test for about four hours: two hours of bad days, random operations in a mixed cluster, rounds of kill -9, 500 failovers, 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the search for each planted bug, the stories with every compose file
+test-long: release ## test for about four hours: two hours of bad days, random operations in a mixed cluster, rounds of kill -9, 500 failovers, 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the search for each planted bug, the stories with every compose file, 200 drawn sequences of commands
 	@Sources/Scripts/setup.sh tests
 	OPERATIONS=$${OPERATIONS:-300000} ROUNDS=$${ROUNDS:-1000} $(PYTEST) Tests/ProcessTests/Cluster/test_mixed_cluster.py Tests/ProcessTests/Member/test_crash.py
 	SHARED_TURNS=false ROUNDS=$${ROUNDS:-200} $(PYTEST) Tests/ProcessTests/Member/test_crash.py
@@ -149,6 +152,8 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	LARGE_VALUES=1000 $(PYTEST) Tests/ProcessTests/Member/test_long_ranges.py
 	@Sources/Scripts/setup.sh docker
 	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/Deployment/test_docker_stories.py Tests/ProcessTests/Deployment/test_docker.py -k "stories or last_copy"
+	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/Deployment/test_compose_project.py Tests/ProcessTests/Deployment/test_connect_page.py
+	DRAWS=$${DRAWS:-100} STEPS=$${STEPS:-6} $(PYTEST) -n 4 --dist load Tests/ProcessTests/Deployment/test_drawn_commands.py
 
 sim: ## simulate whole clusters with injected faults, seed after seed until interrupted (SEED=n: only that seed)
 	@Sources/Scripts/setup.sh packages

@@ -19,7 +19,7 @@ from etcdtest.server import Server
 sys.path += [str(folder) for folder in sorted(pathlib.Path(__file__).parent.glob("[A-Z]*"))]
 
 BOUND_SECONDS = 300
-LONGEST = {"test_docker.py", "test_docker_stories.py", "test_docker_compat.py", "test_stories.py"}
+LONGEST = {"test_docker.py", "test_docker_stories.py", "test_docker_compat.py", "test_drawn_commands.py", "test_stories.py"}
 
 
 def pytest_configure(config):

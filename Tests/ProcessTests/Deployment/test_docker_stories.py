@@ -77,6 +77,7 @@ def test_the_readmes_stories(engine, shell, way):
             if way == "static":
                 follow(shell, "docs/start/compose.md", "Backups and monitoring")
                 follow(shell, "docs/start/compose.md", "confd and metad")
+                shell("docker compose rm --stop --force backup confd metad && docker volume rm etcd_backup etcd_confd")
         printed = shell(command.replace("docker compose", compose))
         assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
     assert engine.docker("ps", "--all", "--quiet") == "" and engine.docker("volume", "ls", "--quiet") == ""

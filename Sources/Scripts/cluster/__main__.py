@@ -19,7 +19,7 @@ import membership  # noqa: E402
 import restores  # noqa: E402
 import variables  # noqa: E402
 from certificates import Certificates  # noqa: E402
-from members import Cluster  # noqa: E402
+from running_cluster import Cluster  # noqa: E402
 from settings import ROOT, settings  # noqa: E402
 
 

@@ -6,7 +6,7 @@ import sys
 
 import images
 from console import quietly, say
-from members import Cluster
+from running_cluster import Cluster
 from settings import settings
 from topology import ROOT
 

@@ -7,9 +7,9 @@ import sys
 
 from building import given_programs
 from containers import has_engine
-from members import Cluster
 from ownership import Project
 from past import Past
+from running_cluster import Cluster
 from settings import FILE, ROOT_FILE, read
 from topology import WAYS, Topology, choose
 

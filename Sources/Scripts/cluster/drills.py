@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from building import build
 from console import say, show, wait
 from lifecycle import start_founders
-from members import Cluster
+from running_cluster import Cluster
 from topology import Place
 from writes import Writes
 

@@ -7,8 +7,8 @@ import interruption
 from building import build
 from certificates import Certificates
 from console import say
-from members import Cluster
 from processes import relative
+from running_cluster import Cluster
 from settings import settings
 from variables import overruled
 

@@ -4,8 +4,8 @@ import sys
 from functools import partial
 
 from console import say, show, wait
-from members import Cluster
 from past import KEPT
+from running_cluster import Cluster
 from topology import Place
 
 

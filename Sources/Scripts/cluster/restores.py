@@ -13,9 +13,9 @@ import interruption
 from building import build
 from console import say
 from lifecycle import start_founders, start_joined
-from members import Cluster
 from membership import named, renew
 from processes import relative
+from running_cluster import Cluster
 from topology import Place
 
 UNDONE: str = "the restore is undone, and nothing was replaced"

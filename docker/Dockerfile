@@ -43,5 +43,5 @@ LABEL org.opencontainers.image.title="etcd-swift" \
       org.opencontainers.image.description="A drop-in etcd suite in Swift: etcd, etcdctl, etcdutl, etcd-discovery, etcd-proxy, etcd-backup, etcd-admin, etcd-confd, etcd-metad"
 # Checks that the member is alive, not that there is a quorum: a member that waits for the others, or still reads its data, must not be restarted or
 # hidden from them.
-HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=5 CMD ["/usr/local/bin/etcd", "healthcheck"]
+HEALTHCHECK --interval=3s --timeout=5s --start-period=30s --retries=9 CMD ["/usr/local/bin/etcd", "healthcheck"]
 CMD ["/usr/local/bin/etcd"]

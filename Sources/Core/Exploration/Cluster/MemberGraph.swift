@@ -45,7 +45,7 @@ final class MemberGraph {
     private let layout: ModelLayout
     private(set) var vertices: Numbering<UInt64, Vertex> = Numbering()
     /// One for each vertex. They are kept apart, because every step copies vertices and few need a view.
-    private(set) var views: [MemberView] = []
+    private(set) var views: [NodeFacts] = []
     private(set) var packets: Numbering<UInt64, ModelPacket> = Numbering()
     private var actions: Numbering<MemberAction, MemberAction> = Numbering()
     private var edges: [Int: Edge] = [:]
@@ -104,7 +104,7 @@ final class MemberGraph {
             Vertex(
                 id: member.node.id, source: source, facts: ledgers.number(ofList: member.facts), term: member.node.term,
                 history: member.store.history, readsBegun: member.readsBegun, isUp: member.isUp, hasWrites: !member.writes.isEmpty))
-        if number == views.count { views.append(MemberView(member)) }
+        if number == views.count { views.append(NodeFacts(member)) }
         return number
     }
 }

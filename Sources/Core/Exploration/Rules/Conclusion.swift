@@ -13,13 +13,13 @@ enum Conclusion {
     /// The cluster at the end of the step.
     struct Evidence {
         /// In the order of their ids.
-        var members: [MemberView]
+        var members: [NodeFacts]
         /// The last entry that was committed anywhere before the step.
         var committed: LogIndex
         /// After a takeover the logs may differ, so only quorums are checked.
         var mayHaveForked: Bool
 
-        fileprivate subscript(id: MemberID) -> MemberView { members[Int(id.rawValue) - 1] }
+        fileprivate subscript(id: MemberID) -> NodeFacts { members[Int(id.rawValue) - 1] }
     }
 
     func violation(by id: MemberID, in cluster: Evidence) -> String? {

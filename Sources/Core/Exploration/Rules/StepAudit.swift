@@ -6,11 +6,11 @@ import Raft
 /// A broken premise loses a write only after further elections and crashes, which small bounds do not allow. So it is reported where it happens.
 /// What depends on other members is left to the cluster, as a `Conclusion`.
 final class StepAudit {
-    private var before: MemberView
+    private var before: NodeFacts
     private(set) var violation: String?
     private(set) var conclusions: [Conclusion] = []
 
-    init(_ member: ModelMember) { before = MemberView(member) }
+    init(_ member: ModelMember) { before = NodeFacts(member) }
 
     private func require(_ isKept: Bool, _ breach: @autoclosure () -> String) {
         if !isKept, violation == nil { violation = "member \(before.id) \(breach())" }
@@ -20,7 +20,7 @@ final class StepAudit {
 
     /// Must be called after each input and each applied entry, so that a decision is judged by the configuration in which it was made.
     func observe(_ member: ModelMember) {
-        let now = MemberView(member)
+        let now = NodeFacts(member)
         let isSameTerm: Bool = now.state.term == before.state.term
         let hasLed: Bool = before.isLeader && isSameTerm
         checkPromises(now.state, since: before.state)
@@ -34,7 +34,7 @@ final class StepAudit {
     }
 
     func observeStart(of member: ModelMember) {
-        before = MemberView(member)
+        before = NodeFacts(member)
         checkPromises(before.state, since: before.savedState)
     }
 
@@ -44,7 +44,7 @@ final class StepAudit {
         if hasVoted { require(state.vote == earlier.vote, "takes back its vote of term \(state.term)") }
     }
 
-    private func checkLog(_ now: MemberView, of member: ModelMember) {
+    private func checkLog(_ now: NodeFacts, of member: ModelMember) {
         require(now.log.last.term <= now.state.term, "has an entry of a later term than its own")
         require(now.state.commit >= before.state.commit, "takes back a commit")
         // It may have acknowledged them.
@@ -55,7 +55,7 @@ final class StepAudit {
     }
 
     /// Quorums overlap only between configurations that are at most one change apart.
-    private func checkCampaign(_ now: MemberView, of member: ModelMember) {
+    private func checkCampaign(_ now: NodeFacts, of member: ModelMember) {
         let changes: [Entry] = member.unappliedChanges
         require(member.hasStore, "campaigns before its snapshot is installed")
         require(now.quorum.includes(now.id), "campaigns, and is no voter")
@@ -65,21 +65,21 @@ final class StepAudit {
         require(changes.count <= 1, "campaigns two changes of membership behind its log")
     }
 
-    private func checkLeader(_ now: MemberView, of member: ModelMember) {
+    private func checkLeader(_ now: NodeFacts, of member: ModelMember) {
         require(now.log.holds(before.log.last), "leads, and replaces its own entries")
         if before.quorum.includes(now.id) { require(now.quorum.includes(now.id), "goes on leading, and is no voter") }
         let addsSecondChange: Bool = member.unappliedChanges.dropFirst().contains { $0.index > before.log.last.index }
         require(!addsSecondChange, "accepts a change of membership before it has applied the last one")
     }
 
-    private func noteMatches(_ now: MemberView) {
+    private func noteMatches(_ now: NodeFacts) {
         for match in now.matches where !before.matches.contains(where: { $0 == match }) {
             guard let entry = now.log.position(at: match.index) else { continue }
             conclusions.append(.saved(entry, by: match.member, in: now.state.term))
         }
     }
 
-    private func noteCommit(_ now: MemberView, isCounted: Bool) {
+    private func noteCommit(_ now: NodeFacts, isCounted: Bool) {
         guard isCounted, let entry = now.log.position(at: now.state.commit) else { return conclusions.append(.learnedCommit(now.state.commit)) }
         // Raft §5.4.2
         require(entry.term == now.state.term, "commits entry \(entry.scriptText) of an earlier term by counting")

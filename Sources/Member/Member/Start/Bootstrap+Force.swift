@@ -24,15 +24,15 @@ extension Bootstrap {
         }
         // The start reports a log that cannot be read.
         guard let probe, let found = try? inspectLog(walDirectory, directory) else { return self }
-        let stopped = StoppedMember(found, memory, origin: try storedOrigin(directory), flags, directory)
+        let check = ForceCheck(found, memory, origin: try storedOrigin(directory), flags, directory)
         logger.info("before it forces a new cluster, this member checks whether a majority of the present one runs")
         var start: Bootstrap = self
-        if wasForcedLast, try stopped.findsCluster(probe, within: max(.seconds(3), flags.electionTimeout.scaled(by: 5))) {
+        if wasForcedLast, try check.findsCluster(probe, within: max(.seconds(3), flags.electionTimeout.scaled(by: 5))) {
             logger.warn(
                 "--force-new-cluster is ignored, because it has had its effect at an earlier start, and the cluster has a majority. Remove it: it "
                     + "takes effect again at a start that finds no majority")
             start.flags.forceNewCluster = false
-        } else if let peer = try stopped.hearsMajority(probe, patience: replicaConfiguration.patience) {
+        } else if let peer = try check.hearsMajority(probe, patience: replicaConfiguration.patience) {
             start.flags.forceNewCluster = false
             start.replicaConfiguration.forceRefusedBy = peer
         } else {

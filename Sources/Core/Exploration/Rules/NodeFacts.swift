@@ -2,7 +2,7 @@ import EtcdBase
 import Raft
 
 /// What the rules see of one member at one moment.
-final class MemberView {
+final class NodeFacts {
     let id: MemberID
     let state: HardState
     let isLeader: Bool

@@ -10,7 +10,7 @@ import Peer
 import Replica
 
 /// A member as its files describe it, and the two questions that come before a forced start. `ClusterSearch` and `Disputes` answer them.
-struct StoppedMember {
+struct ForceCheck {
     private let identity: PeerIdentity
     private let history: MemberHistory
     private let members: [ClusterMember]

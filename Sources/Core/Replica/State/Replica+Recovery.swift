@@ -107,7 +107,8 @@ extension Replica {
         var configuration = configuration
         configuration.memberID = found.memberID
         configuration.clusterID = found.clusterID
-        if configuration.origin == nil, configuration.siteMemory.descent == nil { found.noteForcedStartOfEtcd(in: &configuration.siteMemory) }
+        let origin: Origin? = configuration.origin
+        found.noteRecoveryByOtherProgram(origin, in: &configuration.siteMemory)
         var random = random
         let backend: Backend
         do throws(BackendError) { backend = try Backend(engine) } catch { throw RecoveryError(error) }

@@ -71,6 +71,13 @@ import Testing
 
     @Test func `every situation has an example`() { #expect(Set(Self.examples.map(\.situation)) == Set(Situation.allCases)) }
 
+    @Test func `a forced member that has only just started fences nobody`() {
+        var starting = MemberHistory(MemberID(1))
+        starting.directory = 1
+        starting.origin = Self.recovered.origin
+        #expect(Example("", .recovery, Self.second, starting).seenByCaller.rules.caller == .goOn)
+    }
+
     @Test func `nobody yields to a member that it has removed`() {
         let removed = MemberHistory.member(7, of: [2, 3, 7]).forced().written(removing: [2, 3])
         #expect(Example("", .recovery, Self.second, removed).seenByCaller == .recovery)

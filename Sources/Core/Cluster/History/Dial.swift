@@ -84,6 +84,8 @@ struct Dial {
     var answererIsOfOldSite: Bool { answerer.lineage.relation(to: caller.lineage) == .superseded }
 
     var findsRecovery: Bool {
+        // In the first moments of its start, a member has not told yet whether it is provisional or fenced.
+        guard answerer.view != .unknown else { return false }
         guard answererHasSay, answererIsConfirmed, !caller.isLater(than: answerer) else { return false }
         // A forced start keeps the directory. One that is further back than the ancestors reach is an image.
         if hasSameDirectory { return caller.descent.generation <= answerer.descent.generation &+ UInt64(Descent.ancestorsMax) }

@@ -81,7 +81,10 @@ import Testing
     @Test func `nobody yields to a member that it has removed`() {
         let removed = MemberHistory.member(7, of: [2, 3, 7]).forced().written(removing: [2, 3])
         #expect(Example("", .recovery, Self.second, removed).seenByCaller == .recovery)
-        #expect(Example("", .recovery, Self.second.written(removing: [7]), removed).seenByCaller == .unrelatedRecovery)
+        #expect(Example("", .recovery, Self.second.written(removing: [7]), removed).seenByCaller == .formerHistory)
+        #expect(Example("", .recovery, Self.second.written(removing: [7]), removed).seenByAnswerer == .formerHistory)
+        let restoredFounder = MemberHistory.member(7, of: [7]).restored().written()
+        #expect(Example("", .recovery, Self.second.written(removing: [7]), restoredFounder).seenByCaller == .recovery)
     }
 
     @Test func `a member of an earlier release is sent its fence only after the first write`() {

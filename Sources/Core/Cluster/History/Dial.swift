@@ -62,7 +62,10 @@ struct Dial {
     }
 
     /// The answerer has the place of a present member. The caller never yields to a member that it has removed.
-    private var answererHasSay: Bool { caller.view == .settled && caller.lists(target) && !caller.hasRemoved(answerer.id) }
+    private var answererHasSay: Bool { caller.view == .settled && caller.lists(target) && !answererWasRemoved }
+
+    /// A restore may give a member the id of a removed founder. It has removed nobody then, unlike one that was forced.
+    private var answererWasRemoved: Bool { caller.hasRemoved(answerer.id) && answerer.removed?.isEmpty != true }
 
     /// The caller counts this address as a member's, and finds another history there.
     private var callerClaimsAddress: Bool {
@@ -101,7 +104,10 @@ struct Dial {
     }
 
     var findsFormerHistory: Bool {
-        guard caller.view != .unknown, caller.isLater(than: answerer) else { return false }
+        guard caller.view != .unknown else { return false }
+        // The caller's history has gone on without that member, and has given its address to another one.
+        if answererWasRemoved, hasOwnBeginning { return true }
+        guard caller.isLater(than: answerer) else { return false }
         if expected != nil { return hasOtherOrigin || hasOtherDirectory }
         // The restore has named this member, which still has its earlier data.
         guard reachesTarget, !targetHasRun else { return false }

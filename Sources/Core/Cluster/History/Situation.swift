@@ -66,7 +66,7 @@ package enum Situation: String, Sendable, CaseIterable {
         case .recovery: (caller: .fence, answerer: .goOn)
         // The operator may be about to restore the answerer too, or may have restored the caller by mistake.
         case .unfinishedRestore: (caller: .wait, answerer: .goOn)
-        // The answerer has come back with what it had before a recovery.
+        // The answerer has come back with what it had before a recovery, or before its removal.
         case .formerHistory: (caller: .goOn, answerer: .yield)
         // A removal is committed before anybody tells it, so one witness is enough.
         case .removal: (caller: .exitAsRemoved, answerer: .goOn)

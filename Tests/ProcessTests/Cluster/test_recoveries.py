@@ -77,6 +77,23 @@ def test_the_old_majority_is_fenced_after_the_first_write_and_doctor_names_what_
     wait_fenced(*old)
 
 
+def test_requests_that_change_nothing_are_no_first_write_and_restarts_of_the_fenced_member_stop_nobody(three):
+    first, *others = three.members
+    revision = first.put(b"k", b"v").header.revision
+    kill(three.members)
+    first.flags.append(FORCE)
+    first.start()
+    first.flags.remove(FORCE)
+    first.call("DeleteRange", key=b"missing")
+    first.call("Compact", revision=revision)
+    spawn(others)
+    for _ in range(5):
+        wait_fenced(first)
+        first.kill()
+        first.spawn()
+    three.wait_health(others)
+
+
 def test_upstream_members_exit_only_after_the_first_write(clusters):
     cluster = clusters("ours", "3.5.16", "3.5.16")
     first, second, _ = cluster.members

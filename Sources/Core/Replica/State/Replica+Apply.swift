@@ -49,8 +49,9 @@ extension Replica {
         guard !state.isReplayed(entry.index) else {
             if state.replaysV2 { state.replayV2(data, unixTime: unixTime) }
             // Another program may have acknowledged it.
-            let isFirstWrite: Bool = history.isProvisional && CommittedRequest(decoding: data)?.isClientWrite(isAwaited: false) == true
-            if isFirstWrite { confirmHistory(by: entry, into: &effects) }
+            if history.isProvisional, let request = CommittedRequest(decoding: data) {
+                confirmHistory(by: request.kind, entry, isAwaited: false, into: &effects)
+            }
             return
         }
         guard let request = CommittedRequest(decoding: data) else { return applyV2(data, of: entry, into: &effects) }
@@ -65,7 +66,7 @@ extension Replica {
                 applied = state.apply(request, in: data, now: now, stamp: stamp, budget: .none, into: &discarded)
             }
             noteApplied(request, entry, applied.result, answerBytes: 0, into: &effects)
-            if history.isProvisional, !applied.result.isFailure, request.isClientWrite(isAwaited: false) { confirmHistory(by: entry, into: &effects) }
+            if history.isProvisional, !applied.result.isFailure { confirmHistory(by: request.kind, entry, isAwaited: false, into: &effects) }
             return react(to: applied.notices)
         }
         let responses = effects.responses[Int(waiter.loop)]
@@ -75,7 +76,7 @@ extension Replica {
         let answerBytes = responses.bytes.count - start
         turn.spend(bytes: answerBytes)
         noteApplied(request, entry, applied.result, answerBytes: answerBytes, into: &effects)
-        if history.isProvisional, !applied.result.isFailure, request.isClientWrite(isAwaited: true) { confirmHistory(by: entry, into: &effects) }
+        if history.isProvisional, !applied.result.isFailure { confirmHistory(by: request.kind, entry, isAwaited: true, into: &effects) }
         let askedAt = waiter.deadline - configuration.requestTimeout
         meter.answered(.applied(request.kind), succeeded: !applied.result.isFailure, askedAt: askedAt, now: now)
         if isSlow(askedAt: askedAt) {

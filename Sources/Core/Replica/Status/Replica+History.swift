@@ -96,6 +96,13 @@ extension Replica {
 
     // MARK: A provisional recovery
 
+    /// A request has succeeded. `isAwaited`: by a client of this member.
+    mutating func confirmHistory(by kind: CommittedRequest.Kind, _ entry: Entry, isAwaited: Bool, into effects: inout Effects) {
+        let firstRevision: Int64 = max(descent.ancestors.first?.sharedRevision ?? 0, configuration.origin?.revision ?? 0)
+        let hasChangedKeys: Bool = state.store.currentRevision > firstRevision
+        if kind.isClientWrite(isAwaited: isAwaited, hasChangedKeys: hasChangedKeys) { confirmHistory(by: entry, into: &effects) }
+    }
+
     /// A client's write is applied. The driver stores what follows from it before the client gets its answer.
     mutating func confirmHistory(by entry: Entry, into effects: inout Effects) {
         guard entry.term > history.provisionalTerm, !status.isFenced else { return }
@@ -128,16 +135,17 @@ extension Replica {
     }
 }
 
-extension CommittedRequest {
+extension CommittedRequest.Kind {
     /// Members propose some kinds by themselves too. Those count at the member where a client waits for the answer.
-    func isClientWrite(isAwaited: Bool) -> Bool {
-        switch kind {
-        case .put, .deleteRange, .txn, .leaseGrant: true
-        case .compaction, .leaseRevoke, .authEnable, .authDisable, .authUserAdd, .authUserDelete, .authUserChangePassword, .authUserGrantRole,
+    fileprivate func isClientWrite(isAwaited: Bool, hasChangedKeys: Bool) -> Bool {
+        switch self {
+        case .put, .leaseGrant: true
+        case .deleteRange, .txn: hasChangedKeys
+        case .leaseRevoke, .authEnable, .authDisable, .authUserAdd, .authUserDelete, .authUserChangePassword, .authUserGrantRole,
             .authUserRevokeRole, .authRoleAdd, .authRoleDelete, .authRoleGrantPermission, .authRoleRevokePermission:
             isAwaited
         case .none, .v2, .range, .alarm, .leaseCheckpoint, .authenticate, .authStatus, .authUserGet, .authUserList, .authRoleGet, .authRoleList,
-            .clusterVersionSet, .clusterMemberAttrSet, .downgradeInfoSet, .downgradeVersionTest:
+            .compaction, .clusterVersionSet, .clusterMemberAttrSet, .downgradeInfoSet, .downgradeVersionTest:
             false
         }
     }

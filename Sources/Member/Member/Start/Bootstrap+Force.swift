@@ -70,7 +70,7 @@ extension Bootstrap {
         memory.descent = descent
         try directory.write(memory)
         try directory.write(origin: origin.text)
-        logger.info("this member begins a cluster with \(origin)", ["generation": .uint(descent.generation)])
+        logger.info("this member begins a cluster with its own data", ["generation": .uint(descent.generation)])
         try forceLog(&found, &wal, removed: (try? Membership(clusterID: found.clusterID, from: database).removed) ?? [])
         // A forced cluster owes nothing to another history.
         var cleared = Sitepb.Memory()

@@ -42,7 +42,7 @@ name_commit() {
     done
 }
 
-[ -d "$scratch" ] || echo "release: the first build takes about 13 minutes on two cores, and less on more"
+[ -d "$scratch" ] || echo "release: the first build takes about 15 minutes on two cores, and less on more"
 mkdir -p "$dist"
 for name in $shipped; do
     built=$scratch/release/$name

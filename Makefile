@@ -150,7 +150,7 @@ test-long: release ## test for about four hours: two hours of bad days, random o
 	SIM_SEEDS=1999 .ci/sim.sh test
 	$(MAKE) sim-bugs
 	LARGE_VALUES=1000 $(PYTEST) Tests/ProcessTests/Member/test_long_ranges.py
-	@Sources/Scripts/setup.sh docker
+	@Sources/Scripts/setup.sh docker golang-etcd-server-dev
 	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/Deployment/test_docker_stories.py Tests/ProcessTests/Deployment/test_docker.py -k "stories or last_copy"
 	ALL_WAYS=1 $(PYTEST) Tests/ProcessTests/Deployment/test_compose_project.py Tests/ProcessTests/Deployment/test_connect_page.py
 	DRAWS=$${DRAWS:-100} STEPS=$${STEPS:-6} $(PYTEST) -n 4 --dist load Tests/ProcessTests/Deployment/test_drawn_commands.py

@@ -9,7 +9,7 @@
 #   setup.sh tests        all that it needs: the steps above, Tests/requirements-system.txt, the step `debian`, and
 #                         .build/prometheus and .build/promtool, which read our metrics, alert rules and dashboard
 #   setup.sh debian       .build/debian: a minimal Debian with systemd, in which the tests install a release, and Debian's packages of etcd
-#   setup.sh eslint, lintian, slirp4netns     that Debian package
+#   setup.sh eslint, lintian, slirp4netns, golang-etcd-server-dev     that Debian package
 #   setup.sh zookeeper    ZooKeeper with Java, which only the benchmark runs
 #   setup.sh for-ARCH     what a release for amd64 or arm64 needs: .build/trixie/ARCH with the newest C libraries of Debian trixie, and for
 #                         another processor than this machine's .build/cross, with Swift of Debian sid and an emulator
@@ -350,7 +350,7 @@ for step in "$@"; do
     case $step in
     packages | tools | programs | tests | docker | venv | reference | debian_reference | debian) $step ;;
     # The package zookeeper starts no server: that is zookeeperd.
-    eslint | lintian | slirp4netns | zookeeper) install_missing "$step" ;;
+    eslint | lintian | slirp4netns | zookeeper | golang-etcd-server-dev) install_missing "$step" ;;
     kubernetes-api) kubernetes_api ;;
     for-amd64) release_for amd64 x86_64 ;;
     for-arm64) release_for arm64 aarch64 ;;

@@ -1,6 +1,7 @@
 """The programs of docs/applications/connect.md. `test_compose_project` runs its Compose file."""
 
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -32,9 +33,13 @@ def test_python(member):
 
 
 @pytest.mark.bounded(1500)
-@pytest.mark.skipif(not os.environ.get("ALL_WAYS"), reason="it downloads and compiles the client, so only `make test-long` runs it")
+@pytest.mark.skipif(not os.environ.get("ALL_WAYS"), reason="it compiles Debian's client, so only `make test-long` runs it")
 def test_go(member, tmp_path):
-    (tmp_path / "main.go").write_text(example("go", port_of(member)))
-    # A release that Debian 12's Go can compile.
-    commands = "go mod init app && go get go.etcd.io/etcd/client/v3@v3.5.9 && go run -mod=mod ."
-    assert subprocess.check_output(commands, shell=True, cwd=tmp_path, text=True) == PRINTED
+    library = pathlib.Path("/usr/share/gocode")
+    source = example("go", port_of(member))
+    # Debian 12 has the client of 3.4, with the same calls under another path.
+    if (library / "src/go.etcd.io/etcd/clientv3").exists():
+        source = source.replace("client/v3", "clientv3")
+    (tmp_path / "main.go").write_text(source)
+    environment = os.environ | {"GO111MODULE": "off", "GOPATH": str(library)}
+    assert subprocess.check_output(["go", "run", "main.go"], cwd=tmp_path, env=environment, text=True) == PRINTED

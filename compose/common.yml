@@ -261,7 +261,8 @@ services:
     image: etcd-dns:latest
     build: {context: .., dockerfile: docker/Dockerfile.dns}
     user: 65532:65532
-    networks: {records: {ipv4_address: "${ETCD_SUBNET:-172.30.183}.53"}}
+    # It needs a fixed address. A link-local one also works in a network that another file of this folder has made, with any subnet.
+    networks: {default: {link_local_ips: [169.254.83.53]}}
 
   # The same with TLS, which tls.yml describes
 

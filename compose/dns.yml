@@ -17,8 +17,8 @@ x-founding: &founding
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 x-records: &records
-  dns: ["${ETCD_SUBNET:-172.30.183}.53"]
-  networks: [default, records]
+  # A founder needs a link-local address of its own to reach that of the server.
+  dns: [169.254.83.53]
   # A lookup before the server is there takes five seconds.
   depends_on: [dns]
 
@@ -36,9 +36,21 @@ services:
       - --srv-host=_etcd-client._tcp.etcd.test,etcd2,2379
 
   proxy: {extends: {file: common.yml, service: cluster-proxy}}
-  etcd0: {extends: {file: common.yml, service: etcd0}, environment: *founding, <<: *records}
-  etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding, <<: *records}
-  etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding, <<: *records}
+  etcd0:
+    <<: *records
+    extends: {file: common.yml, service: etcd0}
+    environment: *founding
+    networks: {default: {link_local_ips: [169.254.83.10]}}
+  etcd1:
+    <<: *records
+    extends: {file: common.yml, service: etcd1}
+    environment: *founding
+    networks: {default: {link_local_ips: [169.254.83.11]}}
+  etcd2:
+    <<: *records
+    extends: {file: common.yml, service: etcd2}
+    environment: *founding
+    networks: {default: {link_local_ips: [169.254.83.12]}}
   etcd3: {extends: {file: common.yml, service: etcd3}}
   admin:
     extends: {file: common.yml, service: admin}
@@ -48,8 +60,6 @@ services:
 
 volumes: {etcd0: , etcd1: , etcd2: , etcd3: }
 
-# The server's fixed address needs a subnet. The default network is the same in all files, so that each can take over a running cluster.
 networks:
-  default: {}
-  records:
-    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.183}.0/24"}]}
+  default:
+    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.83}.0/24"}]}

@@ -376,7 +376,6 @@ class Containers:
         names = [one.name for one in project.ours if one.service in self._services]
         if len(names) == len(project.ours + project.foreign):
             self.compose("--profile", "*", "down", "--remove-orphans")
-            output(["docker", "network", "rm", f"{self.topology.project}_records"])
         elif names:
             run(["docker", "stop", *names], stdout=subprocess.DEVNULL)
             run(["docker", "rm", "--force", *names], stdout=subprocess.DEVNULL)

@@ -9,10 +9,9 @@
 # how members are restored.
 #
 # In a swarm the volumes stay on the machine where a member first ran, so each service needs a placement constraint there. A swarm publishes
-# ports on all addresses, and has no order of starts:
+# ports on all addresses:
 #
-#   docker compose -f compose/static.yml config | sed '/^name:/d; /host_ip:/d; /published:/s/"//g' |
-#     sed '/^    depends_on:/,/^    deploy:/{/deploy:/!d;}' | docker stack deploy --compose-file - etcd
+#   docker compose -f compose/static.yml config | sed '/^name:/d; /host_ip:/d; /published:/s/"//g' | docker stack deploy --compose-file - etcd
 name: ${ETCD_PROJECT:-etcd}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
@@ -22,7 +21,8 @@ x-founding: &founding
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 services:
-  proxy: {extends: {file: common.yml, service: cluster-proxy}}
+  # .env explains the variable.
+  proxy: {extends: {file: common.yml, service: "${PROXY_STARTS_MEMBERS:+cluster-}proxy"}}
   etcd0: {extends: {file: common.yml, service: etcd0}, environment: *founding}
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}

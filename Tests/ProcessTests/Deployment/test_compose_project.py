@@ -36,6 +36,11 @@ def test_an_application_gets_a_cluster_with_the_settings_of_the_file(checkout, t
         assert checkout.do(curl).startswith("404")
 
 
+def test_the_static_file_by_itself_has_no_dependency_that_a_swarm_would_reject(checkout):
+    assert "depends_on" not in checkout.do("docker compose -f compose/static.yml config")
+    assert "depends_on" in checkout.do("docker compose config")
+
+
 def test_make_deletes_nothing_of_another_project_or_clone(engine, checkout, tmp_path):
     def other_project(service):
         (tmp_path / "other.yml").write_text(

@@ -66,7 +66,8 @@ class Confd:
 
     def error(self, number: int) -> str:
         """From the file's name to the end of the line, without the escapes of the log."""
-        found = re.search(rf"\b{number}\.tmpl:.*", self.log)
+        # A pattern that begins with plain text is searched many times faster.
+        found = re.search(rf"{number}\.tmpl:(?<!\w{number}\.tmpl:).*", self.log)
         return found[0].replace('\\"', '"') if found else ""
 
     def check(self, table: dict[str, str], *flags, **options) -> None:

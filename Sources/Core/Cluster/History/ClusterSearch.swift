@@ -25,7 +25,7 @@ package struct ClusterSearch: Sendable {
             if let leader = encounter.peer.leader, leader != own.id { goesOnWithoutIt = true }
         case .recovery, .removal: goesOnWithoutIt = true
         // Of two members that have the flag, the first one has found nobody.
-        case .provisionalRecovery: goesOnWithoutIt = true
+        case .provisionalRecovery, .emptyCaller: goesOnWithoutIt = true
         case .fencedMember, .unfinishedRestore, .formerHistory, .unrelatedRecovery, .oldImage, .oldImageDials, .emptyStart, .otherData,
             .unprovenRefusal:
             break

@@ -129,11 +129,12 @@ struct Dial {
 
     var findsUnrelatedRecovery: Bool { answererIsConfirmed }
 
-    var findsProvisionalRecovery: Bool {
-        guard answerer.isProvisional, callerClaimsAddress else { return false }
-        let wouldDisplaceData: Bool = caller.isBlank && !answerer.isBlank && !targetHasRun
-        return !wouldDisplaceData
+    var comesFromEmptyCluster: Bool {
+        guard findsProvisionalRecovery, !hasSameDirectory else { return false }
+        return caller.isBlank && !answerer.isBlank
     }
+
+    var findsProvisionalRecovery: Bool { answerer.isProvisional && callerClaimsAddress }
 
     var findsOldImage: Bool {
         guard !answerer.isProvisional, !hasOtherOrigin else { return false }

@@ -118,7 +118,7 @@ package struct Disputes: Sendable {
         switch rule {
         case .goOn: return .goOn
         case .fence: return .superseded(at: record.encounter.target, sharedRevision: record.peer.descent.revision(sharedWith: own.history))
-        case .wait: return .wait(.clusterServes(peer))
+        case .wait: return .wait(own.history.isProvisional ? .clusterServes(peer) : .peerHasData(peer))
         case .yield, .waitAndYield:
             guard yields(to: record, own.history) else { return .goOn }
             if own.canCommit, provesMajority(record, own.history) {

@@ -9,6 +9,7 @@ package enum Situation: String, Sendable, CaseIterable {
     case formerHistory = "former history"
     case removal = "removal"
     case unrelatedRecovery = "unrelated recovery"
+    case emptyCaller = "empty caller"
     case provisionalRecovery = "provisional recovery"
     case oldImage = "old image"
     case oldImageDials = "old image dials"
@@ -46,6 +47,7 @@ package enum Situation: String, Sendable, CaseIterable {
             case dial.findsFormerHistory: .formerHistory
             case dial.provesRemoval: .removal
             case dial.findsUnrelatedRecovery: .unrelatedRecovery
+            case dial.comesFromEmptyCluster: .emptyCaller
             case dial.findsProvisionalRecovery: .provisionalRecovery
             case dial.findsOldImage: .oldImage
             case dial.comesFromOldImage: .oldImageDials
@@ -72,6 +74,8 @@ package enum Situation: String, Sendable, CaseIterable {
         case .removal: (caller: .exitAsRemoved, answerer: .goOn)
         // It has acknowledged writes, but has not taken the place of one of the caller's members.
         case .unrelatedRecovery: (caller: .goOn, answerer: .goOn)
+        // Empty members displace no data, however many they are.
+        case .emptyCaller: (caller: .wait, answerer: .goOn)
         // Nothing is lost if it ends now, and a majority that runs shows that it was a mistake.
         case .provisionalRecovery: (caller: .goOn, answerer: .yield)
         // The caller has seen this directory with later members, so the answerer would serve the past.

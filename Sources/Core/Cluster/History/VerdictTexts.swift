@@ -20,8 +20,8 @@ package struct VerdictTexts {
             "this member was restored and serves no clients, because \(place(of: peer)) still runs with the cluster's earlier data. To finish the "
                 + "restore, stop that member, and restore it too. To keep the earlier data, stop this member, and replace it"
         case .peerHasData(let peer):
-            "this member \(own.isBlank ? "is empty" : "began anew") and serves no clients, because \(place(of: peer)) has the cluster's data and "
-                + "counts it as a member. To keep that data, stop this member, and replace it. To go on without that data, stop that member"
+            "this member \(own.isBlank ? "is empty" : "began anew") and serves no clients, because \(place(of: peer)) has the cluster's data. "
+                + "To keep that data, stop this member, and replace it. To go on without that data, stop that member"
         case .leftOver(let peer):
             "member \(peer.hex) has another data directory than before, and works in a cluster without this member: that cluster was founded anew, and "
                 + "this data directory is left from the earlier one. To join the new cluster, move the directory away, and add this member as a new "

@@ -148,7 +148,7 @@ extension Node {
         let isTakenOver: Bool = status.term.rawValue >= Sitepb.Takeover.leap(from: 0)
         if !isTakenOver, let text = effects.errors.first(where: { $0.contains("disputes this member's place") }) { throw .failure(text) }
         // No member of these runs begins anew under its old id.
-        if let text = effects.errors.first(where: { $0.contains("counts it as a member") }) { throw .failure(text) }
+        if let text = effects.errors.first(where: { $0.contains("has the cluster's data") || $0.contains("is fenced") }) { throw .failure(text) }
         effects.errors.removeAll()
         guard !effects.isEmpty else { return }
         if let status = effects.status { statusChanged(status) }

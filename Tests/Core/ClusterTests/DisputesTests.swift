@@ -58,6 +58,16 @@ import Testing
         #expect(disputes.verdict(Disputes.Own(.member(2, of: [2, 3], leader: 2), .current)) == .goOn)
     }
 
+    @Test(arguments: [MemberHistory.Program.current, .upstream])
+    func `a member that has joined counts against one that was not restored, unless it is upstream`(program: MemberHistory.Program) {
+        let own = Disputes.Own(MemberHistory.member(1, leader: 1).restored().written(), .current)
+        let now = Instant(nanoseconds: 0)
+        var disputes = Disputes(patience: .seconds(3))
+        disputes.note(Encounter(with: MemberHistory(MemberID(3), program), target: MemberID(3), answer: .accepted), own, now: now)
+        disputes.note(Encounter(with: MemberHistory.member(2).told, target: MemberID(2), answer: .refused), own, now: now)
+        #expect((disputes.verdict(own) == .goOn) == (program == .current))
+    }
+
     @Test func `a flag that was left is ignored beside a majority or a later recovery, and not beside empty members`() {
         func finds(_ peer: MemberHistory, as own: MemberHistory = .member(1)) -> Bool {
             var search = ClusterSearch(own)

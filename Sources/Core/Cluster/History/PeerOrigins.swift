@@ -12,7 +12,8 @@ struct PeerOrigins: Sendable {
 
     mutating func note(_ encounter: Encounter) {
         guard encounter.peer.id == encounter.target else { return }
-        answers[encounter.target] = encounter.peer.origin == nil ? nil : encounter
+        // One of ours that joins has no origin yet. It takes its leader's, and refuses all others from then on.
+        answers[encounter.target] = encounter.peer.program == .upstream ? nil : encounter
     }
 
     mutating func forget(_ removed: Set<MemberID>) { answers = answers.filter { !removed.contains($0.key) } }
@@ -28,7 +29,7 @@ struct PeerOrigins: Sendable {
         // Empty members that are a majority would otherwise serve an empty cluster in place of the restored one.
         if history.origin?.isEmpty == true, !own.hasHadLeader { return .exit(.notRestored(strangers)) }
         var allies: Set<MemberID> = history.voters.subtracting(strangers.keys)
-        // If a voter has had other data from the beginning, the members that tell no origin may be on its side.
+        // If a voter has had other data from the beginning, upstream members may be on its side.
         let differedFromStart: Bool = strangers.keys.contains { history.voters.contains($0) && answers[$0]?.expected == nil }
         if differedFromStart { allies = allies.filter { $0 == history.id || answers[$0] != nil } }
         return history.isMajority(allies) ? .goOn : .wait(.restoredDifferently(strangers))

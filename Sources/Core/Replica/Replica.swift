@@ -341,6 +341,7 @@ extension Replica {
                     continue
                 }
                 sites.doubt(refusal.from)
+                if case .commitBeyondLog = refusal.reason, !sites.isInUse { history.abstainsUntil = now + configuration.patience.scaled(by: 2) }
                 history.disputes.noteContradiction(refusal.description, by: refusal.from, term: raft.term, now: now)
                 history.isOpen = true
                 weighDisputes(into: &effects)

@@ -167,6 +167,22 @@ def test_an_image_of_a_forced_member_yields_to_the_cluster_that_was_restored_fro
     assert until(lambda: others[0].get(b"k"), cluster.tails) == b"new"
 
 
+def test_images_of_both_followers_do_not_outvote_their_leader(clusters, tmp_path):
+    cluster = clusters("ours", "ours", "ours", election=3000)
+    leader, *others = cluster.members
+    leader.put(b"k", b"old")
+    cluster.move_leader(leader)
+    images = [take_image(member, tmp_path / member.name) for member in others]
+    leader.put(b"k", b"new")
+    cluster.same_hash()
+    kill(others)
+    for member, image in zip(others, images, strict=True):
+        # On a busy machine they would otherwise elect before the leader has reached them.
+        member.flags.append("--initial-election-tick-advance=false")
+        boot(member, image)
+    assert until(lambda: others[0].get(b"k"), cluster.tails) == b"new"
+
+
 def test_the_manual_has_the_rows_of_the_code():
     source = (paths.ROOT / "Sources/Core/Cluster/History/Situation.swift").read_text()
     words = dict(re.findall(r'case (\w+) = "(.*)"', source))

@@ -11,6 +11,9 @@ struct HistoryWatch {
     var provisionalTerm: Term
     /// The driver may have outdated facts about this member.
     var isPublicationDue: Bool = true
+    /// A leader has shown that this member lacks entries that it had acknowledged. Until then it starts no election, so that old images do not
+    /// outvote the member that has them.
+    var abstainsUntil: Instant?
     private(set) var isDiverged: Bool = false
     /// A peer says that this member must not go on.
     private(set) var isRefused: Bool = false

@@ -70,6 +70,10 @@ extension Replica {
     /// With every tick.
     mutating func weighDisputes(into effects: inout Effects) {
         history.isPublicationDue = true
+        if let end = history.abstainsUntil {
+            raft.mayNotLead = now < end || sites.status != nil
+            if end <= now { history.abstainsUntil = nil }
+        }
         // A fenced member stays, because its data may have yet to be exported.
         guard history.isOpen, !status.isFenced, leadership.stopsAt != .distantFuture else { return }
         history.disputes.age(removed: state.membership.removed, term: raft.term, now: now)

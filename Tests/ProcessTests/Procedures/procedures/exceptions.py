@@ -64,6 +64,24 @@ def _needs_peers_despite_flag(ledger: Ledger, name: str) -> bool:
     return ledger.disks[name].history in ledger.ignored_flags and not ledger.has_majority(name)
 
 
+def _finds_later_recovery_despite_flag(ledger: Ledger, name: str) -> bool:
+    history = ledger.disks[name].history
+    is_forced_again = ledger.fleet.machines[name].is_forced and history.parent is not None and history.parent.parent is not None
+    siblings = [other for other in ledger.switched_on() if other != name and ledger.disks[other].history.parent is history.parent]
+    return is_forced_again and any(ledger.fleet.firewall.connects(name, other) for other in siblings)
+
+
+def _is_forced_without_data(ledger: Ledger, name: str) -> bool:
+    disk = ledger.disks[name]
+    return ledger.fleet.machines[name].is_forced and disk.history.origin is Origin.EMPTY_START and not disk.view.keys
+
+
+def _has_outlived_old_majority(ledger: Ledger, name: str) -> bool:
+    history = ledger.disks[name].history
+    is_restored_with_write = history.origin is Origin.RECOVERY and history.parent is None and history.has_acknowledged
+    return is_restored_with_write and "superseded" in ledger.used_exceptions and not ledger.neighbours(name).keys() - in_doubt(ledger).keys()
+
+
 def _needs_excused_peer(ledger: Ledger, name: str) -> bool:
     refusing = in_doubt(ledger)
     has_cause = ledger.has_diverged or bool(refusing.keys() & ledger.disks[name].view.voters)
@@ -92,6 +110,8 @@ FENCES = [
 REFUSALS = [
     Row("empty", _holders_of_lost_data, "An empty start displaces no data: it need not serve while a member with the data runs."),
     Row("old-image", _holders_of_newer_data, "An old image displaces no data: it need not serve while a member with a later state runs."),
+    Row("forced-empty", _is_forced_without_data, "A forced start without data is refused: an empty cluster would replace the lost one."),
+    Row("flag-beside-recovery", _finds_later_recovery_despite_flag, "A force flag left in the unit is ignored if a peer was forced since."),
 ]
 # Nothing is wrong with the member itself, but it lacks a quorum that it has in etcd.
 LOST_QUORUMS = [
@@ -99,13 +119,22 @@ LOST_QUORUMS = [
     Row("flag-ignored", _needs_peers_despite_flag, "A force flag left in the unit is ignored beside a majority, so the member keeps its peers."),
     Row("peer-excused", _needs_excused_peer, "The quorum needs a member to which another exception applies or has applied."),
 ]
-# The only case in which a member that does not serve in etcd may serve one more history.
-FORCED_APART = Row("forced-apart", _is_forced_apart, "Forcing works even on a removed member, unlike in etcd. No majority meets it then.")
-REASONS = {row.name: row.reason for row in [*FENCES, *REFUSALS, *LOST_QUORUMS, FORCED_APART]}
+# The only cases in which a member that does not serve in etcd may serve one more history.
+APART = [
+    Row("forced-apart", _is_forced_apart, "Forcing works even on a removed member, unlike in etcd. No majority meets it then."),
+    Row("restore-kept", _has_outlived_old_majority, "A restore with a write outlives the old majority, unlike in etcd. No later cluster meets it."),
+]
+REASONS = {row.name: row.reason for row in [*FENCES, *REFUSALS, *LOST_QUORUMS, *APART]}
 
 
 def _first(rows: list[Row], ledger: Ledger, name: str) -> str | None:
     return next((row.name for row in rows if row.applies(ledger, name)), None)
+
+
+def apart(ledger: Ledger, names) -> dict[str, str]:
+    """Those of these members that may serve one more history, each with its exception."""
+    found = {name: _first(APART, ledger, name) for name in names}
+    return {name: exception for name, exception in found.items() if exception}
 
 
 def note_fences(ledger: Ledger) -> None:

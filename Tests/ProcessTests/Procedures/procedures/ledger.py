@@ -155,7 +155,7 @@ class Ledger:
                 voters.add(name)
         asked.view = View(asked.view.keys, sorted(members), sorted(voters))
         if step.verb == "add":
-            _put_copy(self.disks, name, asked, was_last_start_forced=False)
+            _put_copy(self.disks, name, asked, was_last_start_forced=False, image_step=None)
 
     def _note_start(self, name: str) -> None:
         disk = self.disks[name]

@@ -255,7 +255,7 @@ class _Trial:
         allowed = max(1, history_count(self.theirs))
         if history_count(self.ours) <= allowed:
             return
-        apart = {name for name in self.ours.keys() - self.theirs.keys() if exceptions.FORCED_APART.applies(self.ledger, name)}
+        apart = exceptions.apart(self.ledger, self.ours.keys() - self.theirs.keys())
         if history_count({name: view for name, view in self.ours.items() if name not in apart}) > allowed:
             raise _Failure(Fault.SPLIT, f"{history_count(self.ours)} histories serve, and in etcd {history_count(self.theirs)}")
-        self.ledger.used_exceptions.add(exceptions.FORCED_APART.name)
+        self.ledger.used_exceptions.update(apart.values())

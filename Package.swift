@@ -197,7 +197,10 @@ let tests: [(name: String, dependencies: [String])] = [
             "TestSupport",
         ]
     ),
-    ("SimulationTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StoreV2", "Replica", "Simulation", "Exploration", "TestSupport"]),
+    (
+        "SimulationTests",
+        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StoreV2", "Replica", "Simulation", "Exploration", "TestSupport"]
+    ),
     // Holds the code against the tables of Tests/Contract.
     (
         "ContractTests",

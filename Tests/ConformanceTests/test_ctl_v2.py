@@ -43,7 +43,7 @@ class Side:
         text = re.sub(r'"expiration":"[^"]*"', '"expiration":"…"', text)
         # The time that is left, rounded up to a multiple of 50 s, as all that the tests set are.
         text = re.sub(r'("ttl":|TTL: )(\d+)', lambda match: f"{match[1]}{math.ceil(int(match[2]) / 50) * 50}", text)
-        return re.sub(r"\b[0-9a-f]{15,16}\b", "<id>", text)
+        return re.sub(r"\b[0-9a-f]{12,16}\b", "<id>", text)
 
 
 @pytest.fixture(scope="module")

@@ -144,7 +144,9 @@ def test_a_learner_offers_no_changes_and_leads_to_a_voter(clusters, browser, tmp
         page.close()
 
 
-def test_the_login_on_a_member_that_is_cut_off_leads_to_the_others(parted, browser):
+@pytest.mark.parametrize("cut, label", [("part", "Try"), ("part_peers", "Open on")])
+def test_the_login_on_a_member_that_is_cut_off_leads_to_the_others(parted, browser, cut, label):
+    """Only a member that still reaches the others' client ports knows that they are well."""
     cluster, network = parted
     lonely = cluster.followers()[0]
     lonely.call("UserAdd", name="root", password="secret")
@@ -155,7 +157,7 @@ def test_the_login_on_a_member_that_is_cut_off_leads_to_the_others(parted, brows
     log_in(page, "root", "secret")
     expect(page).to_have_title(re.compile(", cluster "))
     for other in others:
-        network.part(lonely, other)
-    expect(link(page, f"Open on {others[0].name}")).to_be_visible()
+        getattr(network, cut)(lonely, other)
+    expect(link(page, f"{label} {others[0].name}")).to_be_visible()
     page.reload()
-    expect(link(page.get_by_role("dialog"), f"Open on {others[0].name}")).to_be_visible()
+    expect(link(page.get_by_role("dialog"), f"{label} {others[0].name}")).to_be_visible()

@@ -91,9 +91,9 @@ extension ClientLoop: GRPCService {
         case .snapshot: addStreamed(stream, .snapshot, message)
         case .healthWatch:
             do throws(GRPCStatus) {
-                let isAboutServer: Bool = try HealthService.isAboutServer(message)
-                calls.streams[stream] = .healthWatch(isAboutServer: isAboutServer)
-                server.send(stream, message: isAboutServer ? HealthService.answer(service).encoded() : HealthService.unknown)
+                let name: String = try HealthService.name(in: message)
+                calls.streams[stream] = .healthWatch(isAboutServer: name.isEmpty)
+                server.send(stream, message: HealthService.answer(about: name, service) ?? HealthService.unknown)
             } catch {
                 calls.finish(stream, code: error.code, error.message)
             }

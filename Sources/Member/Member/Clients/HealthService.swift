@@ -3,7 +3,7 @@ import EtcdHTTP
 import EtcdWire
 import Replica
 
-/// The answers of the service grpc.health.v1. It knows one service: the server as a whole, whose name is empty.
+/// The answers of the service grpc.health.v1. The empty name says whether the member serves clients, and "liveness" that it runs.
 enum HealthService {
     static let unknown: Bytes = Grpchealth.HealthCheckResponse.with { $0.status = .serviceUnknown }.encoded()
 
@@ -12,16 +12,25 @@ enum HealthService {
     }
 
     static func check(_ message: RawSpan, _ status: ServiceStatus) throws(GRPCStatus) -> Bytes {
-        guard try isAboutServer(message) else { throw GRPCStatus(code: GRPCCode.notFound, message: "unknown service") }
-        return answer(status).encoded()
+        guard let answer = answer(about: try name(in: message), status) else { throw GRPCStatus(code: GRPCCode.notFound, message: "unknown service") }
+        return answer
+    }
+
+    /// Nil for an unknown service.
+    static func answer(about name: String, _ status: ServiceStatus) -> Bytes? {
+        switch name {
+        case "": answer(status).encoded()
+        case "liveness": answer(.serving).encoded()
+        default: nil
+        }
     }
 
     static func list(_ status: ServiceStatus) -> Bytes {
         Grpchealth.HealthListResponse.with { $0.statuses = [.with { $0.value = answer(status) }] }.encoded()
     }
 
-    static func isAboutServer(_ message: RawSpan) throws(GRPCStatus) -> Bool {
-        do throws(WireError) { return try Grpchealth.HealthCheckRequest(decoding: message).service.isEmpty } catch {
+    static func name(in message: RawSpan) throws(GRPCStatus) -> String {
+        do throws(WireError) { return try Grpchealth.HealthCheckRequest(decoding: message).service } catch {
             throw GRPCStatus(code: GRPCCode.internal, message: "grpc: error unmarshalling request: \(error)")
         }
     }

@@ -46,6 +46,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (5, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
     (5, "Doctor", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore"]),
     (5, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
+    (5, "Pods", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Archives", "Kubernetes", "Service", "CEtcdSystem"]),
     (
         6, "Confd",
         [
@@ -78,7 +79,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
             "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "Console",
-            "CEtcdSystem",
+            "Pods", "CEtcdSystem",
         ]
     ),
     (
@@ -125,7 +126,7 @@ let sourceFolders: [String: [String]] = [
     "Core": ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "Simulation", "Exploration"],
     "Platform": ["EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "Gateway"],
     "Client": ["EtcdCoordination", "EtcdClientCore", "Etcd"],
-    "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Peer", "MemberPages", "Member"],
+    "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Pods", "Peer", "MemberPages", "Member"],
     "Services": ["Proxy", "BackupService", "DiscoveryService", "Console", "ConfdTemplates", "Confd", "Metad"],
     "Tools": ["Doctor", "Offline", "EtcdutlCommands", "EtcdctlCommands"],
     "Formats": ["TOML", "GoRegexp", "GoTemplate", "OpenPGP", "Archives", "Kubernetes", "Exports"],
@@ -180,6 +181,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("CommandLineTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags"]),
     ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
     ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
+    ("PodsTests", ["EtcdBase", "Pods"]),
     ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "Offline", "BackupService", "TestSupport"]),
     ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "Doctor", "Exports", "EtcdctlCommands"]),
     (
@@ -227,7 +229,7 @@ let testFolders: [String: [String]] = [
     ],
     "Platform": ["PlatformTests", "HTTPTests", "CommandLineTests", "ServiceTests", "GatewayTests"],
     "Client": ["CoordinationTests", "ClientTests"],
-    "Member": ["DataFilesTests", "APIV2Tests", "DiscoveryTests", "PeerTests", "MemberTests"],
+    "Member": ["DataFilesTests", "APIV2Tests", "DiscoveryTests", "PodsTests", "PeerTests", "MemberTests"],
     "Services": ["ProxyTests", "BackupServiceTests"],
     "Tools": ["EtcdctlTests"],
     "Formats": ["FormatTests"],

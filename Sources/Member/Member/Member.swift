@@ -61,6 +61,9 @@ package final class Member {
     var signs: SignsOfLife?
     private var memoryReturn: MemoryReturn?
     private var ownConsole: MemberConsole?
+    /// Nil outside a StatefulSet.
+    private let pod: PodLink?
+    private var podUpdates: SignsOfLife?
 
     package typealias SettingsSource = () throws(UsageError) -> EtcdConfiguration
 
@@ -69,6 +72,8 @@ package final class Member {
         case ready
         case removed
         case rejoins
+        /// The pod was terminated, and the cluster can do without this member.
+        case mayStop
         case failed(String)
         /// A file that the member writes is no longer in its data directory.
         case lostFile(String)
@@ -79,7 +84,8 @@ package final class Member {
     }
 
     /// Opens the data directory, recovers, and starts all threads but the caller's. `run` then serves.
-    package init(_ flags: EtcdConfiguration, logger: Logger, settingsSource: @escaping SettingsSource) throws(StartError) {
+    package init(_ flags: EtcdConfiguration, logger: Logger, pod: PodLink? = nil, settingsSource: @escaping SettingsSource) throws(StartError) {
+        self.pod = pod
         self.flags = flags
         self.logger = logger
         self.settingsSource = settingsSource
@@ -104,7 +110,8 @@ package final class Member {
         let probe = StartProbe(
             listeners: peerListeners, dialer: security.dialer, limits: PeerLimits(flags, connections: connections.peers), logger: logger)
         let found = try Bootstrap(
-            flags: flags, peers: HTTPRemotePeers(dialer: security.dialer), replicaConfiguration: configuration, logger: logger, probe: probe
+            flags: flags, peers: HTTPRemotePeers(dialer: security.dialer), replicaConfiguration: configuration, logger: logger, probe: probe,
+            pod: pod
         ).run(now: Clock.now)
         metrics.register(found.memberID, quotaBytes: configuration.quotaBytes, features: flags.featureGates)
         security.register(in: metrics.registry)
@@ -119,6 +126,7 @@ package final class Member {
         if processors > 1 { for own in clients.map(\.loop) + [peerLoop] { own.pollTime = flags.busyPollTime } }
         if !flags.sharesTurns { for own in clients.map(\.loop) + [peerLoop] { own.keepTurns() } }
         let peers = try start(found, connections, status, security.dialer)
+        keepPodInformed(of: status, peers.transport, cluster: found.clusterID, id: found.memberID)
         do throws(SystemError) {
             for listener in peerListeners {
                 try listener.listen()
@@ -133,6 +141,15 @@ package final class Member {
             console?.announce(flags.listenClientURLs, listeners, to: logger)
         } else {
             console?.announce(flags.listenClientHTTPURLs, httpListeners, to: logger)
+        }
+    }
+
+    /// The updates run on the peers' thread, which has not started yet.
+    private func keepPodInformed(of status: SharedStatus, _ transport: PeerTransport, cluster: ClusterID, id: MemberID) {
+        guard let pod else { return }
+        pod.attach(control)
+        podUpdates = SignsOfLife(every: .milliseconds(250), on: peerLoop) {
+            pod.publish(status.value, cluster: cluster, id: id, isLinked: transport.isLinked)
         }
     }
 
@@ -152,7 +169,7 @@ package final class Member {
             sites: SiteRules.Scope(refusesForeignSites: flags.refusesForeignSites, hasConsole: flags.enableUI)
                 .map(SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames).applied))
         gateway.logsInByCertificate = flags.logsInJSONByCertificate
-        let pages = MemberRoutes(metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil)
+        let pages = MemberRoutes(metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil, pod: pod)
         var clients: [ClientLoop] = []
         // Each turn of a loop asks all its servers whether there is something to do: none is made without a listener.
         for index in 0..<count + (flags.listenMetricsURLs.isEmpty ? 0 : 1) {
@@ -318,6 +335,7 @@ package final class Member {
                 let name = number == SIGINT ? "interrupt" : number == SIGHUP ? "hangup" : "terminated"
                 logger.info("received signal; shutting down", ["signal": .string(name)])
                 startsAgain = RestoreWatch.takeRestart() && !isStopping
+                if number == SIGTERM, !startsAgain, pod?.takeTermination() == true { return }
                 stop()
             }
             loop.run()
@@ -356,6 +374,7 @@ package final class Member {
                 case .ready: member.becameReady()
                 case .removed: member.removed()
                 case .rejoins: member.rejoin()
+                case .mayStop: if !member.isStopping { member.stop() }
                 case .failed(let reason): member.failed(reason)
                 case .lostFile(let what): member.lost(what)
                 case .drained: member.drained()

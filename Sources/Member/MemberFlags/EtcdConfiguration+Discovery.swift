@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import EtcdPlatform
 
 extension EtcdConfiguration {
     /// How a member without data finds the others when no flag lists them.
@@ -23,6 +24,20 @@ extension EtcdConfiguration {
         package var password = ""
         /// Nil: this member never founds the cluster.
         package var foundingFile: String?
+        package var statefulSet: String?
+
+        /// Empty if there is no such file.
+        package var foundingText: String { foundingFile.flatMap { try? Files.readStream($0) }.map { String(decoding: $0, as: UTF8.self) } ?? "" }
+    }
+
+    /// The settings with which this member bootstraps a cluster of one.
+    package func foundingAlone(token: String) -> EtcdConfiguration {
+        var founding: EtcdConfiguration = self
+        founding.discovery = nil
+        founding.initialCluster = [Member(name: name, peerURLs: advertisePeerURLs)]
+        founding.initialClusterState = .new
+        founding.initialClusterToken = token
+        return founding
     }
 
     /// The v3 API through which members find each other, and how to reach it.
@@ -80,6 +95,9 @@ extension EtcdConfiguration {
         if flags.bool("join-when-added"), !joinsByList {
             notes.append("\(flags.describe("join-when-added")) has no effect without --initial-cluster and --initial-cluster-state=existing")
         }
+        if !flags.text("join-stateful-set").isEmpty, flags.list("join").isEmpty {
+            notes.append("\(flags.describe("join-stateful-set")) has no effect without --join")
+        }
         guard discovery != nil else { return }
         initialCluster = [Member(name: name, peerURLs: advertisePeerURLs)]
         if initialClusterState == .existing, flags.text("discovery-srv").isEmpty, flags.list("join").isEmpty, !hasLog {
@@ -118,6 +136,7 @@ extension EtcdConfiguration.RunningCluster {
             (user, password) = (login[0], login[1])
         }
         if !flags.text("join-founding-file").isEmpty { foundingFile = flags.text("join-founding-file") }
+        if !flags.text("join-stateful-set").isEmpty { statefulSet = flags.text("join-stateful-set") }
     }
 }
 

@@ -13,6 +13,9 @@ extension EtcdFlags {
             "File for the word new. If there is no cluster to join, write it there while the members wait: the one with the first address of join "
                 + "then bootstraps a cluster."),
         .init(
+            "join-stateful-set", .string, "", section,
+            "StatefulSet of Kubernetes in which this member runs. With join, its pods then bootstrap, scale, stop and recover by themselves."),
+        .init(
             "join-when-added", .bool, "false", section,
             "Wait until another member of initial-cluster lists this one, instead of failing. Needs initial-cluster-state existing; not in etcd."),
         .init(

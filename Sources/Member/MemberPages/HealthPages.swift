@@ -10,8 +10,11 @@ import Service
 package struct HealthPages {
     private let replica: any ReplicaAccess
     private let metrics: HealthMetrics
+    /// Why the member's pod is not ready, if it runs in one.
+    private let podObjection: () -> String?
 
-    package init(_ replica: any ReplicaAccess, _ metrics: HealthMetrics) {
+    package init(_ replica: any ReplicaAccess, _ metrics: HealthMetrics, podObjection: @escaping () -> String?) {
+        self.podObjection = podObjection
         self.replica = replica
         self.metrics = metrics
     }
@@ -82,8 +85,10 @@ extension HealthPages {
         replica.ask(ReplicaQuestion(list.read), for: reply) { answer in
             var readFailure: String?
             if case .failure(_, let text) = answer { readFailure = text }
-            let results = wanted.map { (name: $0.rawValue, failure: failure(of: $0, list, readFailure)) }
+            var results = wanted.map { (name: $0.rawValue, failure: failure(of: $0, list, readFailure)) }
             for result in results { metrics.checked(result.name, under: list.path, isHealthy: result.failure == nil) }
+            let includesPod: Bool = request.path == "/readyz" && !excluded.contains("pod")
+            if includesPod, let objection = podObjection() { results.append(("pod", objection)) }
             report(reply, results, isVerbose)
         }
     }

@@ -9,6 +9,12 @@ package struct AgeIdentity: Sendable, CustomStringConvertible {
 
     package var description: String { "the identity of \(recipient)" }
 
+    /// A new key. Nil if OpenSSL fails.
+    package static func random() -> AgeIdentity? {
+        let scalar: [UInt8] = Entropy.bytes(AgeCrypto.keyBytes)
+        return AgeCrypto.x25519(scalar, AgeCrypto.basePoint).map { AgeIdentity(scalar: scalar, recipient: AgeRecipient(point: $0)) }
+    }
+
     /// The keys in a file of age-keygen, which may be a pipe; `-` is standard input. Never none.
     package static func load(path: String) throws(ArchiveError) -> [AgeIdentity] {
         guard !AgeKeyText.hasPrivateKey(Array(path.utf8)) else {

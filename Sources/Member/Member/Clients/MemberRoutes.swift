@@ -10,9 +10,11 @@ struct MemberRoutes {
     let shared: SharedStatus
     /// What the v2 API has to know that is no part of a request. Nil: it is off.
     var settingsV2: (clusterID: ClusterID, name: String)?
+    var pod: PodLink?
 
     func routes(for audience: Audience, _ replica: any ReplicaAccess) -> [HTTPRoute] {
-        var routes = [.metrics(metrics.registry)] + HealthPages(replica, metrics.health).routes
+        let health = HealthPages(replica, metrics.health) { [pod] in pod?.objectionToReadiness }
+        var routes = [.metrics(metrics.registry)] + health.routes
         guard audience == .clients else { return routes }
         routes.append(.version(replica))
         // A console takes these requests before any route.

@@ -34,6 +34,7 @@ struct Bootstrap<Peers: RemotePeers> {
     let logger: Logger
     /// Without it, a forced start is questioned only after it has taken effect.
     var probe: StartProbe?
+    var pod: PodLink?
 
     func run(now: Instant) throws(StartError) -> Bootstrapped {
         do throws(StartError) { return try open(now: now) } catch { throw RecoveryAdvice(flags: flags).completing(error) }
@@ -175,7 +176,7 @@ struct Bootstrap<Peers: RemotePeers> {
         var announcement = SelfAnnouncement(flags: flags, cluster: running, peers: peers, version: replicaConfiguration.version, logger: logger) {
             urls throws(DiscoveryError) in try MembershipClient(urls, flags, running)
         }
-        switch try announcement.run() {
+        switch try announcement.run(in: pod) {
         case .member(let place): return try join(as: place, directory, walDirectory, now: Clock.now)
         case .founder(let founding):
             var founder = self

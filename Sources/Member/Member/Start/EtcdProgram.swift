@@ -8,6 +8,7 @@ import EtcdPlatform
 import EtcdWire
 import MVCC
 import MemberFlags
+import Pods
 import Raft
 import Replica
 import Service
@@ -22,6 +23,7 @@ package enum EtcdProgram {
     /// `arguments` without the program's name; signals must have been blocked. `commands` run in place of a member.
     package static func run(_ arguments: [String], commands: [Command], proxy: Proxy) -> Never {
         OpenSSL.start()
+        if let task = PodTask.ofEnvironment { exit(task.run()) }
         if commands.contains(where: { $0.name == arguments.first }) {
             let root = Command("etcd", "Runs a member of a cluster, or a proxy for clients.", subcommands: commands)
             exit(CommandTool(root, style: .plain).run(arguments))
@@ -92,12 +94,16 @@ package enum EtcdProgram {
         do throws(StartError) {
             let flags: EtcdConfiguration = try AdditionWait(flags: flags, logger: logger).run()
             try RestoreWatch.begin(flags.dataDirectory, logger)
-            let member = try Member(flags, logger: logger) { () throws(UsageError) in
+            let pod: PodLink? = try PodLink(flags, logger: logger)
+            let member = try Member(pod?.awaitAdmission() ?? flags, logger: logger, pod: pod) { () throws(UsageError) in
                 guard case .serve(let flags, _) = try read(arguments) else { return flags }
                 return flags
             }
             let status: Int32 = member.run()
-            return status == 0 && member.startsAgain ? startAgain(logger) : status
+            guard status == 0 else { return status }
+            pod?.memberEnded()
+            if member.startsAgain, pod?.progress.terminatedAt == nil { startAgainOrExit(logger) }
+            return 0
         } catch {
             if flags.fallsBackToProxy, !error.peerURLs.isEmpty {
                 logger.warn("discovery cluster is full, falling back to proxy", ["reason": .string(error.description)])
@@ -108,13 +114,13 @@ package enum EtcdProgram {
         }
     }
 
-    /// Runs the program anew in this process, so that no supervisor is needed. Returns only if that fails.
-    private static func startAgain(_ logger: Logger) -> Int32 {
+    /// Runs the program anew in this process, so that no supervisor is needed.
+    static func startAgainOrExit(_ logger: Logger) -> Never {
         logger.flush()
         let path: String = (try? Files.kind(ownPath)) == .file ? ownPath : "/proc/self/exe"
         _ = unsafe execv(path, Swift.CommandLine.unsafeArgv)
         logger.error("the member cannot start again by itself; start it, and it rejoins", ["error": .error(SystemError.last("exec"))])
-        return 1
+        exit(1)
     }
 
     /// With it the process keeps its name in the process list.

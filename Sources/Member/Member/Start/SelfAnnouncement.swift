@@ -48,14 +48,15 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     private static var answerTimeout: Interval { .seconds(1) }
 
     /// Returns when this member may start, however long that takes.
-    mutating func run() throws -> Outcome {
+    mutating func run(in pod: PodLink? = nil) throws -> Outcome {
         let loop = try EventLoop()
         let signals = try FounderSearch.endOnSignal(loop, logger)
         defer { signals.cancel() }
         var reported: (reason: String, at: Instant)?
-        let earlier = foundingText
+        let earlier = cluster.foundingText
         while true {
             do throws(Obstacle) { return try attempt(ignoring: earlier) } catch {
+                pod?.note(obstacle: error.text)
                 if error.text != reported?.reason || reported.map({ $0.at + Self.reportInterval <= Clock.now }) ?? true {
                     reported = (error.text, Clock.now)
                     logger.warn(
@@ -115,29 +116,20 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     private var otherURLs: [String] { cluster.peerURLs.map(\.text).filter { !ownURLs.contains($0) } }
     private var ownURLs: [String] { flags.advertisePeerURLs.map(\.text) }
 
-    /// Empty if there is no such file.
-    private var foundingText: String {
-        cluster.foundingFile.flatMap { try? Files.readStream($0) }.map { String(decoding: $0, as: UTF8.self) } ?? ""
-    }
-
     private func founding(ignoring earlier: String, _ failures: [String]) throws(Obstacle) -> EtcdConfiguration {
         let advice = "no member answers\(RemoteCluster.explanation(failures)). If there has never been a cluster, "
         guard let file = cluster.foundingFile else { throw Obstacle(advice + "found one with a member that is started without --join") }
         guard let first = cluster.peerURLs.first, ownURLs.contains(first.text) else {
             throw Obstacle(advice + "the member with the first address of --join has to found it")
         }
-        let text = foundingText
+        let text = cluster.foundingText
         guard text.split(whereSeparator: \.isWhitespace).first == "new" else { throw Obstacle(advice + "write the word new to \(file)") }
         guard text != earlier else {
             throw Obstacle(
                 advice + "write \"new again\" to \(file): the word new has been there since before this member started, and may be a forgotten one")
         }
-        var founding = flags
-        founding.discovery = nil
-        founding.initialCluster = [.init(name: flags.name, peerURLs: flags.advertisePeerURLs)]
-        founding.initialClusterState = .new
         // Members that still have data of an earlier cluster with these addresses must not take this one for theirs.
-        founding.initialClusterToken += "-" + Incarnations.hex16(Entropy.number())
+        let founding: EtcdConfiguration = flags.foundingAlone(token: flags.initialClusterToken + "-" + Incarnations.hex16(Entropy.number()))
         logger.info("founding a cluster, as the founding file says", ["file": .string(file), "token": .string(founding.initialClusterToken)])
         return founding
     }

@@ -12,6 +12,9 @@ extension PeerTransport {
     /// Members, and senders that members have confirmed.
     func link(to id: MemberID) -> PeerLink? { peers[id] ?? remotes[id] }
 
+    /// Whether this member and that one have each dialled the other.
+    package func isLinked(_ id: MemberID) -> Bool { peers[id].map { $0.hasMessageStream && $0.messages.isAttached } ?? false }
+
     func sender(of request: HTTPRequest) -> MemberID? { request.header("x-server-from").flatMap { PeerHeaders.member($0) } }
 
     /// Why a message that came by POST does not count, if it does not.

@@ -25,7 +25,7 @@ package final class PooledHTTPClient {
         context = HTTP1ClientContext(loop, limits: limits, dialer: dialer)
     }
 
-    init(_ context: HTTP1ClientContext) { self.context = context }
+    package init(_ context: HTTP1ClientContext) { self.context = context }
 
     /// Sends to the first of `urls` that answers; any status is an answer. `done` is called once, perhaps before this returns,
     /// unless `close` comes before. A body beyond `bodyBytesMax` is a failure.

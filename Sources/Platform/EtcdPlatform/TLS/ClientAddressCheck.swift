@@ -36,6 +36,7 @@ final class ClientAddressCheck {
     func begin(on loop: EventLoop, then done: @escaping (String?) -> Void) {
         if hosts.isEmpty || isNumericMatch { return done(nil) }
         guard !hosts.names.isEmpty else { return done(refusal) }
+        if KnownHosts.names(of: address).contains(where: { Self.matches($0, hosts.names) }) { return done(nil) }
         if let end = Self.slowMatches.withLock({ $0[subject] }), began < end { return done(nil) }
         resolver = Resolver(loop)
         self.done = done

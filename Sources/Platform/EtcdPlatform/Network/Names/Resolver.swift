@@ -68,6 +68,7 @@ package final class Resolver {
     /// Calls `done` with at least one address, the best first, or with an error; at once when no DNS server has to be asked.
     package func resolve(_ name: String, port: UInt16, _ done: @escaping (Result<[SocketAddress], ResolveError>) -> Void) {
         if let address = SocketAddress(numericHost: name, port: port) { return done(.success([address])) }
+        if let address = KnownHosts.address(of: name) { return done(.success([address.with(port: port)])) }
         let listed = HostsFile.current.addresses(of: name).map { DNSRecord.address($0) }
         ask(Subject(name: name, kinds: [.ipv4, .ipv6]), listed: listed) { outcome in
             done(

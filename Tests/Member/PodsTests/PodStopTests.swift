@@ -1,0 +1,68 @@
+import EtcdBase
+import Testing
+
+@testable import Pods
+
+struct PodStopTests {
+    @Test func `of two pods that are deleted together, one waits for the other`() {
+        var scene = PodScene(serving: 3)
+        scene.terminate(1, 2)
+        #expect(scene.step(1) == .stop)
+        #expect(scene.reason(2).contains("waits for etcd-1"))
+    }
+
+    @Test(arguments: [(3, false), (4, false), (5, true)]) func `a member stops beside one that is down only if a majority stays`(
+        count: Int, stops: Bool
+    ) {
+        var scene = PodScene(serving: count)
+        scene.unlink(1)
+        scene.terminate(2)
+        #expect((scene.step(2) == .stop) == stops)
+    }
+
+    @Test(arguments: [1, 2]) func `a cluster without a voter to spare can be updated`(count: Int) {
+        var scene = PodScene(serving: count)
+        scene.terminate(count - 1)
+        #expect(scene.step(count - 1) == .stop)
+    }
+
+    @Test func `a signal without a deletion stops the member at once`() {
+        var scene = PodScene(serving: 3)
+        scene.unlink(1)
+        scene.pods[2]?.terminatedFor = .zero
+        #expect(scene.step(2) == .stop)
+    }
+
+    @Test func `a scale of 0 removes nobody, and stops the highest number first`() {
+        var scene = PodScene(serving: 3)
+        scene.state.replicas = 0
+        scene.terminate(0, 1, 2)
+        #expect(scene.reason(0).contains("in turn"))
+        #expect(scene.step(2) == .stop)
+    }
+
+    @Test func `the leader removes a dead member first, and the others stay meanwhile`() {
+        var scene = PodScene(serving: 3)
+        scene.state.replicas = 1
+        scene.unlink(2)
+        scene.terminate(0, 1, 2)
+        #expect(scene.step(0) == .remove(PodScene.id(2)))
+        #expect(scene.reason(1).contains("are removed"))
+    }
+
+    @Test func `no member is removed while those that stay are no majority`() {
+        var scene = PodScene(serving: 3)
+        scene.state.replicas = 2
+        scene.unlink(1)
+        #expect(scene.step(0) == .nothing)
+    }
+
+    @Test func `a pod is not ready while it does not reach one that serves`() throws {
+        var scene = PodScene(serving: 3)
+        scene.unlink(1)
+        let own = try #require(scene.pods[2])
+        #expect(PodRules(set: scene.state, own: own).objectionToReadiness == "this member and etcd-1 do not reach each other")
+        scene.state.pods[1]?.isReady = false
+        #expect(PodRules(set: scene.state, own: own).objectionToReadiness == nil)
+    }
+}

@@ -1,37 +1,36 @@
-# A cluster of etcd members in Kubernetes (1.27 or later). It grows from one member to three and five, and a pod that has lost its volume comes back as
-# a new member, without an operator:
-#
-#   kubectl apply -f Configs/kubernetes/etcd.yaml                 # put your image's name below first
-#   until kubectl wait --for=jsonpath='{.status.phase}'=Running --timeout=5m pod/etcd-0; do sleep 1; done
-#   kubectl annotate pod etcd-0 initial-cluster-state=new         # once, when the pod runs: there is no cluster yet, so it founds one
-#   kubectl scale statefulset etcd --replicas=3
-#
-# Without the annotation the first pod waits, and says so in its log. An empty volume alone never founds a cluster: it may be the one that was
-# lost. For the same reason, an annotation that is older than the running container founds nothing. A new one reaches the member within a minute or so.
-# It has to be another text that begins with the same word:
-#
-#   kubectl annotate --overwrite pod etcd-0 initial-cluster-state='new again'
-#
-# A changed template, such as another image, comes into force with each pod that you delete. Delete one after the other, the next one only when all pods
-# are ready: a second member away would stop the cluster. Kubernetes does not see to that when it replaces pods itself, so it is told not to.
+# A cluster of etcd members in Kubernetes (1.27 or later). Put your image's name below, then:
 #
 #   kubectl apply -f Configs/kubernetes/etcd.yaml
-#   kubectl get pods -l app=etcd                                  # all are ready
-#   kubectl delete pod etcd-2                                     # and so on, down to etcd-0
+#   kubectl scale statefulset etcd --replicas=3
 #
-# Each further pod adds itself as a learner, one after the other, and votes when it has the data (`etcd --help`, --join). Before you scale down, remove
-# the members that go, the last one first; else they still count for the majority:
-#
-#   kubectl exec etcd-0 -- etcdctl member list                    # names and ids
-#   kubectl exec etcd-0 -- etcdctl member remove <id of etcd-4>
-#
-# A removed member stays out as long as it has its data. Delete its volume, so that a later pod with its name can join:
-#
-#   kubectl delete persistentvolumeclaim data-etcd-4
-#
-# This file was checked against the schemas of Kubernetes, and its settings run as local processes in Tests/ProcessTests/Cluster/test_join.py. It has run
-# unchanged under a real kubelet 1.34 on one node, growing from one member to three and with a lost volume. docs/start/kubernetes.md also describes the Helm
-# chart beside it, which has values for TLS, a root password and backups.
+# The pods bootstrap the cluster, follow the scale, update in turn and replace a member whose volume is lost. One that waits says why in
+# `kubectl describe pod`. docs/start/kubernetes.md has the rest, and the Helm chart with values for TLS, a root password and backups.
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: etcd, labels: {app: etcd}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: etcd, labels: {app: etcd}}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [etcd], verbs: [get]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [etcd-cluster], verbs: [get, create, patch]}
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: [etcd-0, etcd-1, etcd-2, etcd-3, etcd-4, etcd-5, etcd-6, etcd-7, etcd-8]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: [data-etcd-0, data-etcd-1, data-etcd-2, data-etcd-3, data-etcd-4, data-etcd-5, data-etcd-6, data-etcd-7, data-etcd-8]
+    verbs: [get, patch]
+  - {apiGroups: [""], resources: [events], verbs: [create]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: etcd, labels: {app: etcd}}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd}
+subjects: [{kind: ServiceAccount, name: etcd}]
+---
 apiVersion: v1
 kind: Service
 metadata: {name: etcd-members, labels: {app: etcd}}
@@ -71,8 +70,8 @@ spec:
   # No number of replicas stands here: `kubectl apply` of this file must not take members away. It begins with one.
   # After a power cut no member is ready before a majority runs, so none may wait for the one before it.
   podManagementPolicy: Parallel
-  # With that policy, a rolling update would end a pod while one with a lower number is not ready, and take the majority away.
-  updateStrategy: {type: OnDelete}
+  # With that policy, a rolling update ends a pod while one with a lower number is not ready. Without the Role, choose OnDelete.
+  updateStrategy: {type: RollingUpdate}
   # Nothing deletes data but an operator.
   persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   selector: {matchLabels: {app: etcd}}
@@ -81,11 +80,12 @@ spec:
       labels: {app: etcd}
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "2381"}
     spec:
-      # Before it ends, a member transfers its leadership and writes its last changes to disk.
-      terminationGracePeriodSeconds: 30
+      # The member of a deleted pod goes on for at most this long while the majority needs it. Otherwise it ends within seconds.
+      terminationGracePeriodSeconds: 3600
       # Kubernetes would add variables such as ETCD_PORT, which a member takes for its settings.
       enableServiceLinks: false
-      automountServiceAccountToken: false
+      serviceAccountName: etcd
+      automountServiceAccountToken: true
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -115,14 +115,16 @@ spec:
             - {name: ETCD_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381"}
             - {name: ETCD_ADVERTISE_CLIENT_URLS, value: "http://$(POD_NAME).$(DOMAIN):2379"}
             - {name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: "http://$(POD_NAME).$(DOMAIN):2380"}
-            # For more than five members, add their addresses.
+            - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+            - {name: ETCD_JOIN_STATEFUL_SET, value: etcd}
+            # These two count where the API server cannot be asked.
             - name: ETCD_JOIN
               value: "http://etcd-0.$(DOMAIN):2380,http://etcd-1.$(DOMAIN):2380,http://etcd-2.$(DOMAIN):2380,http://etcd-3.$(DOMAIN):2380,http://etcd-4.$(DOMAIN):2380"
             - {name: ETCD_JOIN_FOUNDING_FILE, value: /etc/pod/initial-cluster-state}
             # With users and roles: name:password of a user with the role root.
             # - {name: ETCD_JOIN_USER, valueFrom: {secretKeyRef: {name: etcd-root, key: user}}}
             - {name: ETCD_LEARNER_AUTO_PROMOTE, value: "true"}
-            - {name: ETCD_LEARNER_AUTO_PROMOTE_AFTER, value: 10s}
+            - {name: ETCD_LEARNER_AUTO_PROMOTE_AFTER, value: 3s}
             # The database's size at which writes are refused. The volume has to hold it three times, and the log beside it: a member that needs
             # the leader's database keeps its own until it has imported that one.
             - {name: ETCD_QUOTA_BACKEND_BYTES, value: "2147483648"}
@@ -133,10 +135,11 @@ spec:
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
           # A member that waits for its cluster has not started yet. It must not be ended for that.
-          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 17280}
+          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 43200}
           # Alive, not "has a majority": to end members that lack one would keep them from ever finding it.
           livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 5, timeoutSeconds: 5}
+          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 5}
+          terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -2,7 +2,18 @@
 
 # The number of members. Three survive one failure, five survive two.
 replicaCount: 3
-# To lower replicaCount, first remove the members that go, then give the earlier count here for that one upgrade.
+# RollingUpdate by default. With type: OnDelete, a member gets new settings when you delete its pod.
+updateStrategy: {}
+
+# The Role with which the pods run the cluster. Without it you bootstrap, shrink and update by hand.
+rbac:
+  create: true
+serviceAccount:
+  create: true
+  # By default that of the StatefulSet.
+  name: ""
+  annotations: {}
+# Without the Role: to lower replicaCount, first remove the members that go, then give the earlier count here for that one upgrade.
 scaleDownFrom: 0
 
 nameOverride: ""
@@ -45,7 +56,7 @@ extraEnvVarsSecret: ""
 
 auth:
   rbac:
-    # Clients need a login. Without a password or a Secret, the chart draws a password.
+    # Clients need a login. Without a password or a Secret, the first pod draws a password.
     create: true
     # With false, the chart refuses create: false.
     allowNoneAuthentication: true
@@ -142,8 +153,20 @@ backup:
   resources:
     requests: {cpu: 100m, memory: 256Mi}
 
-# `helm install` restores the first member's volume and starts no member. An upgrade with enabled: false then starts the cluster.
+# The first three take the cluster's name, which is in the ConfigMap NAME-cluster. The name changes with each recovery, so a value counts once.
+recovery:
+  # Most volumes are lost: go on from the newest survivor, or without one from the latest backup.
+  lostCluster: ""
+  # Replace the cluster with the backup that startFromSnapshot selects. Its data is moved aside.
+  restore: ""
+  # Give a lost cluster up, and begin empty.
+  startEmpty: ""
+  # Restore the latest backup unasked when no pod has data.
+  autoRestore: false
+
+# Which backup a restore takes.
 startFromSnapshot:
+  # For a new release: `helm install` restores the first member's volume and starts no member. An upgrade with false then starts the cluster.
   enabled: false
   # A snapshot file on a volume. Without these two, the source is the place of the backups.
   existingClaim: ""
@@ -170,8 +193,8 @@ nodeSelector: {}
 tolerations: []
 topologySpreadConstraints: []
 priorityClassName: ""
-# Before it ends, a member transfers its leadership and writes its last changes to disk.
-terminationGracePeriodSeconds: 30
+# The member of a deleted pod goes on for at most this long while the majority needs it. Otherwise it ends within seconds.
+terminationGracePeriodSeconds: 3600
 
 # These two hold for all pods of the chart.
 podSecurityContext:

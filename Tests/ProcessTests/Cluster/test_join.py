@@ -29,7 +29,7 @@ def test_the_manifests_fit_the_schemas_of_kubernetes(release):
 
 def environment(pod: str, places: dict[str, str]) -> dict[str, str]:
     """The container's variables as Kubernetes makes them, with this machine's addresses and folders from `places`."""
-    made = {"metadata.name": pod, "metadata.namespace": "default"}
+    made = {"metadata.name": pod, "metadata.namespace": "default", "metadata.uid": "1"}
     values: dict[str, str] = {}
     for variable in CONTAINER["env"]:
         text = variable.get("value") or made[variable["valueFrom"]["fieldRef"]["fieldPath"]]

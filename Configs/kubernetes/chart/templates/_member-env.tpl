@@ -11,10 +11,15 @@
 - {name: ETCD_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381"}
 - {name: ETCD_ADVERTISE_CLIENT_URLS, value: {{ include "etcd-swift.clientURL" $own | quote }}}
 - {name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: {{ include "etcd-swift.peerURL" $own | quote }}}
-{{- if not (include "etcd-swift.isThrowaway" .) }}
-{{- /* Five at least, so that the pods' template stays the same while the cluster grows to that size. */}}
+{{- $hasRole := include "etcd-swift.hasRole" . }}
+{{- if $hasRole }}
+- {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+- {name: ETCD_JOIN_STATEFUL_SET, value: {{ include "etcd-swift.fullname" . | quote }}}
+{{- end }}
+{{- if or $hasRole (not (include "etcd-swift.isThrowaway" .)) }}
+{{- /* Five, so that the pods' template stays the same while the cluster grows. With the Role, the pods find further ones by themselves. */}}
 {{- $urls := list }}
-{{- range until (int (max 5 .Values.replicaCount)) }}
+{{- range until (int (empty $hasRole | ternary (max 5 .Values.replicaCount) 5)) }}
 {{- $urls = append $urls (include "etcd-swift.peerURL" (list $ (printf "%s-%d" (include "etcd-swift.fullname" $) .))) }}
 {{- end }}
 - {name: ETCD_JOIN, value: {{ join "," $urls | quote }}}
@@ -47,11 +52,14 @@
 {{- end }}
 {{- /* Helm reads a number as a float, and would print a million as 1e+06. */}}
 {{- $retention := .Values.autoCompactionRetention | default "" }}
-{{- include "etcd-swift.literalEnv" (dict
+{{- $defaults := dict
+  "ETCD_LEARNER_AUTO_PROMOTE_AFTER" "3s"
   "ETCD_QUOTA_BACKEND_BYTES" (int64 .Values.quotaBackendBytes | toString)
   "ETCD_AUTO_COMPACTION_MODE" .Values.autoCompactionMode
   "ETCD_AUTO_COMPACTION_RETENTION" (kindIs "string" $retention | ternary $retention (int64 $retention | toString))
-  "ETCD_LOG_LEVEL" .Values.logLevel) }}
+  "ETCD_LOG_LEVEL" .Values.logLevel }}
+{{- range .Values.extraEnvVars }}{{ $defaults = omit $defaults .name }}{{ end }}
+{{- include "etcd-swift.literalEnv" $defaults }}
 {{- /* For `kubectl exec POD -- etcdctl`. */}}
 - {name: ETCDCTL_ENDPOINTS, value: {{ include "etcd-swift.clientURL" $own | quote }}}
 {{- include "etcd-swift.clientEnv" (list . "ETCDCTL") }}

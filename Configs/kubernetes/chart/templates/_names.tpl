@@ -58,6 +58,12 @@ annotations: {{ toJson . }}
 {{- end }}
 {{- end }}
 
+{{/* The annotations of an object that neither an uninstall nor Argo CD may delete. */}}
+{{- define "etcd-swift.kept" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
+{{- end }}
+
 {{/* Not empty if a member without data founds a cluster unasked. It is alone and has no volume, so there is nothing that it could replace. */}}
 {{- define "etcd-swift.isThrowaway" -}}
 {{- if and (not .Values.persistence.enabled) (eq (int .Values.replicaCount) 1) }}true{{ end }}

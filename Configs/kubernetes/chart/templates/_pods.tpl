@@ -53,6 +53,11 @@ storageClassName: {{ eq . "-" | ternary "" . | quote }}
 
 {{- define "etcd-swift.container" -}}
 {{- $image := .Values.image }}
+{{- /* A parent chart's values name the image for the bitnami chart, which cannot run here. */}}
+{{- if regexMatch "(^|/)(bitnami|bitnamilegacy|milvusdb)/etcd$" $image.repository }}
+{{- $registry := eq (toString $image.registry) "docker.io" | ternary "" $image.registry }}
+{{- $image = dict "registry" $registry "repository" "etcd-swift" "tag" "latest" "pullPolicy" $image.pullPolicy }}
+{{- end }}
 {{- $repository := list ((.Values.global).imageRegistry | default $image.registry) $image.repository | compact | join "/" -}}
 image: {{ print $repository (empty $image.digest | ternary (print ":" $image.tag) (print "@" $image.digest)) | quote }}
 imagePullPolicy: {{ $image.pullPolicy }}
@@ -64,7 +69,6 @@ securityContext: {{ omit .Values.containerSecurityContext "enabled" | toJson }}
 {{- define "etcd-swift.pod" -}}
 {{- /* Kubernetes would add variables such as ETCD_PORT, which the programs take for their settings. */ -}}
 enableServiceLinks: false
-automountServiceAccountToken: false
 {{- if .Values.podSecurityContext.enabled }}
 securityContext: {{ omit .Values.podSecurityContext "enabled" | toJson }}
 {{- end }}
@@ -81,12 +85,22 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
+{{/* Takes a name. Kubernetes would fill in the older field, and keep the account by it after a rollback to a release without one. */}}
+{{- define "etcd-swift.accountOfPod" -}}
+serviceAccountName: {{ quote . }}
+serviceAccount: {{ quote . }}
+{{- end }}
+
 {{/* Takes the chart's context and a component. A Job serves no metrics. */}}
 {{- define "etcd-swift.podMetadata" -}}
 {{- $ := first . }}
 {{- $scraped := and $.Values.metrics.enabled (ne (last .) "restore") | ternary $.Values.metrics.podAnnotations dict -}}
 labels: {{ merge (include "etcd-swift.selector" . | fromYaml) ($.Values.podLabels | default dict) ($.Values.commonLabels | default dict) | toJson }}
-{{- with merge dict ($.Values.podAnnotations | default dict) ($scraped | default dict) }}
+{{- $own := dict }}
+{{- if or (eq (last .) "etcd") (and (eq (last .) "backup") $.Values.backup.enabled) }}
+{{- $own = dict "kubectl.kubernetes.io/default-container" (last .) }}
+{{- end }}
+{{- with merge dict ($.Values.podAnnotations | default dict) ($scraped | default dict) $own }}
 annotations: {{ toJson . }}
 {{- end }}
 {{- end }}

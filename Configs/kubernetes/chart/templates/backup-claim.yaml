@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  {{- $annotations := dict "helm.sh/resource-policy" "keep" }}
+  {{- $annotations := include "etcd-swift.kept" . | fromYaml }}
   {{- include "etcd-swift.metadata" (dict "root" . "component" "backup" "suffix" "-backup" "annotations" $annotations) | nindent 2 }}
 spec:
   accessModes: [ReadWriteOnce]

@@ -1,7 +1,8 @@
 {{- $backup := .Values.backup }}
 {{- $client := .Values.auth.client }}
-{{- /* A restore needs the volume, and a stopped cluster has nothing to save. */}}
-{{- if and $backup.enabled (not .Values.startFromSnapshot.enabled) (gt (int .Values.replicaCount) 0) }}
+{{- $hasSource := include "etcd-swift.backupSettings" . }}
+{{- /* The Job of a restore needs the volume, and a stopped cluster has nothing to save. */}}
+{{- if and (or $backup.enabled $hasSource) (not .Values.startFromSnapshot.enabled) (gt (int .Values.replicaCount) 0) }}
 {{- $endpoints := list }}
 {{- range until (int .Values.replicaCount) }}
 {{- $endpoints = append $endpoints (include "etcd-swift.clientURL" (list $ (printf "%s-%d" (include "etcd-swift.fullname" $) .))) }}
@@ -22,10 +23,12 @@ spec:
       {{- include "etcd-swift.podMetadata" (list . "backup") | nindent 6 }}
     spec:
       {{- include "etcd-swift.pod" . | nindent 6 }}
-      {{- with $backup.serviceAccountName }}
-      serviceAccountName: {{ quote . }}
+      automountServiceAccountToken: {{ not (empty $hasSource) }}
+      {{- if or $hasSource $backup.serviceAccountName }}
+      {{- include "etcd-swift.backupServiceAccount" . | include "etcd-swift.accountOfPod" | nindent 6 }}
       {{- end }}
       containers:
+        {{- if $backup.enabled }}
         - name: backup
           {{- include "etcd-swift.container" . | nindent 10 }}
           command: [/usr/local/bin/etcd-backup]
@@ -61,12 +64,22 @@ spec:
             {{- if $client.secureTransport }}
             - {name: client, mountPath: /etc/etcd/client, readOnly: true}
             {{- end }}
+        {{- end }}
+        {{- if $hasSource }}
+        - {{ include "etcd-swift.backupSource" . | indent 10 | trim }}
+        {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
-        {{- if not $backup.s3.url }}
+        {{- if and (include "etcd-swift.snapshotClaim" .) (eq (include "etcd-swift.snapshotVolume" .) "snapshot") }}
+        - {name: snapshot, persistentVolumeClaim: {claimName: {{ include "etcd-swift.snapshotClaim" . | quote }}}}
+        {{- end }}
+        {{- with and $hasSource .Values.startFromSnapshot.identitySecret }}
+        - {name: identity, secret: {secretName: {{ quote . }}, optional: true}}
+        {{- end }}
+        {{- if and (include "etcd-swift.hasBackupPlace" .) (not $backup.s3.url) }}
         - {name: backup, persistentVolumeClaim: {claimName: {{ include "etcd-swift.backupClaimName" . | quote }}}}
         {{- end }}
-        {{- if $client.secureTransport }}
+        {{- if and $backup.enabled $client.secureTransport }}
         - name: client
           {{- include "etcd-swift.certificates" (dict "tls" $client "hasKey" $client.enableAuthentication) | nindent 10 }}
         {{- end }}

@@ -5,11 +5,22 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $url := dig "metadata" "annotations" "etcd-swift/first-peer-url" "" . }}
 {{- $running := int .spec.replicas }}
+{{- $cluster := lookup "v1" "ConfigMap" $.Release.Namespace (print $name "-cluster") | dig "data" "cluster" "" }}
+{{- /* Pods of an earlier release, or without the Role, keep no record and remove no member. */}}
+{{- $hasAgents := contains "ETCD_JOIN_STATEFUL_SET" (toJson .spec.template) }}
+{{- $shrinksByItself := and (include "etcd-swift.hasRole" $) $hasAgents (or $cluster (not (.status).readyReplicas)) }}
+{{- $annotations := .metadata.annotations | default dict }}
+{{- range $value, $annotation := include "etcd-swift.requests" $ | fromYaml }}
+{{- $named := get ($.Values.recovery | default dict) $value }}
+{{- if and $named $cluster (ne $named $cluster) (ne $named (get $annotations $annotation)) }}
+{{- fail (printf "recovery.%s is %s, but the cluster is %s: give that name, or remove the value" $value $named $cluster) }}
+{{- end }}
+{{- end }}
 {{- if not $url }}
 {{- fail (printf "the StatefulSet %s is not of this chart, and cannot be upgraded in place: see docs/start/kubernetes.md" $name) }}
 {{- else if ne $url (include "etcd-swift.firstPeerURL" $) }}
 {{- fail (printf "the members know each other by addresses such as %s: to change auth.peer.secureTransport or clusterDomain, restore a backup" $url) }}
-{{- else if and (lt 0 $wanted) (lt $wanted $running) (ne (int $.Values.scaleDownFrom) $running) }}
+{{- else if and (not $shrinksByItself) (lt 0 $wanted) (lt $wanted $running) (ne (int $.Values.scaleDownFrom) $running) }}
 {{- $advice := printf "remove the members from %s-%d on with etcdctl member remove, then add --set scaleDownFrom=%d" $name $wanted $running }}
 {{- fail (printf "replicaCount would fall from %d to %d, and stopped members still count for the majority: %s" $running $wanted $advice) }}
 {{- end }}

@@ -2,21 +2,23 @@
 {{- $v := .Values }}
 {{- $faults := list }}
 
-{{- $replaced := dict
-  "disasterRecovery" "set backup.enabled. A restore is never automatic: see startFromSnapshot"
-  "updateStrategy" "a rolling update can take the majority away, so you replace the pods one by one"
-  "initialClusterState" "an annotation of the first pod founds the cluster, and all other members join it"
-  "resourcesPreset" "set resources" }}
-{{- range $name, $advice := $replaced }}
-{{- if hasKey $v $name }}{{ $faults = append $faults (printf "%s is a value of the bitnami chart only: %s" $name $advice) }}{{ end }}
-{{- end }}
-
 {{- /* Each row: whether the first is set, whether the second is, and their names. */}}
 {{- $rbac := $v.auth.rbac }}
 {{- $key := $v.auth.token.privateKey.existingSecret }}
 {{- $s3 := $v.backup.s3 }}
 {{- $source := $v.startFromSnapshot }}
+{{- $recovery := $v.recovery | default dict }}
+{{- $hasPlace := include "etcd-swift.hasBackupPlace" . }}
 {{- $needs := list
+  (list (values $recovery | compact) (include "etcd-swift.hasRole" .) "recovery" "rbac.create")
+  (list $recovery.autoRestore $hasPlace "recovery.autoRestore" "backup.enabled")
+  (list (and $recovery.autoRestore $v.backup.encryptTo) $source.identitySecret "recovery.autoRestore with backup.encryptTo" "startFromSnapshot.identitySecret")
+  (list $recovery.restore (or $source.existingClaim $hasPlace) "recovery.restore" "startFromSnapshot.existingClaim, or the place of the backups under backup")
+  (list (eq (toString ($v.serviceAccount).create) "false") (or ($v.serviceAccount).name (not (include "etcd-swift.hasRole" .)))
+    "serviceAccount.create: false" "serviceAccount.name")
+  (list $rbac.enabled $rbac.create "auth.rbac.enabled" "auth.rbac.create")
+  (list (eq (toString $v.auth.token.enabled) "false") (eq $v.auth.token.type "simple") "auth.token.enabled: false" "auth.token.type: simple")
+  (list ($v.auth.tls).enabled $v.auth.client.secureTransport "auth.tls.enabled" "auth.client.secureTransport")
   (list (not $rbac.create) $rbac.allowNoneAuthentication "auth.rbac.create: false" "auth.rbac.allowNoneAuthentication")
   (list $rbac.rootPassword $rbac.create "auth.rbac.rootPassword" "auth.rbac.create")
   (list $rbac.existingSecret $rbac.create "auth.rbac.existingSecret" "auth.rbac.create")
@@ -68,7 +70,7 @@
 {{- $faults = append $faults "podAnnotations: initial-cluster-state counts only if it is set on the running pod, with kubectl annotate" }}
 {{- end }}
 {{- if and $source.enabled .Release.IsUpgrade }}
-{{- $faults = append $faults "startFromSnapshot.enabled is for helm install only, since it stops all members: set it to false to start them" }}
+{{- $faults = append $faults "startFromSnapshot.enabled is for helm install only, since it stops all members: set it to false, and see recovery.restore" }}
 {{- end }}
 
 {{- with $faults }}{{ fail (print "the values cannot be used:\n- " (join "\n- " .)) }}{{ end }}

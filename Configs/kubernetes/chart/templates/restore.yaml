@@ -13,7 +13,7 @@ metadata:
   name: data-{{ $first }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{ merge (include "etcd-swift.selector" (list . "etcd") | fromYaml) (.Values.persistence.labels | default dict) | toJson }}
-  annotations: {{ merge (dict "helm.sh/resource-policy" "keep") (.Values.persistence.annotations | default dict) | toJson }}
+  annotations: {{ merge (include "etcd-swift.kept" . | fromYaml) (.Values.persistence.annotations | default dict) | toJson }}
 spec:
   {{- include "etcd-swift.dataClaim" . | nindent 2 }}
 ---
@@ -28,6 +28,7 @@ spec:
       {{- include "etcd-swift.podMetadata" (list . "restore") | nindent 6 }}
     spec:
       {{- include "etcd-swift.pod" . | nindent 6 }}
+      automountServiceAccountToken: false
       restartPolicy: Never
       {{- with (.Values.affinity).nodeAffinity }}
       # The volume may be bound to the machine on which it is first used.

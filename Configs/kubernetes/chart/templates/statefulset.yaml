@@ -1,18 +1,19 @@
 {{- $auth := .Values.auth }}
 {{- $selector := include "etcd-swift.selector" (list . "etcd") | fromYaml | toJson }}
 {{- $extra := .Values.extraEnvVars | default list }}
+{{- $hasRole := include "etcd-swift.hasRole" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- $annotations := dict "etcd-swift/first-peer-url" (include "etcd-swift.firstPeerURL" .) }}
+  {{- $annotations := include "etcd-swift.statefulSetAnnotations" . | fromYaml }}
   {{- include "etcd-swift.metadata" (dict "root" . "component" "etcd" "annotations" $annotations) | nindent 2 }}
 spec:
   serviceName: {{ include "etcd-swift.fullname" . }}-headless
   replicas: {{ .Values.startFromSnapshot.enabled | ternary 0 (int .Values.replicaCount) }}
   # After a power cut no member is ready before a majority runs, so none may wait for the one before it.
   podManagementPolicy: Parallel
-  # With that policy, a rolling update would end a pod while one with a lower number is not ready, and take the majority away.
-  updateStrategy: {type: OnDelete}
+  # With that policy, a rolling update ends a pod while one with a lower number is not ready. Only with the Role does its member wait.
+  updateStrategy: {{ merge dict (.Values.updateStrategy | default dict) (dict "type" (empty $hasRole | ternary "OnDelete" "RollingUpdate")) | toJson }}
   persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   selector: {matchLabels: {{ $selector }}}
   template:
@@ -20,6 +21,10 @@ spec:
       {{- include "etcd-swift.podMetadata" (list . "etcd") | nindent 6 }}
     spec:
       {{- include "etcd-swift.pod" . | nindent 6 }}
+      automountServiceAccountToken: {{ not (empty $hasRole) }}
+      {{- if $hasRole }}
+      {{- include "etcd-swift.serviceAccount" . | include "etcd-swift.accountOfPod" | nindent 6 }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       {{- $apart := printf "{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: %s}}" $selector }}
       {{- if .Values.affinity }}
@@ -32,15 +37,16 @@ spec:
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints: {{ toJson . }}
       {{- end }}
+      {{- with include "etcd-swift.prepare" . }}
+      initContainers:
+        - {{ indent 10 . | trim }}
+      {{- end }}
       containers:
         - name: etcd
           {{- include "etcd-swift.container" . | nindent 10 }}
           command: [/usr/local/bin/etcd]
           env:
             {{- include "etcd-swift.memberEnv" . | nindent 12 }}
-            {{- if not (regexMatch "\"name\":\"ETCD_LEARNER_AUTO_PROMOTE_AFTER\"" (toJson $extra)) }}
-            - {name: ETCD_LEARNER_AUTO_PROMOTE_AFTER, value: 10s}
-            {{- end }}
             {{- range $extra }}
             - {{ toJson . }}
             {{- end }}
@@ -58,10 +64,11 @@ spec:
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
           # A member that waits for its cluster has not started yet. It must not be ended for that.
-          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 17280}
+          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 43200}
           # Alive, not "has a majority": to end members that lack one would keep them from ever finding it.
           livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 5, timeoutSeconds: 5}
+          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 5}
+          terminationMessagePolicy: FallbackToLogsOnError
           resources: {{ .Values.resources | default dict | toJson }}
           volumeMounts:
             - {name: data, mountPath: /etcd-data}

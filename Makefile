@@ -99,10 +99,11 @@ test-arm64: ## on x86-64: build for arm64, and run its unit tests, the stories a
 	@Sources/Scripts/release.sh etcd
 	@.ci/arm64.sh
 
-test-helm: ## render the Helm chart, and check it against the schemas of Kubernetes
-	@Sources/Scripts/setup.sh tests
+test-helm: release ## check the Helm chart against the schemas of Kubernetes, and run it under a real kubelet with Helm 3 and 4; needs root (DRAWS=n: so many drawn sequences of steps; JOBS=n)
+	@Sources/Scripts/setup.sh tests kubernetes-node
 	@.ci/helm.sh
-	$(PYTEST) --noconftest Tests/HelmTests
+	$(PYTEST) --noconftest --ignore Tests/HelmTests/OnNode Tests/HelmTests
+	Tests/HelmTests/OnNode/run.sh
 
 test-kubernetes: release ## run a real kube-apiserver on a member, decode its snapshot, bring deleted objects back, change sites under it, and let kubeadm upgrade and roll back; needs root
 	@Sources/Scripts/setup.sh tests kubernetes-api

@@ -1,22 +1,25 @@
 #!/bin/sh
-# Installs Helm as .build/helm/bin/helm, for Tests/HelmTests. Debian has no package of it, so it comes from conda-forge.
+# Installs what Tests/HelmTests needs of conda-forge, because Debian has no packages of it: Helm 4 into .build/helm, Helm 3 into .build/helm3,
+# and the programs of a Kubernetes node into .build/node.
 set -eu
-prefix=$(cd "$(dirname "$0")/.." && pwd)/.build/helm
-version=4.2.0
+build=$(cd "$(dirname "$0")/.." && pwd)/.build
+kubernetes=1.34.3
 
-case $("$prefix/bin/helm" version --short 2>/dev/null) in
-"v$version"+*) exit ;;
-esac
-for installer in micromamba mamba conda; do
-    command -v "$installer" >/dev/null || continue
-    echo "setup: installing Helm $version of conda-forge into .build/helm"
+# provide FOLDER PACKAGE...
+provide() {
+    prefix=$build/$1
+    shift
+    [ "$(cat "$prefix/packages" 2>/dev/null)" != "$*" ] || return 0
+    installer=$(command -v micromamba || command -v mamba || command -v conda) || {
+        echo "helm.sh: install micromamba, mamba or conda, which get Helm and Kubernetes from conda-forge" >&2
+        exit 1
+    }
+    echo "setup: installing $* of conda-forge"
     rm -rf "$prefix"
-    exec "$installer" create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "kubernetes-helm=$version"
-done
-if command -v helm >/dev/null; then
-    echo "setup: using this machine's Helm $(helm version --short)"
-    mkdir -p "$prefix/bin"
-    exec ln -sf "$(command -v helm)" "$prefix/bin/helm"
-fi
-echo "helm.sh: install Helm, or micromamba, mamba or conda, which get it from conda-forge" >&2
-exit 1
+    "$installer" create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$@"
+    echo "$*" >"$prefix/packages"
+}
+
+provide helm kubernetes-helm=4.2.0
+provide helm3 kubernetes-helm=3.19.0
+provide node "kubernetes-server=$kubernetes" "kubernetes-node=$kubernetes" "kubernetes-client=$kubernetes" coredns etcd

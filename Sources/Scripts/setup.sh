@@ -14,6 +14,7 @@
 #   setup.sh for-ARCH     what a release for amd64 or arm64 needs: .build/trixie/ARCH with the newest C libraries of Debian trixie, and for
 #                         another processor than this machine's .build/cross, with Swift of Debian sid and an emulator
 #   setup.sh kubernetes-api   .build/kubernetes-api: the sources of Kubernetes' API, from Debian sid
+#   setup.sh kubernetes-node  Debian packages with which a kubelet runs pods
 #   setup.sh docker       Docker Engine, and the compose plugin in the user's ~/.docker where the machine has none
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -351,6 +352,7 @@ for step in "$@"; do
     packages | tools | programs | tests | docker | venv | reference | debian_reference | debian) $step ;;
     # The package zookeeper starts no server: that is zookeeperd.
     eslint | lintian | slirp4netns | zookeeper | golang-etcd-server-dev) install_missing "$step" ;;
+    kubernetes-node) install_missing containerd runc containernetworking-plugins busybox-static ;;
     kubernetes-api) kubernetes_api ;;
     for-amd64) release_for amd64 x86_64 ;;
     for-arm64) release_for arm64 aarch64 ;;

@@ -7,7 +7,9 @@ import threading
 import urllib.parse
 
 KINDS = {
-    "v1": {"Secret": "secrets", "Service": "services", "PersistentVolumeClaim": "persistentvolumeclaims"},
+    "v1": {"Secret": "secrets", "Service": "services", "PersistentVolumeClaim": "persistentvolumeclaims", "ConfigMap": "configmaps",
+           "ServiceAccount": "serviceaccounts"},
+    "rbac.authorization.k8s.io/v1": {"Role": "roles", "RoleBinding": "rolebindings"},
     "apps/v1": {"StatefulSet": "statefulsets", "Deployment": "deployments"},
     "batch/v1": {"Job": "jobs"},
     "policy/v1": {"PodDisruptionBudget": "poddisruptionbudgets"},

@@ -13,6 +13,17 @@ from etcdtest.waiting import PATIENCE
 
 CHART = paths.ROOT / "Configs/kubernetes/chart"
 HELM = os.environ.get("HELM") or paths.BUILD / "helm/bin/helm"
+# The keys that two parent charts pass to the bitnami chart.
+PARENT_VALUES = {
+    "apisix": {
+        "image.registry": "docker.io", "image.repository": "bitnamilegacy/etcd", "prefix": "/gateway", "timeout": 30, "service.port": 2379,
+        "auth.rbac.create": False, "auth.tls": {"enabled": False, "verify": True}, "containerSecurityContext.enabled": False},
+    "milvus": {
+        "name": "etcd", "image.repository": "milvusdb/etcd", "image.tag": "3.5.25-r1", "service.port": 2379, "service.peerPort": 2380,
+        "auth.rbac": {"enabled": False, "create": False}, "auth.token.enabled": False, "persistence.accessMode": "ReadWriteOnce",
+        "persistence.storageClass": None, "livenessProbe.enabled": True, "readinessProbe.periodSeconds": 20,
+        "extraEnvVars": [{"name": "ETCD_QUOTA_BACKEND_BYTES", "value": "4294967296"}]},
+}
 
 
 class Refused(Exception):

@@ -5,6 +5,7 @@ from apiserver import holding
 from chart import Refused, render
 
 RESTORE = {"startFromSnapshot.enabled": True, "backup.enabled": True}
+NO_ROLE = {"rbac.create": False}
 
 
 def over(objects: list[dict], *settings: dict):
@@ -16,11 +17,11 @@ def claim(name: str) -> dict:
     return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name}}
 
 
-def test_a_drawn_password_stays_until_another_is_given():
-    installed = over([])
-    assert installed.one("Secret")["data"] != over([]).one("Secret")["data"]
-    assert over([*installed, claim("data-etcd-0")]).one("Secret")["data"] == installed.one("Secret")["data"]
-    assert over([installed.one("Secret")], RESTORE).one("Secret")["data"] == installed.one("Secret")["data"]
+def test_without_the_role_a_drawn_password_stays_until_another_is_given():
+    installed = over([], NO_ROLE)
+    assert installed.one("Secret")["data"] != over([], NO_ROLE).one("Secret")["data"]
+    assert over([*installed, claim("data-etcd-0")], NO_ROLE).one("Secret")["data"] == installed.one("Secret")["data"]
+    assert over([installed.one("Secret")], RESTORE, NO_ROLE).one("Secret")["data"] == installed.one("Secret")["data"]
     assert over(installed, {"auth.rbac.rootPassword": "abc"}).one("Secret")["data"] == {"etcd-root-password": "YWJj"}
 
 
@@ -29,8 +30,8 @@ def test_no_password_is_drawn_for_data_that_has_one():
         over([claim("data-etcd-0")])
 
 
-def test_members_are_stopped_only_all_together_or_after_their_removal():
-    five = render({"replicaCount": 5})
+def test_members_without_the_role_are_stopped_only_all_together_or_after_their_removal():
+    five = render({"replicaCount": 5}, NO_ROLE)
     for settings in ({}, {"scaleDownFrom": 4}):
         with pytest.raises(Refused, match="from etcd-3 on with etcdctl member remove, then add --set scaleDownFrom=5"):
             over(five, settings)

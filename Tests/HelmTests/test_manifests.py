@@ -9,7 +9,7 @@ import kubernetes_validate
 import pytest
 import yaml
 from apiserver import holding
-from chart import CHART, helm, nested, render
+from chart import CHART, PARENT_VALUES, helm, nested, render
 
 from etcdtest import paths
 from etcdtest.prometheus import RULES, promtool
@@ -49,7 +49,11 @@ VALUES = {
     "restore": EVERYTHING | RESTORE | {"affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution": NODES},
     "restore-bucket": RESTORE | {"backup.s3.url": "s3://b", "startFromSnapshot.at": "3h ago", "startFromSnapshot.bumpRevision": 10**9},
     "restore-file": RESTORE | {"startFromSnapshot.existingClaim": "snapshots", "startFromSnapshot.snapshotFilename": TEXT},
-} | {f"page-{number}": yaml.safe_load(text) for number, text in enumerate(re.findall(r"(?s)```yaml\n(?!apiVersion)(.*?)```", PAGE))}
+    "no-role": MONITORED | {"rbac.create": False},
+    "earlier-values": MONITORED | dict.fromkeys(["rbac", "serviceAccount", "recovery", "updateStrategy"]),
+    "recovery": EVERYTHING | {"recovery": {"restore": "1-1", "autoRestore": True}, "startFromSnapshot.identitySecret": "1"},
+    "recovery-file": {"recovery.restore": "1-1", "startFromSnapshot.existingClaim": "snapshots", "startFromSnapshot.snapshotFilename": TEXT},
+} | PARENT_VALUES | {f"page-{number}": yaml.safe_load(text) for number, text in enumerate(re.findall(r"(?s)```yaml\n(?!apiVersion)(.*?)```", PAGE))}
 
 
 def check(manifests) -> None:
@@ -100,7 +104,7 @@ def test_text_stays_text():
 
 
 def test_the_defaults_are_those_of_the_plain_statefulset():
-    plain = {one["kind"]: one["spec"] for one in yaml.safe_load_all((CHART.parent / "etcd.yaml").read_text())}
+    plain = {one["kind"]: one.get("spec") or one.get("rules") for one in yaml.safe_load_all((CHART.parent / "etcd.yaml").read_text())}
     manifests = render()
     ours, theirs = manifests.one("StatefulSet")["spec"], plain["StatefulSet"]
     for field in ("podManagementPolicy", "updateStrategy", "persistentVolumeClaimRetentionPolicy", "volumeClaimTemplates"):
@@ -113,6 +117,11 @@ def test_the_defaults_are_those_of_the_plain_statefulset():
         assert container[field] == other[field]
     assert ours["securityContext"] | container["securityContext"] == theirs["securityContext"] | other["securityContext"]
     assert manifests.one("PodDisruptionBudget")["spec"]["maxUnavailable"] == plain["PodDisruptionBudget"]["maxUnavailable"]
+    assert render({"auth.rbac.create": False}).one("Role")["rules"] == plain["Role"]
+
+
+def test_two_renderings_are_the_same():
+    assert render(MONITORED) == render(MONITORED)
 
 
 def test_what_the_data_needs_outlasts_the_release():
@@ -152,11 +161,25 @@ def test_the_chart_serves_as_a_dependency_with_global_values(tmp_path):
     assert pod["imagePullSecrets"] == [{"name": "pull"}] and members["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] == "fast"
 
 
+def test_a_parent_finds_the_secret_unless_it_has_bitnamis_library_for_that(tmp_path):
+    def write(path: str, text: str) -> None:
+        (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / path).write_text(text)
+    shutil.copytree(CHART, tmp_path / "charts/etcd-swift")
+    write("Chart.yaml", '{apiVersion: v2, name: p, version: 1.0.0, dependencies: [{name: etcd-swift, version: "*", alias: etcd}]}')
+    write("templates/own.yaml", 'found: {{ template "common.names.fullname" .Subcharts.etcd }}')
+    assert "found: my-etcd" in helm("template", "my", tmp_path, values={"etcd": {"anything": 1}})
+    write("charts/a/Chart.yaml", "{apiVersion: v2, name: a, version: 1.0.0}")
+    write("charts/a/charts/common/Chart.yaml", "{apiVersion: v2, name: common, version: 1.0.0}")
+    write("charts/a/charts/common/templates/_names.tpl", '{{ define "common.names.fullname" }}theirs{{ end }}')
+    assert "found: theirs" in helm("template", "my", tmp_path)
+
+
 def test_the_notes_give_the_commands_for_this_release():
     with holding([]) as server:
         output = helm("install", "my", CHART, "--namespace", "data", "--dry-run=server", "--disable-openapi-validation", server=server)
     notes = output.split("NOTES:")[1]
-    assert "kubectl --namespace data annotate pod my-etcd-0 initial-cluster-state=new" in notes
+    assert "kubectl --namespace data describe pod my-etcd-0" in notes
     assert "http://my-etcd.data.svc.cluster.local:2379" in notes
 
 

@@ -8,7 +8,7 @@ RULES = {"metrics.enabled": True, "metrics.prometheusRule.enabled": True}
 
 
 @pytest.mark.parametrize("name, value", [
-    ("replicas", 3), ("persistence.sise", "1Gi"), ("auth.rbac.enabled", True), ("backup.s3.bucket", "b"), ("resources.memory", "1Gi"),
+    ("replicas", 3), ("persistence.sise", "1Gi"), ("auth.rbac.enable", True), ("backup.s3.bucket", "b"), ("resources.memory", "1Gi"),
     ("replicaCount", -1), ("replicaCount", 10), ("replicaCount", 2.5), ("replicaCount", "3"), ("replicaCount", None), ("persistence", None),
     ("persistence.size", 8), ("persistence.size", "8GB"), ("persistence.size", "800m"), ("persistence.accessModes", ["ReadOnlyMany"]),
     ("persistence.enabled", "false"), ("auth.rbac.rootPassword", 1234), ("auth.rbac.existingSecret", "a\nb: c"), ("image.tag", 1.10),
@@ -24,9 +24,14 @@ def test_the_schema_refuses(name, value):
 
 @pytest.mark.parametrize("settings, message", [
     ({"disasterRecovery.enabled": True}, "set backup.enabled"),
-    ({"updateStrategy.type": "RollingUpdate"}, "replace the pods one by one"),
-    ({"initialClusterState": "new"}, "an annotation of the first pod"),
-    ({"resourcesPreset": "micro"}, "set resources"),
+    ({"networkPolicy.allowExternal": False}, "networkPolicy is a value of the bitnami chart only"),
+    ({"extraVolumeMounts": [{"name": "a"}]}, "extraVolumeMounts is a value of the bitnami chart only"),
+    ({"service.port": 2479}, "service.port is 2479, but this release has 2379"),
+    ({"auth.rbac.enabled": True, "auth.rbac.create": False}, "auth.rbac.enabled needs auth.rbac.create"),
+    ({"auth.tls.enabled": True}, "needs auth.client.secureTransport"),
+    ({"recovery.autoRestore": True}, "needs backup.enabled"),
+    ({"recovery.restore": "1-1"}, "or the place of the backups"),
+    ({"recovery.lostCluster": "1-1", "rbac.create": False}, "recovery needs rbac.create"),
     ({"auth.rbac.create": False, "auth.rbac.allowNoneAuthentication": False}, "needs auth.rbac.allowNoneAuthentication"),
     ({"auth.rbac.create": False, "auth.rbac.rootPassword": "x"}, "rootPassword needs auth.rbac.create"),
     ({"auth.rbac.create": False, "auth.rbac.existingSecret": "x"}, "existingSecret needs auth.rbac.create"),

@@ -1,4 +1,4 @@
-"""What the chart renders, run as local processes."""
+"""What the chart renders without the Role, run as local processes."""
 
 import json
 import os
@@ -17,6 +17,7 @@ from etcdtest.waiting import PATIENCE, until
 
 DOMAIN = "etcd-headless.default.svc.cluster.local"
 QUICK = {"extraEnvVars": [{"name": "ETCD_LEARNER_AUTO_PROMOTE_AFTER", "value": "500ms"}, {"name": "ETCD_BCRYPT_COST", "value": "4"}]}
+NO_ROLE = {"rbac.create": False}
 PASSWORD = " a:b \"c\" 'd' $(POD_NAME) $$ {{ .e }} \\n #ü,\n"
 LOGIN = ("ETCDCTL_USER", "ETCDCTL_PASSWORD")
 CLIENT_TLS = {"auth.client.secureTransport": True, "auth.client.existingSecret": "clients"}
@@ -58,7 +59,7 @@ def settle(pods: list[Pod]) -> list[Pod]:
 
 
 def start(node: Node, *settings: dict, **options) -> list[Pod]:
-    node.apply(render(QUICK, *settings, **options))
+    node.apply(render(QUICK, NO_ROLE, *settings, **options))
     return [node.member(number).start() for number in range(node.manifests.one("StatefulSet")["spec"]["replicas"])]
 
 
@@ -105,7 +106,7 @@ def test_a_cluster_grows_and_shrinks_under_an_odd_name_and_password(node):
     (first,) = install(node, settings, {"replicaCount": 1}, **names)
     ctl(first, "--user=root", f"--password={PASSWORD}", "put", "key", "kept", without=LOGIN)
     template = node.manifests.pod()
-    node.apply(render(QUICK, settings, {"replicaCount": 5}, **names))
+    node.apply(render(QUICK, NO_ROLE, settings, {"replicaCount": 5}, **names))
     assert node.manifests.pod() == template
     (first.root / "etc/hosts").write_text(node.hosts())
     pods = settle([first, *(node.member(number).start() for number in range(1, 5))])
@@ -237,7 +238,7 @@ def test_a_snapshot_file_is_restored_and_never_over_data(node):
 
 def test_the_chart_goes_on_with_the_volumes_of_official_members_in_the_layout_of_the_bitnami_chart(node):
     settings = {"auth.rbac.rootPassword": "earlier"}
-    node.apply(render(settings))
+    node.apply(render(NO_ROLE, settings))
     earlier = [node.member(number) for number in range(3)]
     urls = {pod.name: f"http://{pod.name}.{DOMAIN}" for pod in earlier}
     for pod in earlier:

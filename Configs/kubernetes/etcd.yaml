@@ -71,7 +71,8 @@ spec:
   # After a power cut no member is ready before a majority runs, so none may wait for the one before it.
   podManagementPolicy: Parallel
   # With that policy, a rolling update ends a pod while one with a lower number is not ready. Without the Role, choose OnDelete.
-  updateStrategy: {type: RollingUpdate}
+  # Without a partition, a pod that is deleted during an update may come back with the earlier template.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
   # Nothing deletes data but an operator.
   persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   selector: {matchLabels: {app: etcd}}

@@ -13,7 +13,13 @@ spec:
   # After a power cut no member is ready before a majority runs, so none may wait for the one before it.
   podManagementPolicy: Parallel
   # With that policy, a rolling update ends a pod while one with a lower number is not ready. Only with the Role does its member wait.
-  updateStrategy: {{ merge dict (.Values.updateStrategy | default dict) (dict "type" (empty $hasRole | ternary "OnDelete" "RollingUpdate")) | toJson }}
+  {{- $strategy := .Values.updateStrategy | default dict }}
+  {{- if eq ($strategy.type | default (empty $hasRole | ternary "OnDelete" "")) "OnDelete" }}
+  updateStrategy: {type: OnDelete}
+  {{- else }}
+  # Without a partition, a pod that is deleted during an update may come back with the earlier template.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {{ merge dict ($strategy.rollingUpdate | default dict) (dict "partition" 0) | toJson }}}
+  {{- end }}
   persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   selector: {matchLabels: {{ $selector }}}
   template:

@@ -109,6 +109,9 @@ struct PodStartTests {
         scene.state.record = ClusterRecord()
         #expect(scene.step(2) == .nothing)
         #expect(scene.state.record.name == "c1-1")
+        scene.request(.restore)
+        scene.state.record = ClusterRecord()
+        #expect(scene.step(0) == .nothing)
         scene = PodScene(serving: 1)
         scene.state.record = ClusterRecord()
         scene.state.replicas = 3

@@ -16,7 +16,7 @@ from etcdtest import paths
 from etcdtest.waiting import until
 
 # All tests share one small node.
-SMALL = {"resources.requests": {"cpu": "10m", "memory": "32Mi"}, "backup.resources.requests": {"cpu": "10m", "memory": "32Mi"}}
+SMALL = {"resources.requests": {"cpu": "30m", "memory": "32Mi"}, "backup.resources.requests": {"cpu": "10m", "memory": "32Mi"}}
 QUICK = {"extraEnvVars": [{"name": "ETCD_BCRYPT_COST", "value": "4"}]}
 BACKUPS = {"backup.enabled": True, "backup.continuous": True}
 STEP_SECONDS = 400

@@ -45,6 +45,23 @@ def test_one_upgrade_restores_a_backup_and_a_missing_one_stops_nothing(etcd, eac
     assert all(len(list(etcd.volume(number).glob("data.until-*/member/wal"))) == 1 for number in range(3))
 
 
+def test_a_restore_is_undone_and_its_value_does_not_count_again(etcd):
+    etcd.install(BACKUPS | {"replicaCount": 1})
+    selection = etcd.await_backup(etcd.client.revision)
+    etcd.client.await_writes()
+    with etcd.client.paused():
+        etcd.upgrade({"recovery.restore": etcd.name} | selection)
+        etcd.scale(0)
+        etcd.settle()
+    (earlier,) = etcd.volume(0).glob("data.until-*")
+    earlier.with_name("data").rename(earlier.with_name("restored"))
+    earlier.rename(earlier.with_name("data"))
+    etcd.kubectl("delete", "configmap", "etcd-cluster")
+    etcd.scale(1)
+    etcd.settle()
+    assert etcd.name.endswith("-2")
+
+
 def test_a_snapshot_file_is_restored(etcd):
     etcd.install(BACKUPS | {"replicaCount": 1})
     with etcd.client.paused():

@@ -60,6 +60,14 @@ struct PodStartTests {
         #expect(scene.state.request == nil)
     }
 
+    @Test func `a cluster is given up only if most of its volumes are lost`() {
+        var scene = PodScene(logs: [5, 5, nil])
+        scene.request(.startEmpty)
+        #expect(scene.step(0) == .start(.withData))
+        scene.idle(1)
+        #expect(scene.step(0) == .replaceCluster(from: nil))
+    }
+
     @Test func `a learner is no survivor`() {
         var scene = PodScene(logs: [nil, nil])
         scene.idle(2, index: 3)

@@ -16,6 +16,8 @@
   (list $recovery.restore (or $source.existingClaim $hasPlace) "recovery.restore" "startFromSnapshot.existingClaim, or the place of the backups under backup")
   (list (eq (toString ($v.serviceAccount).create) "false") (or ($v.serviceAccount).name (not (include "etcd-swift.hasRole" .)))
     "serviceAccount.create: false" "serviceAccount.name")
+  (list (eq (toString $rbac.enabled) "false") (or (not $rbac.create) (contains "/charts/" .Template.BasePath))
+    "auth.rbac.enabled: false" "auth.rbac.create: false")
   (list $rbac.enabled $rbac.create "auth.rbac.enabled" "auth.rbac.create")
   (list (eq (toString $v.auth.token.enabled) "false") (eq $v.auth.token.type "simple") "auth.token.enabled: false" "auth.token.type: simple")
   (list ($v.auth.tls).enabled $v.auth.client.secureTransport "auth.tls.enabled" "auth.client.secureTransport")

@@ -209,6 +209,15 @@ import Testing
         #expect(String(decoding: client.goAway?.payload.dropFirst(8) ?? [], as: UTF8.self) == "too_many_pings")
     }
 
+    @Test func `an idle client may ping at the permitted rate`() throws {
+        let fixture = try Fixture { $0.keepaliveMinTime = .zero }
+        let client = try fixture.connect()
+        client.startHTTP2()
+        for _ in 0..<7 { client.send(TestClient.frame(6, stream: 0, [1, 2, 3, 4, 5, 6, 7, 8])) }
+        #expect(fixture.run(client) { client.frames.filter { $0.type == 6 }.count == 7 })
+        #expect(client.goAway == nil)
+    }
+
     @Test func `pings between answers are no abuse`() throws {
         let fixture = try Fixture()
         let client = try fixture.connect()

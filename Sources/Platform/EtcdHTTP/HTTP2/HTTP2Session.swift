@@ -193,8 +193,8 @@ final class HTTP2Session {
         }
     }
 
-    /// grpc-go: a ping is a strike when it comes sooner than the minimum time after the last one (without open streams: sooner
-    /// than two hours), unless we sent headers or data in between. More than two strikes end the connection.
+    /// grpc-go: a ping is a strike when it comes sooner than the minimum time after the last one, unless we sent headers or data in
+    /// between. More than two strikes end the connection. Unlike in etcd, the same rate is permitted without open streams.
     ///
     /// On a port with TLS that also serves plain requests, etcd leaves HTTP/2 to Go's net/http, which has no such rule. There only a flood
     /// ends the connection.
@@ -207,8 +207,7 @@ final class HTTP2Session {
             return
         }
         if connection.isSecure, connection.traffic != .grpc { return try judgeMistake() }
-        let gap = openStreams == 0 ? Interval.seconds(2 * 3600) : server.limits.keepaliveMinTime
-        guard lastPingAt + gap > now else { return }
+        guard lastPingAt + server.limits.keepaliveMinTime > now else { return }
         pingStrikes += 1
         if pingStrikes > 2 { terminate(HTTP2Failure(.enhanceYourCalm, "too_many_pings")) }
     }

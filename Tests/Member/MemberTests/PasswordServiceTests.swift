@@ -85,6 +85,23 @@ import Testing
         #expect(right == 20 && wrong == 120)
     }
 
+    @Test func `a login does not wait for later ones that are more numerous`() throws {
+        let service = service()
+        guard case .hashed(let hash) = try result(service, .hash(password: Array("secret".utf8))) else { throw Unexpected() }
+        let passwords = ["first", "secret"] + (0..<60).map { "wrong\($0 / 2)" }
+        for (id, password) in passwords.enumerated() {
+            service.start(PasswordWork(id: UInt64(id), task: .compare(password: Array(password.utf8), hash: hash)))
+        }
+        var answered: [UInt64] = []
+        while answered.count < passwords.count {
+            var inputs: [ReplicaInput] = []
+            replica.inbox.wait()
+            replica.inbox.drain(into: &inputs)
+            for case .input(.passwordDone(let id, _)) in inputs.map(\.kind) { answered.append(id) }
+        }
+        #expect(answered.prefix(4).contains(1))
+    }
+
     @Test func `equal logins at one moment all get a token of their own`() throws {
         let service = service()
         guard case .hashed(let hash) = try result(service, .hash(password: Array("secret".utf8))) else { throw Unexpected() }

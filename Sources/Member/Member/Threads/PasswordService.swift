@@ -69,11 +69,19 @@ final class PasswordService: Sendable {
         if !isAccepted { answer(work, .refused) }
     }
 
-    private func takeTurn(_ hash: [UInt8]) -> Bool { worker.submit { [self] in while compareNext(hash), !takeTurn(hash) {} } }
+    private func takeTurn(_ hash: [UInt8], number: Int = 0) -> Bool {
+        worker.submit { [self] in
+            var turn: Int = number
+            while compareNext(hash, turn: turn), !takeTurn(hash, number: turn + 1) { turn += 1 }
+        }
+    }
 
-    /// Compares the password that the most logins have, which in a herd is the right one. True: the user has more.
-    private func compareNext(_ hash: [UInt8]) -> Bool {
-        let password: [UInt8] = comparing.withLock { $0[hash]?.min { $0.logins.count > $1.logins.count }?.password ?? [] }
+    /// Every other turn is for the password that has waited longest, so that none starves. The others are for the one that the most logins have,
+    /// which in a herd is the right one. True: the user has more.
+    private func compareNext(_ hash: [UInt8], turn: Int) -> Bool {
+        let password: [UInt8] = comparing.withLock { waiting in
+            (turn.isMultiple(of: 2) ? waiting[hash]?.first : waiting[hash]?.min { $0.logins.count > $1.logins.count })?.password ?? []
+        }
         let outcome: PasswordResult = result(of: .compare(password: password, hash: hash))
         let (logins, hasMore): ([PasswordWork], Bool) = comparing.withLock { waiting in
             let logins: [PasswordWork] = waiting[hash]?.first { $0.password == password }?.logins ?? []

@@ -81,6 +81,21 @@ import Testing
         #expect(corrupt(cluster) == [])
     }
 
+    @Test func `a store that is emptied and compacted during periodic comparisons raises no alarm`() throws {
+        var configuration = ReplicaConfiguration()
+        configuration.corruptCheckInterval = .milliseconds(1)
+        let cluster = try TestCluster(3, configuration)
+        let leader = cluster.elect()
+        let deletion = Etcdserverpb.DeleteRangeRequest.with { $0.key = Array("k".utf8) }
+        for round in 1...Int64(10) {
+            #expect(cluster.refusal(leader, .put, put("k", "1")) == nil)
+            #expect(cluster.refusal(leader, .deleteRange, deletion) == nil)
+            #expect(cluster.refusal(leader, .compact, Etcdserverpb.CompactionRequest.with { $0.revision = 2 * round + 1 }) == nil)
+        }
+        cluster.advance(.milliseconds(200))
+        #expect(corrupt(cluster) == [])
+    }
+
     @Test func `the periodic comparison names a follower whose data differs`() throws {
         var configuration = ReplicaConfiguration()
         configuration.corruptCheckInterval = .seconds(5)

@@ -45,6 +45,8 @@ struct CorruptionMonitor {
         var settleAt: LogIndex?
         /// The whole data is being hashed a second time.
         var isRepeated = false
+        /// No key was alive when it began.
+        var isOfEmptyStore: Bool = false
         /// A hash that is complete, and not looked at yet.
         var computed: HashReport?
     }
@@ -69,7 +71,7 @@ struct CorruptionMonitor {
     /// All members agree on the compactions up to this revision.
     private var checkedRevision: Int64 = 0
     /// Compactions whose hashes may differ between healthy members.
-    private var incomparable: Set<Int64> = []
+    private(set) var incomparable: Set<Int64> = []
     /// Hashes of compactions that are still to be compared in this round, newest first.
     private var candidates: [KeyValueHash] = []
 
@@ -130,7 +132,9 @@ struct CorruptionMonitor {
             endInitial()
             return nil
         }
-        return .hash(comparison: newComparison(kind, term), inputs)
+        let number: UInt64 = newComparison(kind, term)
+        underWay?.isOfEmptyStore = !store.hasLiveKeys(at: inputs.revision)
+        return .hash(comparison: number, inputs)
     }
 
     private mutating func newComparison(_ kind: Kind, _ term: Term) -> UInt64 {
@@ -199,6 +203,8 @@ struct CorruptionMonitor {
             concludeInitial(own, comparison.answers, facts.membership, now: now, into: &effects)
             return nil
         case .periodic:
+            // The others may have answered with the hash of that compaction, which cannot be compared (`noteCompaction`).
+            if comparison.isOfEmptyStore, store.compactRevision > own.compactRevision { return nil }
             if let again = comparison.computed {
                 return raise(HashComparison.periodic(leader: raft.id, own: own, again: again, comparison.answers).corrupt, facts.alarms, now: now)
             }

@@ -39,7 +39,7 @@ extension Replica {
         } catch {
             return responses.failPeer(request.ticket, status: 400, "error unmarshalling request")
         }
-        if let remembered = state.store.rememberedHash(of: revision) {
+        if !corruption.incomparable.contains(revision), let remembered = state.store.rememberedHash(of: revision) {
             let report = HashReport(
                 hash: remembered.hash, compactRevision: remembered.compactRevision, revision: state.store.currentRevision,
                 hashRevision: remembered.revision)

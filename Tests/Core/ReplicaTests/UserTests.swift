@@ -109,7 +109,7 @@ private let userEmpty = GRPCError.userEmpty.text
         #expect(try member.answer(last, Etcdserverpb.AuthenticateResponse.self) != nil)
     }
 
-    @Test func `a user without a password cannot log in`() throws {
+    @Test func `a user without a password cannot log in, nor get one`() throws {
         var member = try SingleMember.start()
         member.addUsers()
         member.enableAuthentication()
@@ -118,6 +118,8 @@ private let userEmpty = GRPCError.userEmpty.text
         member.send(.userAdd, Etcdserverpb.AuthUserAddRequest.with { ($0.name, $0.options) = ("carol", options) }, token: root)
         let login = Etcdserverpb.AuthenticateRequest.with { $0.name = "carol" }
         #expect(member.refusal(.authenticate, login) == "auth: authentication failed, password was given for no password user")
+        let change = Etcdserverpb.AuthUserChangePasswordRequest.with { ($0.name, $0.password) = ("carol", "new") }
+        #expect(member.refusal(.userChangePassword, change, token: root)?.contains("--no-password") == true)
     }
 
     @Test func `a role that was taken away does not count for requests that were proposed before`() throws {

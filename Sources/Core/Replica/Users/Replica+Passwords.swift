@@ -113,6 +113,10 @@ extension Replica {
             try propose(message.encoded().span, field: Int(Etcdserverpb.InternalRaftRequest.Body.authUserAdd.rawValue), waiting)
         } else {
             var message = try decoded(Etcdserverpb.AuthUserChangePasswordRequest.self, span)
+            // etcd reports success, and stores nothing.
+            if !hash.isEmpty, state.auth.hasNoPassword(Array(message.name.utf8)) {
+                throw .invalid("etcdserver: this user was added with --no-password, and cannot get one; delete the user, and add it with a password")
+            }
             // A hash that the client has sent is not taken over: it could be any text, or cost hours to compare.
             (message.password, message.hashedPassword) = ("", encoded)
             try propose(message.encoded().span, field: Int(Etcdserverpb.InternalRaftRequest.Body.authUserChangePassword.rawValue), waiting)

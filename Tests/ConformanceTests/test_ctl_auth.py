@@ -67,6 +67,7 @@ STORIES = {
         S("auth status"), S("auth enable"), S("user add root", stdin="pw\npw\n"), S("role add root"), S("user grant-role root root"),
         S("user get root"), S("role add role0"), S("role grant-permission role0 readwrite foo"), S("user add user0:pw0"),
         S("user grant-role user0 role0"), S("user list"), S("auth enable"), S("auth status", *ROOT), S("put foo bar"),
+        S("auth status", "--user=root:wrong"),
         S("put foo bar --user user0:pw0"), S("get foo --user=user0 --password=pw0"), S("get foo1 --user=user0:pw0"), S("get foo --user=user0:wrong"),
         S("get foo", env={"ETCDCTL_USER": "user0:pw0"}), S("get foo", env={"ETCDCTL_USER": "user0", "ETCDCTL_PASSWORD": "pw0"}),
         S("get foo --user user0", stdin="pw0\n"), S("get foo --user nobody:pw0"), S("user list --user user0:pw0"), S("user list", *ROOT),

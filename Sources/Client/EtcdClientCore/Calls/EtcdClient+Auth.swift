@@ -8,7 +8,12 @@ extension EtcdClient {
         try call(.authDisable, Etcdserverpb.AuthDisableRequest())
     }
 
-    package func authStatus() throws(ClientError) -> Etcdserverpb.AuthStatusResponse { try call(.authStatus, Etcdserverpb.AuthStatusRequest()) }
+    /// The call needs no login, but scripts check a password with it.
+    package func authStatus() throws(ClientError) -> Etcdserverpb.AuthStatusResponse {
+        let status: Etcdserverpb.AuthStatusResponse = try call(.authStatus, Etcdserverpb.AuthStatusRequest())
+        if status.enabled, channel.login.lacksToken { try authenticate(user: configuration.user, password: configuration.password) }
+        return status
+    }
 
     // MARK: Users
 

@@ -20,6 +20,9 @@ package final class LeaseKeeper: GRPCClientCallHandler, TimerHandler {
     private let lease: Int64
     private let report: (Outcome) -> Void
     private var call: GRPCClientCall?
+    /// Streams that were left because their member did not answer. A late answer there still counts.
+    private var silentCalls: [GRPCClientCall] = []
+    private var unansweredRenewals: Int = 0
     private var timer = TimerID.none
     private var expiry: Instant
     private var nextAt: Instant
@@ -46,8 +49,22 @@ package final class LeaseKeeper: GRPCClientCallHandler, TimerHandler {
     package func cancel() {
         isOver = true
         channel.loop.cancel(timer)
-        call?.cancel()
-        call = nil
+        keepOnly(nil)
+    }
+
+    private func keepOnly(_ kept: GRPCClientCall?) {
+        let all: [GRPCClientCall?] = silentCalls + [call]
+        silentCalls = []
+        call = kept
+        for other in all where other !== kept { other?.cancel() }
+    }
+
+    /// A member may be frozen, or cut off from the leader. Each member gets one stream.
+    private func leaveSilentMember() {
+        guard unansweredRenewals > 0, let call, call.connection != nil else { return }
+        guard channel.member(besides: (silentCalls + [call]).compactMap(\.connection)) != nil else { return }
+        silentCalls.append(call)
+        self.call = nil
     }
 
     package func timerFired(_ tag: UInt64, now: Instant) { work() }
@@ -59,6 +76,7 @@ package final class LeaseKeeper: GRPCClientCallHandler, TimerHandler {
         if now >= nextAt {
             // The server is asked again soon if it does not answer.
             nextAt = now + .milliseconds(500)
+            leaveSilentMember()
             if call?.connection != nil { renew() } else if call == nil, !isReplacingToken { open() }
         }
         channel.loop.cancel(timer)
@@ -72,14 +90,21 @@ package final class LeaseKeeper: GRPCClientCallHandler, TimerHandler {
         let call = GRPCClientCall(GRPCMethod.leaseKeepAlive.path, metadata: channel.ownMetadata, self)
         self.call = call
         renew()
-        channel.start(call)
+        guard !silentCalls.isEmpty else { return channel.start(call) }
+        channel.start(call, avoiding: silentCalls.compactMap(\.connection))
     }
 
-    private func renew() { call?.send(Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = lease }.encoded()) }
+    private func renew() {
+        unansweredRenewals += 1
+        call?.send(Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = lease }.encoded())
+    }
 
     package func received(_ message: Bytes, on call: GRPCClientCall) {
-        guard call === self.call, let response = try? Etcdserverpb.LeaseKeepAliveResponse(decoding: message) else { return }
+        let isOwn: Bool = call === self.call || silentCalls.contains { $0 === call }
+        guard isOwn, let response = try? Etcdserverpb.LeaseKeepAliveResponse(decoding: message) else { return }
         guard response.ttl > 0 else { return end(.expired) }
+        keepOnly(call)
+        unansweredRenewals = 0
         tokensReplaced = 0
         let now = Clock.now
         expiry = now + .seconds(response.ttl)
@@ -90,6 +115,7 @@ package final class LeaseKeeper: GRPCClientCallHandler, TimerHandler {
     }
 
     package func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
+        silentCalls.removeAll { $0 === call }
         guard call === self.call else { return }
         self.call = nil
         switch status.code {

@@ -42,6 +42,8 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         fileprivate var creation: (revision: Int64, progressRequests: Int) = (0, 0)
         /// The number of its last request for progress on the stream; 0 if it has made none.
         fileprivate var lastProgressRequest: Int = 0
+        /// The last polled progress, unless an event has come since.
+        fileprivate var polledRevision: Int64?
         /// How many tokens were refused for it; nil once a member has created it, after which it never gives up.
         fileprivate var refusals: Int? = 0
         /// Events of a response in pieces, kept until the last piece.
@@ -95,6 +97,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     /// When the first of several refusals for want of a leader came; nil after a member has created a watch.
     private var leaderlessSince: Instant?
 
+    private var polling: ProgressPolling?
     private var isReplacingToken = false
     /// Since a watch was last created or given up.
     private var tokensReplaced = 0
@@ -124,7 +127,12 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         for watcher in watchers { watcher.lastProgressRequest = (watcher.stream ?? current)?.progress.requests ?? 0 }
     }
 
-    /// The same for one watch.
+    /// For a program that never calls `requestProgress`.
+    package func pollProgress() { polling = polling ?? ProgressPolling(self, on: channel.loop) }
+
+    func askStreamsForProgress() { for stream in streams where !stream.byID.isEmpty { stream.requestProgress() } }
+
+    /// `requestProgress` for one watch.
     package func requestProgress(of watcher: Watcher) {
         watcher.stream?.requestProgress()
         watcher.lastProgressRequest = watcher.stream?.progress.requests ?? 0
@@ -148,6 +156,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     private func detach(_ watcher: Watcher) {
         if let id = watcher.id { watcher.stream?.byID[id] = nil }
         (watcher.stream, watcher.id, watcher.pieces, watcher.lastProgressRequest) = (nil, nil, [], 0)
+        watcher.polledRevision = nil
     }
 
     private func closeUnusedStreams() {
@@ -305,6 +314,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
 
     private func deliver(_ response: Etcdserverpb.WatchResponse, to watcher: Watcher) {
         var response = response
+        if !response.events.isEmpty { watcher.polledRevision = nil }
         if response.fragment {
             watcher.pieces += response.events
             return
@@ -332,6 +342,11 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     private func announceProgress(_ response: Etcdserverpb.WatchResponse, on stream: Stream) {
         stream.progress.answers += 1
         let revision: Int64 = response.header?.revision ?? 0
+        // An answer counts only when the next one has come without an event in between (etcd #15220).
+        for watcher in stream.byID.values where polling != nil && watcher.pieces.isEmpty {
+            if let quiet = watcher.polledRevision { watcher.nextRevision = max(watcher.nextRevision, saturatingSum(quiet, 1)) }
+            watcher.polledRevision = revision
+        }
         for watcher in watchers where watcher.lastProgressRequest >= stream.progress.answers && watcher.stream === stream && watcher.id != nil {
             let isNewer: Bool = stream.progress.answers > watcher.creation.progressRequests || revision > watcher.creation.revision
             if isNewer || revision < watcher.nextRevision { deliver(response, to: watcher) }

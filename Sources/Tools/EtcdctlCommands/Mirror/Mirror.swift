@@ -157,6 +157,7 @@ final class Mirror {
         options.revision = saturatingSum(revision, 1)
         // Otherwise a watch without events could not be resumed after a compaction.
         options.progressNotify = true
+        source.client.watchStream.pollProgress()
         let watch = source.client.watch(.prefix(names.prefix), options)
         defer { watch.cancel() }
         var batch = MirrorBatch(operationsMax: operationsMax)

@@ -33,12 +33,10 @@ enum WatchCommand {
             }
             let target = try WatchTarget(invocation)
             let client = try context.client()
-            var error: ExitError?
-            let printer = WatchPrinter(context.output, target.program) { error = $0 }
-            let watcher = client.startWatch(target, printer)
-            while error == nil { client.loop.turn() }
-            _ = watcher
-            if let error { throw error }
+            let backlog = WatchBacklog(context.output, target.program, on: client.loop)
+            client.watchStream.pollProgress()
+            _ = client.startWatch(target, backlog)
+            throw withExtendedLifetime(client) { backlog.run() }
         }.takingBytes
     }
 

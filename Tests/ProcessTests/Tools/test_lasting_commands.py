@@ -1,0 +1,69 @@
+"""Commands of etcdctl that run for months outlive a silent member, a compaction and a slow reader."""
+
+import contextlib
+import os
+import subprocess
+
+from etcdtest import ctl, paths
+from etcdtest.waiting import until
+
+
+@contextlib.contextmanager
+def running(members, output, *words):
+    endpoints = ",".join(member.address for member in members)
+    command = [paths.ETCDCTL, f"--endpoints={endpoints}", "--dial-timeout=60s", *words]
+    with open(output, "w") as file, subprocess.Popen(command, stdout=file, stderr=file, env=ctl.environment()) as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
+def watch_responses(member):
+    return member.metric('grpc_server_msg_sent_total{grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"}')
+
+
+def test_a_lease_is_renewed_elsewhere_when_its_member_goes_silent(three, tmp_path):
+    output = tmp_path / "output"
+    silent, late = three.followers()
+    lease = silent.call("LeaseGrant", TTL=21).ID
+    late.freeze()
+    with running([silent, late], output, "--keepalive-time=1h", "lease", "keep-alive", f"{lease:x}"):
+        until(lambda: "keepalived" in output.read_text(), output.read_text)
+        late.resume()
+        silent.freeze()
+        renewals = output.read_text().count("keepalived")
+        until(lambda: output.read_text().count("keepalived") > renewals, output.read_text)
+    silent.resume()
+
+
+def test_a_quiet_watch_goes_on_after_a_compaction_and_a_restart(clusters, tmp_path):
+    output = tmp_path / "output"
+    (member,) = clusters("ours").members
+    member.put(b"quiet", b"first")
+    with running([member], output, "watch", "quiet", "--rev=1"):
+        until(lambda: "first" in output.read_text(), output.read_text)
+        for _ in range(3):
+            member.put(b"other")
+        member.call("Compact", revision=member.revision(), physical=True)
+        answers = watch_responses(member)
+        until(lambda: watch_responses(member) >= answers + 4, "the watch has asked for its progress", pause=0.5)
+        member.stop()
+        member.drop_client()
+        member.start().put(b"quiet", b"second")
+        until(lambda: output.read_text() == "PUT\nquiet\nfirst\nPUT\nquiet\nsecond\n", output.read_text)
+
+
+def test_a_watch_reads_on_while_its_command_is_busy(clusters, tmp_path):
+    output = tmp_path / "output"
+    gate = tmp_path / "gate"
+    os.mkfifo(gate)
+    (member,) = clusters("ours").members
+    member.put(b"k/first")
+    with running([member], output, "watch", "--prefix", "k/", "--rev=1", "--", "sh", "-c", '[ ! -p "$0" ] || { cat "$0"; rm "$0"; }', gate):
+        with open(gate, "w"):
+            for number in range(120):
+                member.put(b"k/%d" % number, b"x" * 100_000)
+            until(lambda: member.metric("etcd_debugging_mvcc_events_total") >= 121, "all events are sent")
+            member.call("Compact", revision=member.revision())
+        until(lambda: output.read_text().count("PUT\n") == 121, lambda: output.read_text()[-200:], pause=0.5)

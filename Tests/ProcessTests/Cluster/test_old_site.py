@@ -47,6 +47,7 @@ def test_an_old_site_that_has_removed_its_standby_is_shut_out_and_rejoins(pair, 
     wait_shut_out(old)
     assert next(health) == NOT_SERVING
     health.cancel()
+    assert old.client.channel.unary_unary("/grpc.health.v1.Health/Check")(b"\n\x08liveness", timeout=PATIENCE) == SERVING
     sites.rejoin([old, new], tmp_path / "lost.json")
     assert [until(lambda member=member: member.get(b"k"), member.log) for member in (old, new)] == [b"v"] * 2
 

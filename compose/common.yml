@@ -22,6 +22,7 @@ x-given: &given
   ETCDCOMPOSE_ROOT_PASSWORD: ${ETCD_ROOT_PASSWORD:-}
   # Each member has its own value of these, and warns that it ignores the user's.
   ETCDCOMPOSE_IGNORED: >-
+    ${ETCD_FORCE_NEW_CLUSTER:+FORCE_NEW_CLUSTER} ${ETCD_WAL_DIR:+WAL_DIR}
     ${ETCD_NAME:+NAME} ${ETCD_DATA_DIR:+DATA_DIR} ${ETCD_LEADER_PRIORITY:+LEADER_PRIORITY} ${ETCD_LISTEN_CLIENT_URLS:+LISTEN_CLIENT_URLS}
     ${ETCD_LISTEN_PEER_URLS:+LISTEN_PEER_URLS} ${ETCD_ADVERTISE_CLIENT_URLS:+ADVERTISE_CLIENT_URLS}
     ${ETCD_INITIAL_ADVERTISE_PEER_URLS:+INITIAL_ADVERTISE_PEER_URLS}
@@ -48,6 +49,10 @@ x-member: &member
     # A bare `docker compose` in the repository's root reads this one too, so people put settings there.
     - {path: ../.env, required: false}
     - {path: .env, required: false}
+    # Upstream etcd refuses even an empty variable beside its flag. So another image gets this file only if one of its variables is set.
+    - {path: "overruled.env${ETCD_MEMBER_IMAGE:+.none}", required: false}
+    - {path: "overruled${ETCD_FORCE_NEW_CLUSTER:+.env}", required: false}
+    - {path: "overruled.${ETCD_WAL_DIR:+env}", required: false}
     # `make restore` writes the token of the restored cluster there. By that token, the others recognize a member that has lost its data.
     - {path: "${ETCD_RUN:-../.build/run}/cluster/restored.env", required: false}
   # There is no limit on processor time: a member that is held up misses its heartbeats, and the cluster elects another leader.
@@ -93,6 +98,7 @@ x-secure: &secure
   ETCDCTL_CERT: /etc/etcd/root.pem
   ETCDCTL_KEY: /etc/etcd/root-key.pem
   ETCDCOMPOSE_IGNORED: >-
+    ${ETCD_FORCE_NEW_CLUSTER:+FORCE_NEW_CLUSTER} ${ETCD_WAL_DIR:+WAL_DIR}
     ${ETCD_NAME:+NAME} ${ETCD_DATA_DIR:+DATA_DIR} ${ETCD_LEADER_PRIORITY:+LEADER_PRIORITY} ${ETCD_LISTEN_CLIENT_URLS:+LISTEN_CLIENT_URLS}
     ${ETCD_LISTEN_PEER_URLS:+LISTEN_PEER_URLS} ${ETCD_ADVERTISE_CLIENT_URLS:+ADVERTISE_CLIENT_URLS}
     ${ETCD_INITIAL_ADVERTISE_PEER_URLS:+INITIAL_ADVERTISE_PEER_URLS} ${ETCD_CERT_FILE:+CERT_FILE} ${ETCD_KEY_FILE:+KEY_FILE}

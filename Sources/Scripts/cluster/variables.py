@@ -10,7 +10,8 @@ from topology import DOMAIN, Place
 
 # Each member has its own value of these, as in compose/common.yml.
 OF_TOPOLOGY: tuple[str, ...] = (
-    "NAME", "DATA_DIR", "LEADER_PRIORITY", "LISTEN_CLIENT_URLS", "LISTEN_PEER_URLS", "ADVERTISE_CLIENT_URLS", "INITIAL_ADVERTISE_PEER_URLS")
+    "NAME", "DATA_DIR", "LEADER_PRIORITY", "LISTEN_CLIENT_URLS", "LISTEN_PEER_URLS", "ADVERTISE_CLIENT_URLS", "INITIAL_ADVERTISE_PEER_URLS",
+    "FORCE_NEW_CLUSTER", "WAL_DIR")
 OF_TLS: tuple[str, ...] = tuple(side + name for side in ("", "PEER_") for name in ("CERT_FILE", "KEY_FILE", "TRUSTED_CA_FILE", "CLIENT_CERT_AUTH"))
 # Local processes get these as flags.
 OF_BOOTSTRAP: tuple[str, ...] = ("INITIAL_CLUSTER", "INITIAL_CLUSTER_STATE", "INITIAL_CLUSTER_TOKEN", "DISCOVERY", "DISCOVERY_SRV")

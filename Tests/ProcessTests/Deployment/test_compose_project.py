@@ -1,6 +1,7 @@
 """Our Compose project among others: an application's, one of the same name, a second clone's, and that of earlier files."""
 
 import contextlib
+import json
 import os
 import subprocess
 
@@ -18,6 +19,10 @@ only_long = pytest.mark.skipif(not os.environ.get("ALL_WAYS"), reason="it starts
 def checkout(engine, tmp_path):
     with contextlib.closing(Checkout(tmp_path / "etcd-swift", engine)) as checkout:
         yield checkout
+
+
+def services(checkout, compose):
+    return json.loads(checkout.do(f"{compose} config --format json"))["services"]
 
 
 def test_an_application_gets_a_cluster_with_the_settings_of_the_file(checkout, tmp_path):
@@ -39,6 +44,14 @@ def test_an_application_gets_a_cluster_with_the_settings_of_the_file(checkout, t
 def test_the_static_file_by_itself_has_no_dependency_that_a_swarm_would_reject(checkout):
     assert "depends_on" not in checkout.do("docker compose -f compose/static.yml config")
     assert "depends_on" in checkout.do("docker compose config")
+
+
+@pytest.mark.parametrize("compose", ["docker compose", "ETCD_MEMBER_IMAGE=other docker compose -f compose/tls.yml"])
+def test_no_setting_for_all_members_splits_the_cluster_or_takes_the_log_out_of_its_volume(checkout, compose):
+    checkout.set(ETCD_FORCE_NEW_CLUSTER="true", ETCD_WAL_DIR="/tmp/wal")
+    variables = services(checkout, compose)["etcd1"]["environment"]
+    assert variables["ETCD_FORCE_NEW_CLUSTER"] == variables["ETCD_WAL_DIR"] == ""
+    assert variables["ETCDCOMPOSE_IGNORED"].split() == ["FORCE_NEW_CLUSTER", "WAL_DIR"]
 
 
 def test_make_deletes_nothing_of_another_project_or_clone(engine, checkout, tmp_path):

@@ -29,3 +29,11 @@ def test_make_up_takes_no_other_etcd_for_its_own(member, tmp_path):
         for variable in ("ETCD_PORT", "ETCD1_PORT", "ETCD2_PEER_PORT"):
             assert f"set {variable} in" in checkout.refused(f"{variable}={port} make up")
         assert checkout.do(f"ETCDCTL_ENDPOINTS={member.address} ETCDCTL_API=2 ETCD_NAME=other make up").count("| started |") == 3
+
+
+def test_a_forced_start_for_all_members_is_ignored(tmp_path):
+    with contextlib.closing(Checkout(tmp_path)) as checkout:
+        checkout.do("make up")
+        checkout.set(ETCD_FORCE_NEW_CLUSTER="true")
+        printed = checkout.do("make up")
+        assert "ETCD_FORCE_NEW_CLUSTER of compose/.env is ignored" in printed and printed.count("| started |") == 3

@@ -215,6 +215,7 @@ services:
 
   # That of the clusters of 3+1.
   cluster-proxy: {<<: *proxy, depends_on: *members}
+  discovery-proxy: {<<: *proxy, depends_on: {<<: *members, discovery: {condition: service_started}}}
 
   # Adds and promotes the learner, and restores members: `docker compose run --rm admin --help`.
   admin: &admin

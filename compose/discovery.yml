@@ -16,7 +16,8 @@ x-founding: &founding
 
 services:
   discovery: {extends: {file: common.yml, service: discovery}}
-  proxy: {extends: {file: common.yml, service: cluster-proxy}, depends_on: [discovery]}
+  # .env explains the variable.
+  proxy: {extends: {file: common.yml, service: "${PROXY_STARTS_MEMBERS:+discovery-}proxy"}}
   etcd0: {extends: {file: common.yml, service: etcd0}, environment: *founding}
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}

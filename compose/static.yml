@@ -9,7 +9,7 @@
 # how members are restored.
 #
 # In a swarm the volumes stay on the machine where a member first ran, so each service needs a placement constraint there. A swarm publishes
-# ports on all addresses:
+# ports on all addresses. If you export COMPOSE_PROJECT_NAME, export an empty PROXY_STARTS_MEMBERS too:
 #
 #   docker compose -f compose/static.yml config | sed '/^name:/d; /host_ip:/d; /published:/s/"//g' | docker stack deploy --compose-file - etcd
 name: ${ETCD_PROJECT:-etcd}

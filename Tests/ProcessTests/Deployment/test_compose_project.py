@@ -41,9 +41,11 @@ def test_an_application_gets_a_cluster_with_the_settings_of_the_file(checkout, t
         assert checkout.do(curl).startswith("404")
 
 
-def test_the_static_file_by_itself_has_no_dependency_that_a_swarm_would_reject(checkout):
-    assert "depends_on" not in checkout.do("docker compose -f compose/static.yml config")
-    assert "depends_on" in checkout.do("docker compose config")
+@pytest.mark.parametrize("way", ["static", "discovery"])
+def test_a_file_by_itself_has_no_dependency_that_a_swarm_would_reject(checkout, way):
+    assert "depends_on" not in checkout.do(f"docker compose -f compose/{way}.yml config")
+    (checkout.folder / "app.yml").write_text(f"include: [compose/{way}.yml]\n")
+    assert "etcd0" in services(checkout, "docker compose -f app.yml")["proxy"]["depends_on"]
 
 
 @pytest.mark.parametrize("compose", ["docker compose", "ETCD_MEMBER_IMAGE=other docker compose -f compose/tls.yml"])

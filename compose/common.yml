@@ -200,14 +200,15 @@ services:
           Address:  http://${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}, and http://proxy:2379 in containers
           Console:  http://${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}/ui
           Try:      docker compose -p ${COMPOSE_PROJECT_NAME:-etcd} exec etcd0 etcdctl put hello world
+      # A check waits, so that Docker knows it at once when members come back.
       ETCD_HEALTHCHECK_WAIT: 20s
     ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
     # It keeps nothing. Otherwise the image would give it a volume.
     tmpfs: ["/etcd-data"]
     deploy: {resources: {limits: {memory: 1G, pids: 200}}}
-    # It is healthy when the cluster serves through it. A check waits for that, so that Docker knows it at once when members come back.
-    healthcheck: &serving
-      test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--quorum", "--endpoint=http://127.0.0.1:2379"]
+    # It is healthy when it reaches a member that is alive. A swarm would end it otherwise, although clients can read and delete under an alarm.
+    healthcheck: &alive
+      test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=http://127.0.0.1:2379"]
       interval: 2s
       timeout: 30s
       retries: 2
@@ -216,6 +217,25 @@ services:
   # That of the clusters of 3+1.
   cluster-proxy: {<<: *proxy, depends_on: *members}
   discovery-proxy: {<<: *proxy, depends_on: {<<: *members, discovery: {condition: service_started}}}
+
+  # Healthy while the cluster has a quorum and no alarm, so `up --wait` waits for that. Its gateway only leads the check to a member that serves.
+  cluster-ready: &ready
+    <<: *program
+    command:
+      - /usr/local/bin/etcd-proxy
+      - gateway
+      - --listen-addr=127.0.0.1:2379
+      - --endpoints=etcd0:2379,etcd1:2379,etcd2:2379,etcd3:2379
+      - --retry-delay=1s
+    environment: {<<: *direct, ETCD_HEALTHCHECK_WAIT: 20s}
+    tmpfs: ["/etcd-data"]
+    deploy: {resources: {limits: {memory: 1G, pids: 200}}}
+    healthcheck: &serving
+      test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--quorum", "--endpoint=http://127.0.0.1:2379"]
+      interval: 2s
+      timeout: 30s
+      retries: 3
+      start_period: 30s
 
   # Adds and promotes the learner, and restores members: `docker compose run --rm admin --help`.
   admin: &admin
@@ -315,6 +335,17 @@ services:
       - --listen-addr=0.0.0.0:2379
       - --endpoints=etcd0:2379,etcd1:2379,etcd2:2379,etcd3:2379
       - --retry-delay=1s
+    healthcheck: {<<: *alive, test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=https://127.0.0.1:2379"]}
+
+  tls-cluster-ready:
+    <<: *ready
+    depends_on: *certified
+    volumes: ["certificates:/etc/etcd:ro"]
+    environment:
+      <<: *direct
+      ETCD_PROXY_CACERT: /etc/etcd/ca.pem
+      ETCD_PROXY_CERT: /etc/etcd/proxy.pem
+      ETCD_PROXY_KEY: /etc/etcd/proxy-key.pem
     healthcheck:
       <<: *serving
       test:

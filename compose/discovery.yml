@@ -22,6 +22,7 @@ services:
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}
   etcd3: {extends: {file: common.yml, service: etcd3}}
+  cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
   admin:
     extends: {file: common.yml, service: admin}
     profiles: [admin]

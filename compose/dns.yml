@@ -52,6 +52,7 @@ services:
     environment: *founding
     networks: {default: {link_local_ips: [169.254.83.12]}}
   etcd3: {extends: {file: common.yml, service: etcd3}}
+  cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
   admin:
     extends: {file: common.yml, service: admin}
     profiles: [admin]

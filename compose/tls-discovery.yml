@@ -35,6 +35,7 @@ services:
   etcd1: {extends: {file: common.yml, service: tls-etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: tls-etcd2}, environment: *founding}
   etcd3: {extends: {file: common.yml, service: tls-etcd3}}
+  cluster-ready: {extends: {file: common.yml, service: tls-cluster-ready}}
   admin:
     extends: {file: common.yml, service: tls-admin}
     profiles: [admin]

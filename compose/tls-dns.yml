@@ -52,6 +52,7 @@ services:
     environment: *founding
     networks: {default: {link_local_ips: [169.254.83.12]}}
   etcd3: {extends: {file: common.yml, service: tls-etcd3}}
+  cluster-ready: {extends: {file: common.yml, service: tls-cluster-ready}}
   admin:
     extends: {file: common.yml, service: tls-admin}
     profiles: [admin]

@@ -17,7 +17,7 @@ from past import KEPT, Past
 from topology import ROOT, Place, Topology
 
 # Of all files that these verbs know, beside those of the members. Another project of the same name may have more.
-SERVICES: tuple[str, ...] = ("proxy", "admin", "backup", "certificates", "confd", "discovery", "dns", "grafana", "metad", "prometheus")
+SERVICES: tuple[str, ...] = ("proxy", "admin", "backup", "certificates", "cluster-ready", "confd", "discovery", "dns", "grafana", "metad", "prometheus")
 VOLUMES: tuple[str, ...] = ("authority", "certificates", "confd", "discovery", "grafana", "prometheus")
 # A member that has failed at each start for so long is reported.
 FAILING_SECONDS_MAX: int = 15

@@ -175,6 +175,9 @@ services:
       ETCD_INITIAL_CLUSTER_STATE: existing
       ETCD_JOIN_WHEN_ADDED: "true"
 
+  # With ETCD_MEMBER_IMAGE it starts only when asked for, because upstream etcd cannot wait.
+  optional-etcd3: {<<: *etcd3, profiles: [learner]}
+
   # The one address for clients. It follows the members, and leaves out learners and those that are down.
   proxy: &proxy
     <<: *program
@@ -398,7 +401,7 @@ services:
       ETCD_PEER_CERT_FILE: /etc/etcd/etcd2.pem
       ETCD_PEER_KEY_FILE: /etc/etcd/etcd2-key.pem
 
-  tls-etcd3:
+  tls-etcd3: &tls-etcd3
     <<: *etcd3
     depends_on: *certified
     volumes: ["etcd3:/etcd-data", "certificates:/etc/etcd:ro"]
@@ -411,6 +414,8 @@ services:
       ETCD_PEER_CERT_FILE: /etc/etcd/etcd3.pem
       ETCD_PEER_KEY_FILE: /etc/etcd/etcd3-key.pem
       ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=https://etcd0:2380,etcd1=https://etcd1:2380,etcd2=https://etcd2:2380,etcd3=https://etcd3:2380}
+
+  optional-tls-etcd3: {<<: *tls-etcd3, profiles: [learner]}
 
   tls-admin:
     <<: *admin

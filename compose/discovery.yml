@@ -21,7 +21,7 @@ services:
   etcd0: {extends: {file: common.yml, service: etcd0}, environment: *founding}
   etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}
-  etcd3: {extends: {file: common.yml, service: etcd3}}
+  etcd3: {extends: {file: common.yml, service: "${ETCD_MEMBER_IMAGE:+optional-}etcd3"}}
   cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
   admin:
     extends: {file: common.yml, service: admin}

@@ -51,7 +51,7 @@ services:
     extends: {file: common.yml, service: etcd2}
     environment: *founding
     networks: {default: {link_local_ips: [169.254.83.12]}}
-  etcd3: {extends: {file: common.yml, service: etcd3}}
+  etcd3: {extends: {file: common.yml, service: "${ETCD_MEMBER_IMAGE:+optional-}etcd3"}}
   cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
   admin:
     extends: {file: common.yml, service: admin}

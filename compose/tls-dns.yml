@@ -51,7 +51,7 @@ services:
     extends: {file: common.yml, service: tls-etcd2}
     environment: *founding
     networks: {default: {link_local_ips: [169.254.83.12]}}
-  etcd3: {extends: {file: common.yml, service: tls-etcd3}}
+  etcd3: {extends: {file: common.yml, service: "${ETCD_MEMBER_IMAGE:+optional-}tls-etcd3"}}
   cluster-ready: {extends: {file: common.yml, service: tls-cluster-ready}}
   admin:
     extends: {file: common.yml, service: tls-admin}

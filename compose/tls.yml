@@ -38,7 +38,7 @@ services:
   etcd0: {extends: {file: common.yml, service: tls-etcd0}, environment: *founding}
   etcd1: {extends: {file: common.yml, service: tls-etcd1}, environment: *founding}
   etcd2: {extends: {file: common.yml, service: tls-etcd2}, environment: *founding}
-  etcd3: {extends: {file: common.yml, service: tls-etcd3}}
+  etcd3: {extends: {file: common.yml, service: "${ETCD_MEMBER_IMAGE:+optional-}tls-etcd3"}}
   cluster-ready: {extends: {file: common.yml, service: tls-cluster-ready}}
   admin:
     extends: {file: common.yml, service: tls-admin}

@@ -210,9 +210,7 @@ class Containers:
         """`image` is that of the members, if it is another than the proxy's."""
         if image:
             also = ["compose/official.yml"] if self.topology.scheme == "https" else []
-            # Another program may not be able to wait until it is added.
-            without = [f"--scale={place.name}=0" for place in self.topology.joiners]
-            self.compose("up", "--detach", *without, variables={"ETCD_MEMBER_IMAGE": image}, also=also)
+            self.compose("up", "--detach", variables={"ETCD_MEMBER_IMAGE": image}, also=also)
         else:
             present = self._user(self.topology.image, "image")
             others = [place.name for place in self.running() if self._user(self.container(place)) != present]
@@ -304,7 +302,7 @@ class Containers:
     def _create(self, place: Place) -> None:
         """The container, if there is none. Those of the other members come with it, because each call takes half a second."""
         if not self._exists(place):
-            self.compose("create", "--no-recreate", quiet=True, capture_output=True)
+            self.compose("--profile", "learner", "create", "--no-recreate", quiet=True, capture_output=True)
 
     def copy_data(self, place: Place, target: pathlib.Path) -> None:
         """Of a stopped member, which keeps it."""

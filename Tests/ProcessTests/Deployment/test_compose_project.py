@@ -56,6 +56,12 @@ def test_no_setting_for_all_members_splits_the_cluster_or_takes_the_log_out_of_i
     assert variables["ETCDCOMPOSE_IGNORED"].split() == ["FORCE_NEW_CLUSTER", "WAL_DIR"]
 
 
+def test_the_fourth_member_of_another_image_starts_only_when_asked_for(checkout):
+    checkout.set(ETCD_MEMBER_IMAGE="other")
+    assert "etcd3" not in services(checkout, "docker compose")
+    assert "etcd3" in services(checkout, "docker compose --profile learner")
+
+
 def test_make_deletes_nothing_of_another_project_or_clone(engine, checkout, tmp_path):
     def other_project(service):
         (tmp_path / "other.yml").write_text(

@@ -18,6 +18,9 @@ WRITES_AFTER_THE_KILL: int = 40
 def chaos(cluster: Cluster) -> None:
     """Writes numbered keys, kills the leader meanwhile, shows what the client noticed, and looks whether every acknowledged write is there."""
     cluster.need_members()
+    # Otherwise the keys could go to another cluster.
+    cluster.engine.check_ports()
+    wait(10, cluster.engine.holds_its_ports, f"this cluster does not listen at {cluster.topology.url}; `make up` starts it there")
     members = cluster.list_members()
     victim = wait(
         30, cluster.leader, "no leader is found: `make status` shows the members, `make up` starts those that are down")

@@ -29,6 +29,7 @@ def test_make_up_takes_no_other_etcd_for_its_own(member, tmp_path):
         for variable in ("ETCD_PORT", "ETCD1_PORT", "ETCD2_PEER_PORT"):
             assert f"set {variable} in" in checkout.refused(f"{variable}={port} make up")
         assert checkout.do(f"ETCDCTL_ENDPOINTS={member.address} ETCDCTL_API=2 ETCD_NAME=other make up").count("| started |") == 3
+        assert "set ETCD_PORT in" in checkout.refused(f"ETCD_PORT={port} make chaos")
 
 
 def test_a_forced_start_for_all_members_is_ignored(tmp_path):

@@ -123,10 +123,10 @@ class Containers:
     def _is_waiting(self, place: Place) -> bool:
         return "is starting" in (output(["docker", "exec", self.container(place), "etcd", "healthcheck"]) or "")
 
-    def _states(self) -> dict[Place, str]:
-        """Of those that run, such as "Up 5 minutes (healthy)". One call, since each costs more than a request to a member."""
+    def _states(self, status: str = "running") -> dict[Place, str]:
+        """Of those with this status, such as "Up 5 minutes (healthy)". One call, since each costs more than a request to a member."""
         label = f"label=com.docker.compose.project={self.topology.project}"
-        lines = output(["docker", "ps", "--filter", label, "--filter", "status=running", "--format", "{{.Names}} {{.Status}}"]) or ""
+        lines = output(["docker", "ps", "--filter", label, "--filter", f"status={status}", "--format", "{{.Names}} {{.Status}}"]) or ""
         states = dict(line.split(" ", 1) for line in lines.splitlines())
         return {place: states[self.container(place)] for place in self.topology.places if self.container(place) in states}
 
@@ -220,6 +220,9 @@ class Containers:
                     "replaces one member after the other, and gives the data to the new user")
             for place in self.topology.places:
                 self.hand_over_data(place)
+            # The engine waits up to a minute before it tries a failing member again, and `up` leaves that to it. The cause may be gone.
+            for place in self._states("restarting"):
+                self.stop(place)
             self.compose("up", "--detach")
         if self.topology.scheme == "https":
             self.collect_certificates()

@@ -105,3 +105,12 @@ def test_the_services_sign_in_with_the_password_and_up_ends_a_long_outage(checko
     until(lambda: "unhealthy" in checkout.do("docker ps --filter name=cluster-ready"), checkout.logs, deadline=180, pause=2)
     assert "(healthy)" in checkout.do("docker ps --filter name=proxy")
     checkout.do(f"{compose} up --detach --wait && {compose} exec etcd0 etcdctl put a b")
+
+
+@only_long
+@pytest.mark.bounded(1500)
+def test_make_up_starts_a_restored_member_that_docker_would_try_only_later(checkout):
+    checkout.do("make up && docker compose rm --stop --force etcd1 && docker volume rm etcd_etcd1 && docker compose up --detach etcd1")
+    # The tenth pause is 51 seconds.
+    until(lambda: int(checkout.do("docker inspect --format '{{.RestartCount}}' etcd-etcd1-1")) >= 10, checkout.logs, deadline=400, pause=2)
+    checkout.do("docker compose run --rm admin restore-member etcd1 && make up")

@@ -91,9 +91,9 @@ def test_a_cluster_of_the_files_with_a_profile_for_the_learner_comes_up_whole(ch
 
 @only_long
 @pytest.mark.bounded(1500)
-@pytest.mark.parametrize("way", ["static", "tls"])
+@pytest.mark.parametrize("way", ["bare", "static", "tls"])
 def test_the_services_sign_in_with_the_password_and_up_ends_a_long_outage(checkout, way):
-    compose = f"docker compose -f compose/{way}.yml"
+    compose = "docker compose" if way == "bare" else f"docker compose -f compose/{way}.yml"
     checkout.set(ETCD_ROOT_PASSWORD="pa$s word")
     checkout.do(f"{compose} --profile backup --profile confd --profile metad up --detach --wait")
     for key in ("/metad/zone", "/services/web/1"):

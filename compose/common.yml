@@ -221,7 +221,7 @@ services:
   cluster-proxy: {<<: *proxy, depends_on: *members}
   discovery-proxy: {<<: *proxy, depends_on: {<<: *members, discovery: {condition: service_started}}}
 
-  # Healthy while the cluster has a quorum and no alarm, so `up --wait` waits for that. Its gateway only leads the check to a member that serves.
+  # Healthy once the cluster has a quorum and no alarm, so `up --wait` waits for that. Its gateway only leads the check to a member that serves.
   cluster-ready: &ready
     <<: *program
     command:
@@ -237,8 +237,8 @@ services:
       test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--quorum", "--endpoint=http://127.0.0.1:2379"]
       interval: 2s
       timeout: 30s
-      retries: 3
-      start_period: 30s
+      # It never turns unhealthy. Otherwise the `up --wait` that ends an outage would fail, before Docker has noticed the end.
+      retries: 1000000
 
   # Adds and promotes the learner, and restores members: `docker compose run --rm admin --help`.
   admin: &admin

@@ -102,7 +102,8 @@ def test_the_services_sign_in_with_the_password_and_up_ends_a_long_outage(checko
     until(lambda: "value" in checkout.run("curl --silent --noproxy '*' http://127.0.0.1:9611/v1/data").stdout, checkout.logs, pause=1)
     until(lambda: "value" in checkout.run(f"{compose} cp confd:/var/lib/confd/web.conf -").stdout, checkout.logs, pause=1)
     checkout.do(f"{compose} stop etcd0 etcd1")
-    until(lambda: "unhealthy" in checkout.do("docker ps --filter name=cluster-ready"), checkout.logs, deadline=180, pause=2)
+    failed_checks = "docker inspect --format '{{.State.Health.FailingStreak}}' $(docker ps --quiet --filter name=cluster-ready)"
+    until(lambda: int(checkout.do(failed_checks)) > 3, checkout.logs, deadline=180, pause=2)
     assert "(healthy)" in checkout.do("docker ps --filter name=proxy")
     checkout.do(f"{compose} up --detach --wait && {compose} exec etcd0 etcdctl put a b")
 

@@ -99,9 +99,11 @@ class Installation:
         return {"startFromSnapshot.at": f"revision:{revision}", "startFromSnapshot.cluster": cluster}
 
     def restore(self) -> None:
-        revision = self.client.revision
+        # The first backup may be yet to come.
+        with self.client.paused():
+            revision = self.client.revision
+            selection = self.await_backup(revision)
         self.client.await_writes(2)
-        selection = self.await_backup(revision)
         with self.client.paused():
             self.upgrade({"recovery.restore": self.name} | selection)
             assert not self.client.forget_after(revision) & self.client.keys()

@@ -47,7 +47,8 @@ def test_one_upgrade_restores_a_backup_and_a_missing_one_stops_nothing(etcd, eac
 
 def test_a_restore_is_undone_and_its_value_does_not_count_again(etcd):
     etcd.install(BACKUPS | {"replicaCount": 1})
-    selection = etcd.await_backup(etcd.client.revision)
+    with etcd.client.paused():
+        selection = etcd.await_backup(etcd.client.revision)
     etcd.client.await_writes()
     with etcd.client.paused():
         etcd.upgrade({"recovery.restore": etcd.name} | selection)

@@ -138,7 +138,8 @@ class Installation:
 
     def await_event(self, number: int, text: str) -> None:
         def messages():
-            return [event["message"] for event in self.get(f"events?fieldSelector=involvedObject.uid={self.pods()[number]['metadata']['uid']}")["items"]]
+            uid = self.pods()[number]["metadata"]["uid"]
+            return [event["message"] for event in self.get(f"events?fieldSelector=involvedObject.uid={uid}")["items"]]
         self.until(lambda: any(text in message for message in messages()), f"etcd-{number} says {text!r}")
 
     def connect(self) -> None:
@@ -171,7 +172,8 @@ class Installation:
         self.client.check([pod["status"]["podIP"] for pod in self.pods().values()])
 
     def diagnosis(self) -> str:
-        lines = [self.namespace, *(json.dumps(one.get("data"), indent=1) for one in self.get("configmaps?fieldSelector=metadata.name=etcd-cluster")["items"])]
+        records = self.get("configmaps?fieldSelector=metadata.name=etcd-cluster")["items"]
+        lines = [self.namespace, *(json.dumps(record.get("data"), indent=1) for record in records)]
         lines += [f"{pod['metadata']['name']}: {pod['status']['phase']}, ready: {is_ready(pod)}" for pod in self.get("pods")["items"]]
         events = sorted(self.get("events?fieldSelector=type=Warning")["items"], key=lambda event: event["lastTimestamp"] or "")
         lines += [f"{event['lastTimestamp']} {event['involvedObject']['name']}: {event['message']}" for event in events[-12:]]

@@ -7,6 +7,7 @@ import os
 import random
 
 import pytest
+
 from installation import BACKUPS, WAIT
 
 FIRST = int(os.environ.get("SEED") or 0)

@@ -6,9 +6,9 @@ import shutil
 import subprocess
 
 from chart import CHART, PARENT_VALUES
-from installation import QUICK, SMALL, WAIT, is_ready
 
 from etcdtest import paths
+from installation import QUICK, SMALL, WAIT, is_ready
 
 EARLIER = "f0bf9c66"
 # Without --join-stateful-set, today's programs act as that commit's. This names an image with the real ones, if the node has it.

@@ -10,9 +10,9 @@ import urllib.error
 import pytest
 import yaml
 from chart import CHART
-from installation import BACKUPS, SMALL, WAIT, is_ready
 
 from etcdtest.certificates import Authority
+from installation import BACKUPS, SMALL, WAIT, is_ready
 
 
 @pytest.mark.timed

@@ -4,6 +4,7 @@ import re
 
 import pytest
 from chart import CHART
+
 from installation import BACKUPS, QUICK, SMALL, STEP_SECONDS, is_ready
 
 

@@ -320,7 +320,8 @@ services:
 
   tls-proxy:
     <<: *proxy
-    depends_on: {<<: [*certified, *members]}
+    # The certificates delay the start already, so it does not wait for the members' first health check too.
+    depends_on: {<<: *certified, etcd0: &started {condition: service_started, required: false}, etcd1: *started, etcd2: *started, etcd3: *started}
     volumes: ["certificates:/etc/etcd:ro"]
     environment:
       <<: *of-proxy

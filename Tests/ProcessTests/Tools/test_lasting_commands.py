@@ -45,7 +45,7 @@ def test_a_quiet_watch_goes_on_after_a_compaction_and_a_restart(clusters, tmp_pa
         until(lambda: "first" in output.read_text(), output.read_text)
         for _ in range(3):
             member.put(b"other")
-        member.call("Compact", revision=member.revision(), physical=True)
+        member.call("Compact", revision=member.revision, physical=True)
         answers = watch_responses(member)
         until(lambda: watch_responses(member) >= answers + 4, "the watch has asked for its progress", pause=0.5)
         member.stop()
@@ -65,5 +65,5 @@ def test_a_watch_reads_on_while_its_command_is_busy(clusters, tmp_path):
             for number in range(120):
                 member.put(b"k/%d" % number, b"x" * 100_000)
             until(lambda: member.metric("etcd_debugging_mvcc_events_total") >= 121, "all events are sent")
-            member.call("Compact", revision=member.revision())
+            member.call("Compact", revision=member.revision)
         until(lambda: output.read_text().count("PUT\n") == 121, lambda: output.read_text()[-200:], pause=0.5)

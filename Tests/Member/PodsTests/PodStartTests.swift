@@ -135,6 +135,14 @@ struct PodStartTests {
         }
     }
 
+    @Test func `a cluster starts smaller also if its logs name fewer voters than are in force`() {
+        var scene = PodScene(logs: [8, 8, 8, 8])
+        scene.state.replicas = 2
+        scene.state.pods = scene.state.pods.filter { $0.key < 2 }
+        scene.pods[0]?.data?.voters.remove(PodScene.id(2))
+        #expect(scene.step(0) == .start(.forced))
+    }
+
     @Test func `the flag that forces a cluster counts for one pod`() {
         var scene = PodScene(logs: [nil, 5, 5])
         scene.pods[1]?.hasForceFlag = true

@@ -116,9 +116,8 @@ extension PodLink: PodMember {
         do {
             guard try WALReader.exists(log) else { return try Files.kind(snap) == nil || Files.list(snap).isEmpty ? nil : .unreadable }
             let found = FoundLog(try WALReader.recover(log, snapshots: SnapFiles(snap), use: .inspection, acceptsLoss: true) { _ in })
-            var committed: FoundLog = found
-            committed.entries.removeAll { $0.index > found.state.commit }
-            let voters: [MemberID] = committed.membership.sorted.filter { !$0.isLearner }.map(\.id)
+            // The log's commit index lags, so all its entries count.
+            let voters: [MemberID] = found.membership.sorted.filter { !$0.isLearner }.map(\.id)
             var data = VolumeData(cluster: found.clusterID, member: found.memberID, voters: Set(voters))
             data.term = (found.entries.last?.term ?? found.base.term).rawValue
             data.index = (found.entries.last?.index ?? found.base.index).rawValue

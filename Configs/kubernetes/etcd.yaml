@@ -82,7 +82,7 @@ spec:
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "2381"}
     spec:
       # The member of a deleted pod goes on for at most this long while the majority needs it. Otherwise it ends within seconds.
-      terminationGracePeriodSeconds: 3600
+      terminationGracePeriodSeconds: 600
       # Kubernetes would add variables such as ETCD_PORT, which a member takes for its settings.
       enableServiceLinks: false
       serviceAccountName: etcd

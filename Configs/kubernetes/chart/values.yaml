@@ -194,7 +194,7 @@ tolerations: []
 topologySpreadConstraints: []
 priorityClassName: ""
 # The member of a deleted pod goes on for at most this long while the majority needs it. Otherwise it ends within seconds.
-terminationGracePeriodSeconds: 3600
+terminationGracePeriodSeconds: 600
 
 # These two hold for all pods of the chart.
 podSecurityContext:

@@ -57,7 +57,10 @@ def test_the_code_has_no_call_that_the_unit_forbids():
     of_admin = {build / f"Offline.build/{file.name}.o" for file in sources.glob("Tools/Offline/Members/*.swift")}
     # etcd-confd sets the owners of the files that it renders. The unit is not for it.
     of_confd = {build / "Confd.build/DestinationFile.swift.o"}
-    own = imported(objects - of_admin - of_confd) | (imported(of_admin) - {"lchown"}) | (imported(of_confd) - {"fchown"})
+    # The init container of the chart gives a volume to the member's group. It exits before any member starts, and no unit runs it.
+    of_chart = {build / "Pods.build/PodPreparation.swift.o"}
+    own = imported(objects - of_admin - of_confd - of_chart) | (imported(of_admin) - {"lchown"}) | (imported(of_confd) - {"fchown"})
+    own |= imported(of_chart) - {"chown"}
     by_number = {name for file in sources.glob("CLibraries/*/*.h") for name in re.findall(r"\bSYS_(\w+)", file.read_text())}
     linked = {name for file in sources.glob("CLibraries/*/module.modulemap") for name in re.findall(r'link "(\w+)"', file.read_text())}
     archives = [subprocess.check_output(["clang", f"-print-file-name=lib{name}.a"], text=True).strip() for name in linked | {"re2"}]

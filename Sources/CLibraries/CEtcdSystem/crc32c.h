@@ -60,6 +60,37 @@ csystem_crc32c_in_parts(uint64_t sum, const uint8_t **data, size_t *left) {
     return sum;
 }
 
+enum { CSYSTEM_CRC32C_BLOCK = 768 };
+
+/// The same for whole blocks of a long value, which mostly comes from main memory. It loads ahead across pages, which the processor does not do by
+/// itself. With `copy` it also stores the bytes there, so that the waits for both sides overlap.
+__attribute__((target("sse4.2,pclmul"))) static inline uint64_t
+csystem_crc32c_in_blocks(uint64_t sum, const uint8_t *bytes, size_t count, uint8_t *copy) {
+    const size_t line = 64, part = CSYSTEM_CRC32C_BLOCK / 3, ahead = 3 * CSYSTEM_CRC32C_BLOCK;
+    for (size_t block = 0; block < count; block += CSYSTEM_CRC32C_BLOCK) {
+        uint64_t secondSum = 0, thirdSum = 0;
+        for (size_t done = 0; done < part; done += line) {
+#pragma clang loop unroll(full)
+            for (size_t i = 0; i < line; i += 8) {
+                const uint8_t *word = bytes + block + done + i;
+                sum = __builtin_ia32_crc32di(sum, csystem_word(word));
+                secondSum = __builtin_ia32_crc32di(secondSum, csystem_word(word + part));
+                thirdSum = __builtin_ia32_crc32di(thirdSum, csystem_word(word + 2 * part));
+            }
+#pragma clang loop unroll(full)
+            for (size_t i = 0; i < 3; i++) {
+                size_t place = block + 3 * done + i * line;
+                if (place + ahead < count) __builtin_prefetch(bytes + place + ahead, 0, 2);
+                if (copy == NULL) continue;
+                __builtin_prefetch((const void *)((uintptr_t)copy + place + ahead), 1);
+                memcpy(copy + place, bytes + place, line);
+            }
+        }
+        sum = thirdSum ^ __builtin_ia32_crc32di(0, csystem_crc32c_moved(sum, part / 4) ^ csystem_crc32c_moved(secondSum, part / 8));
+    }
+    return sum;
+}
+
 /// ECX of CPUID's leaf 1, and a higher bit that is always set. The answer is kept, since a virtual machine takes microseconds for it.
 static inline uint64_t csystem_processor_features(void) {
     static uint64_t kept;
@@ -105,3 +136,16 @@ static inline int csystem_has_crc32c(void) { return (getauxval(AT_HWCAP) >> 7) &
 static inline uint32_t csystem_crc32c_hardware(uint32_t crc, const uint8_t *bytes, size_t count) { return crc; }
 static inline int csystem_has_crc32c(void) { return 0; }
 #endif
+
+/// `csystem_crc32c_hardware` for some kilobytes or more. Also stores the bytes at `copy`, unless that is NULL.
+static inline uint32_t csystem_crc32c_long(uint32_t crc, const uint8_t *bytes, size_t count, uint8_t *copy) {
+    size_t done = 0;
+#if defined(__x86_64__)
+    if (csystem_processor_features() >> 1 & 1) {
+        done = count - count % CSYSTEM_CRC32C_BLOCK;
+        crc = ~(uint32_t)csystem_crc32c_in_blocks((uint32_t)~crc, bytes, done, copy);
+    }
+#endif
+    if (copy != NULL) memcpy(copy + done, bytes + done, count - done);
+    return csystem_crc32c_hardware(crc, bytes + done, count - done);
+}

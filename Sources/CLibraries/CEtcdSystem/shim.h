@@ -46,6 +46,20 @@ static inline void csystem_prefetch_all(uintptr_t address, size_t count) {
     for (uintptr_t line = address & ~(uintptr_t)63; line < address + count; line += 64) __builtin_prefetch((const void *)line);
 }
 
+/// How many of the first bytes are printable ASCII that no rule of JSON escapes, in steps of 16.
+static inline size_t csystem_plain_json_prefix(const uint8_t *bytes, size_t count) {
+    typedef int8_t Lanes __attribute__((vector_size(16)));
+    typedef uint64_t Halves __attribute__((vector_size(16)));
+    size_t done = 0;
+    for (Lanes text; done + sizeof text <= count; done += sizeof text) {
+        memcpy(&text, bytes + done, sizeof text);
+        // `"` and `&` differ in one bit, and so do `<` and `>`. Bytes beyond ASCII are negative.
+        Halves escaped = (Halves)((text < ' ') | ((text | 4) == '&') | ((text | 2) == '>') | (text == '\\'));
+        if (escaped[0] | escaped[1]) break;
+    }
+    return done;
+}
+
 /// The C library's, which <string.h> declares only with _GNU_SOURCE.
 void *memmem(const void *bytes, size_t count, const void *text, size_t textCount);
 
@@ -206,6 +220,16 @@ static inline void *csystem_map_for_reading(int descriptor, size_t count) {
 
 /// Reads a byte of mapped memory, so that the kernel has to load its page.
 static inline void csystem_touch(const void *place) { (void)*(const volatile char *)place; }
+
+/// Whether this thread has had the disk read, or has waited for a mapped page, since it asked last.
+static inline int csystem_has_read_from_disk(void) {
+    static __thread long known;
+    struct rusage usage;
+    if (getrusage(1 /* RUSAGE_THREAD */, &usage) != 0) return 1;
+    long before = known;
+    known = usage.ru_inblock + usage.ru_majflt;
+    return known != before;
+}
 
 /// Of the monotonic clock.
 static inline int64_t csystem_nanoseconds(void) {

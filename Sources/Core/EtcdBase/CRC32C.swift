@@ -12,8 +12,25 @@ package enum CRC32C {
         guard csystem_has_crc32c() != 0 else { return checksumByTable(continuing: sum, bytes) }
         return unsafe bytes.withUnsafeBytes { raw in
             guard let start = raw.baseAddress else { return sum }
+            if raw.count >= 4096 { return unsafe csystem_crc32c_long(sum, start.assumingMemoryBound(to: UInt8.self), raw.count, nil) }
             return unsafe csystem_crc32c_hardware(sum, start.assumingMemoryBound(to: UInt8.self), raw.count)
         }
+    }
+
+    /// Also appends the bytes to `out`, in the same pass.
+    package static func checksum(continuing sum: UInt32, _ bytes: RawSpan, copyingTo out: inout ByteBuffer) -> UInt32 {
+        guard csystem_has_crc32c() != 0 else {
+            out.append(bytes)
+            return checksumByTable(continuing: sum, bytes)
+        }
+        var sum: UInt32 = sum
+        unsafe bytes.withUnsafeBytes { source in
+            unsafe out.appendUninitialized(source.count) { room in
+                sum = unsafe csystem_crc32c_long(sum, source.baseAddress, source.count, room.baseAddress)
+                return source.count
+            }
+        }
+        return sum
     }
 
     /// The same checksum without the processor's instruction: for other machines, and to test the fast version.

@@ -31,6 +31,19 @@ import Testing
         #expect(CRC32C.checksum(Bytes("key").span) == 1_084_519_789)
     }
 
+    @Test(arguments: [0, 1, 767, 768, 769, 4095, 4096, 4608, 10_001])
+    func `a long value has the same CRC, also while it is copied`(count: Int) {
+        var random = RandomSource(seed: 1)
+        let bytes = Bytes((0..<count).map { _ in UInt8.random(in: .min ... .max, using: &random) })
+        var out = ByteBuffer()
+        out.append(9)
+        let sum = CRC32C.checksum(continuing: 5, bytes.span, copyingTo: &out)
+        let copy = out.span.array
+        #expect(sum == CRC32C.checksumByTable(continuing: 5, bytes.span))
+        #expect(sum == CRC32C.checksum(continuing: 5, bytes.span))
+        #expect(copy == [9] + bytes.array)
+    }
+
     @Test func `bytes compare as memory does; a prefix sorts first`() {
         #expect(Bytes("a") < Bytes("ab"))
         #expect(Bytes([0x80]) > Bytes([0x7F, 0xFF]))

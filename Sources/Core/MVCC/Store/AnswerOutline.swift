@@ -105,6 +105,12 @@ package final class AnswerOutline {
             // A part ends with a job's rows, and an answer that fits into one part is not cut.
             guard bytes > bytesMax || gaps.count == 1, gaps[place].bytes > bytesMax / 16, earlier.isEmpty, gaps[place].position - position < bytesMax
             else { return nil }
+            // To join a text and a job's rows would copy both.
+            let isBehindText: Bool = gaps.count == 1 && position == 0 && !text.isEmpty && gaps[0].position == text.count
+            if isBehindText, bytes > bytesMax {
+                makePartOfText()
+                return nil
+            }
             defer { gaps[place].content = .rows(rows) }
             return try store.beginJob(&rows, bytesMax: bytesMax, rowsMax: rowsMax)
         }
@@ -116,16 +122,19 @@ package final class AnswerOutline {
         }
         defer { gaps[place].content = .rows(rows) }
         guard !rows.isSorting else { return try store.beginJob(&rows, bytesMax: nil, rowsMax: rowsMax) }
-        if text.count >= bytesMax {
-            let part = Part()
-            earlierBytes += text.count
-            part.bytes.take(&text)
-            earlier.append(part)
-            gaps[0].position = 0
-        }
+        if text.count >= bytesMax { makePartOfText() }
         let job: RowJob? = try store.beginJob(&rows, bytesMax: min(bytesMax, textMax - earlierBytes), rowsMax: rowsMax)
         job?.bytes.take(&text)
         return job
+    }
+
+    /// Requires a single gap at the end of the text, of which nothing is sent.
+    private func makePartOfText() {
+        let part = Part()
+        earlierBytes += text.count
+        part.bytes.take(&text)
+        earlier.append(part)
+        gaps[0].position = 0
     }
 
     private func isFilling(_ textMax: Int) -> Bool { gaps.count == 1 && ahead == nil && textBytes < textMax }

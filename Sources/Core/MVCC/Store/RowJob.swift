@@ -74,8 +74,7 @@ package final class RowJob: @unchecked Sendable {
             out.reserve(max(0, min(rows.count * (count + 8), bytesMax - out.count + count + bytesMax / 8)))
         }
         while out.count < bytesMax, let revision = rows.first {
-            guard let row = backend.row(at: revision) else { throw backend.damaged(revision) }
-            out.appendField(field, row)
+            guard backend.appendRow(at: revision, field: field, to: &out) else { throw backend.damaged(revision) }
             rows.removeFirst()
         }
     }

@@ -24,6 +24,12 @@ extension Backend {
         return nil
     }
 
+    /// Appends what `row` returns as a protobuf field. A long row is verified while it is copied. False, and no change, where `row` returns nil.
+    package func appendRow(at revision: Revision, field: UInt8, to out: inout ByteBuffer) -> Bool {
+        if revision < overlayStart { return reader.appendRow(at: revision, field: field, to: &out) }
+        return out.append(row: row(at: revision), field: field)
+    }
+
     /// The length of what `row` returns, without reading it. Damage of the row shows when it is read.
     package func rowLength(at revision: Revision) -> Int? {
         revision < overlayStart ? reader.rowLength(at: revision) : row(at: revision)?.byteCount
@@ -132,5 +138,17 @@ extension Backend {
             if let change = batch.changes[Int(bucket.rawValue)].latest[key] { return change }
         }
         return nil
+    }
+}
+
+extension ByteBuffer {
+    /// False if there is no row.
+    @inline(__always)
+    mutating func append(row: RawSpan?, field: UInt8) -> Bool {
+        guard let row else { return false }
+        append(field)
+        append(varint: UInt64(row.byteCount))
+        append(row)
+        return true
     }
 }

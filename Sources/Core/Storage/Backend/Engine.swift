@@ -152,6 +152,13 @@ enum EngineReader: ~Copyable {
         }
     }
 
+    func appendRow(at revision: Revision, field: UInt8, to out: inout ByteBuffer) -> Bool {
+        switch self {
+        case .lmdb(let reader): return reader.appendRow(at: revision, field: field, to: &out)
+        case .memory(let reader): return out.append(row: reader.row(at: revision), field: field)
+        }
+    }
+
     func rowLength(at revision: Revision) -> Int? {
         switch self {
         case .lmdb(let reader): reader.rowLength(at: revision)

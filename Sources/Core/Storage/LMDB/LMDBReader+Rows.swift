@@ -21,7 +21,26 @@ extension LMDBReader {
         var (found, long) = unsafe (MDB_val(), LongRow?.none)
         guard unsafe find(revision, &found, &long, isRead: true) else { return nil }
         guard let long else { return unsafe value(found) }
-        return read(long, of: revision)
+        load(long)
+        var key = RevisionKey(revision)
+        return key.withSpan { isIntact(long, $0) } ? bytes(of: long) : nil
+    }
+
+    /// See `Backend.appendRow`.
+    func appendRow(at revision: Revision, field: UInt8, to out: inout ByteBuffer) -> Bool {
+        var (found, long) = unsafe (MDB_val(), LongRow?.none)
+        guard unsafe find(revision, &found, &long, isRead: true) else { return false }
+        guard let long else { return out.append(row: unsafe value(found), field: field) }
+        load(long)
+        let start: Int = out.count
+        out.append(field)
+        out.append(varint: UInt64(long.byteCount))
+        var key = RevisionKey(revision)
+        let sum: UInt32 = CRC32C.checksum(continuing: key.withSpan { CRC32C.checksum($0) }, bytes(of: long), copyingTo: &out)
+        if sum == long.sum { return true }
+        out.truncate(to: start)
+        key.withSpan { noteWrongSum($0) }
+        return false
     }
 
     /// `long` is set if the result lacks the value.
@@ -94,7 +113,7 @@ extension LMDBReader {
                     guard body(revision, isTombstone, LongRow.outline(ofHead: unsafe span(found)), long) else { return false }
                 } else {
                     if isRead {
-                        if expectedBytes <= 0 { expectedBytes = expectLongRows(from: key) / 2 }
+                        if expectedBytes <= 0 { expectedBytes = csystem_has_read_from_disk() != 0 ? expectLongRows(from: key) / 2 : Self.cachedBytes }
                         expectedBytes -= long.byteCount
                         scanned += long.byteCount
                         guard isIntact(long, key) else { return false }
@@ -147,12 +166,14 @@ extension LMDBReader {
 // MARK: - The pages of long rows
 
 extension LMDBReader {
-    /// A page that takes longer has come from the disk.
+    /// A page that takes longer may have come from the disk. Or the thread was interrupted.
     private static let diskNanosecondsMin: Int64 = 40_000
     /// For so long after such a page, rows are asked for before they are read. For a row in the system's cache that is a system call for nothing.
     private static let diskPeriodNanoseconds: Int64 = 250_000_000
     /// How far a scan has the system load ahead.
     private static let (aheadBytes, aheadRowsMax) = (8 << 20, 4096)
+    /// While its rows are in the cache, a scan looks again after so many bytes.
+    private static let cachedBytes: Int = 256 << 10
 
     private var start: UInt { environment.mapStart.load(ordering: .relaxed) }
 
@@ -175,18 +196,15 @@ extension LMDBReader {
     }
 
     /// The map loads one page at a time, and waits for each.
-    @_lifetime(borrow self)
-    private func read(_ long: LongRow, of revision: Revision) -> RawSpan? {
+    private func load(_ long: LongRow) {
         let isExpected = isReadingFromDisk
         if isExpected { LMDBMap.expect(long.pages, inMapAt: start) }
         let before = csystem_nanoseconds()
         unsafe csystem_touch(UnsafeRawPointer(bitPattern: start + UInt(long.offset)))
-        if case let now = csystem_nanoseconds(), now - before > Self.diskNanosecondsMin {
+        if case let now = csystem_nanoseconds(), now - before > Self.diskNanosecondsMin, csystem_has_read_from_disk() != 0 {
             if !isExpected { LMDBMap.expect(long.pages, inMapAt: start) }
             environment.diskReadAt.store(now, ordering: .relaxed)
         }
-        var key = RevisionKey(revision)
-        return key.withSpan { isIntact(long, $0) } ? bytes(of: long) : nil
     }
 
     /// For a scan: has the system load the long rows from this key on, which may lie anywhere in the file. Returns their bytes.
@@ -220,8 +238,12 @@ extension LMDBReader {
 
     private func isIntact(_ long: LongRow, _ key: RawSpan) -> Bool {
         if LongRow.sum(key, bytes(of: long)) == long.sum { return true }
+        noteWrongSum(key)
+        return false
+    }
+
+    private func noteWrongSum(_ key: RawSpan) {
         environment.markDamaged()
         note("the checksum of \(Self.text(key, .key)) in bucket key is wrong")
-        return false
     }
 }

@@ -1,3 +1,5 @@
+import CEtcdSystem
+
 /// Which characters of a JSON string are escaped besides quotes, backslashes and control characters, and how.
 package enum JSONEscaping: Sendable {
     /// Nothing else.
@@ -17,11 +19,7 @@ extension ByteBuffer {
             var index = 0
             while index < bytes.count {
                 let plain = index
-                while index + 8 <= bytes.count,
-                    unsafe arePlainInJSON(UnsafeRawBufferPointer(bytes).loadUnaligned(fromByteOffset: index, as: UInt64.self))
-                {
-                    index += 8
-                }
+                index += unsafe csystem_plain_json_prefix(bytes.baseAddress?.advanced(by: index), bytes.count - index)
                 while index < bytes.count, unsafe isPlainInJSON(bytes[index]) { index += 1 }
                 if index > plain { unsafe append(RawSpan(_unsafeBytes: UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: bytes[plain..<index])))) }
                 guard index < bytes.count else { break }
@@ -46,17 +44,6 @@ extension ByteBuffer {
         case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "<"), UInt8(ascii: ">"), UInt8(ascii: "&"): false
         default: (0x20..<0x80).contains(byte)
         }
-    }
-
-    /// The same for eight bytes at once. A subtraction sets the high bit of a byte that is below its bound.
-    private func arePlainInJSON(_ word: UInt64) -> Bool {
-        let ones: UInt64 = 0x0101_0101_0101_0101
-        // `"` and `&` differ in one bit, and so do `<` and `>`.
-        let quotes: UInt64 = (word | (ones * 4)) ^ (ones * 0x26)
-        let angles: UInt64 = (word | (ones * 2)) ^ (ones * 0x3E)
-        let backslashes: UInt64 = word ^ (ones * 0x5C)
-        let escaped: UInt64 = (quotes &- ones) | (angles &- ones) | (backslashes &- ones)
-        return (word | (word &- ones * 0x20) | escaped) & (ones * 0x80) == 0
     }
 
     private mutating func append(jsonCharacter byte: UInt8, _ escaping: JSONEscaping) {

@@ -1,3 +1,5 @@
+import CEtcdSystem
+
 /// Percent-encoding (RFC 3986 §2.1). `plusIsBlank` holds in queries and forms, not in paths.
 package enum PercentEncoding {
     /// The text could not be decoded. It holds the faulty escape, such as `%zz`.
@@ -21,25 +23,32 @@ package enum PercentEncoding {
 
     /// `fault` is the position of the first percent sign that stands for itself.
     private static func decode(_ text: ArraySlice<UInt8>, plusIsBlank: Bool) -> (bytes: [UInt8], fault: Int?) {
-        guard text.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") }) else { return (Array(text), nil) }
-        var decoded: [UInt8] = []
-        decoded.reserveCapacity(text.count)
+        var bytes: [UInt8] = Array(text)
+        guard unsafe memchr(bytes, Int32(UInt8(ascii: "%")), bytes.count) != nil || memchr(bytes, Int32(UInt8(ascii: "+")), bytes.count) != nil else {
+            return (bytes, nil)
+        }
         var fault: Int?
-        var position = text.startIndex
-        while position < text.endIndex {
-            let byte = text[position]
+        var count: Int = 0
+        var position: Int = 0
+        // In place: the result never gets ahead of the text.
+        while position < bytes.count {
+            var byte: UInt8 = bytes[position]
             if byte == UInt8(ascii: "%") {
-                if position + 2 < text.endIndex, let high = digit(text[position + 1]), let low = digit(text[position + 2]) {
-                    decoded.append(high << 4 | low)
-                    position += 3
-                    continue
+                if position + 2 < bytes.count, let high = digit(bytes[position + 1]), let low = digit(bytes[position + 2]) {
+                    byte = high << 4 | low
+                    position += 2
+                } else {
+                    fault = fault ?? text.startIndex + position
                 }
-                fault = fault ?? position
+            } else if plusIsBlank, byte == UInt8(ascii: "+") {
+                byte = UInt8(ascii: " ")
             }
-            decoded.append(plusIsBlank && byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
+            bytes[count] = byte
+            count += 1
             position += 1
         }
-        return (decoded, fault)
+        bytes.removeLast(bytes.count - count)
+        return (bytes, fault)
     }
 
     private static func digit(_ byte: UInt8) -> UInt8? {

@@ -144,7 +144,7 @@ import Testing
             pair.client.send([1])
             #expect(pair.run { judge.isEnded || pair.server.received == [1] })
             #expect(judge.isEnded != isAllowed)
-            if !isAllowed { #expect(judge.failure?.contains("tls: certificate authentication failed: ") == true) }
+            if !isAllowed { #expect(judge.failure?.contains(" certificate authentication failed: ") == true) }
         }
     }
 

@@ -148,13 +148,13 @@ package final class TLSContext: @unchecked Sendable {
             try ChainSearch.verify(chain, for: role == .client ? .server : .client, trusted: trusted, now: now)
             if role == .client, !leaf.isValid(for: host) { throw CertificateFault(TLSFailure.text(hostIsNot: host, leaf), kind: .wrongHost) }
         } catch { throw CertificateFault("failed to verify certificate: x509: \(error)", kind: error.kind) }
-        if let reason = unsafe refusal(of: chain[0], sent: sent) { throw CertificateFault(reason, kind: .revoked) }
+        if let serial = unsafe revokedSerial(in: sent) { throw CertificateFault("certificate serial \(serial) revoked", kind: .revoked) }
+        if let reason = refusal(of: chain[0]) { throw CertificateFault(role == .server ? "client " + reason : reason) }
         return chain[0]
     }
 
     /// Why the other side's certificate is not accepted, although its chain is valid; nil when it is.
-    private func refusal(of certificate: Certificate, sent: OpaquePointer?) -> String? {
-        if let serial = unsafe revokedSerial(in: sent) { return "certificate serial \(serial) revoked" }
+    private func refusal(of certificate: Certificate) -> String? {
         if !settings.allowedNames.isEmpty, !settings.allowedNames.contains(certificate.commonName) {
             return
                 "certificate authentication failed: the common name \"\(TLSFailure.shortened(certificate.commonName))\" is none of the allowed ones"

@@ -93,7 +93,9 @@ extension HTTP2Session {
         waiting.removeAll(keepingCapacity: waiting.capacity <= 1024)
         swap(&server.output, &waiting)
         defer { swap(&server.output, &waiting) }
-        while !isOver, waiting.count < limit, let handle = popReady() {
+        // After an upgrade from HTTP/1.1, curl has room for only 32 KiB until it has sent its preface.
+        guard hasPreface || connection.queuedBytes <= Self.frameBytesMax else { return }
+        while !isOver, waiting.count + server.outputSlices.byteCount < limit, let handle = popReady() {
             guard let stream = server.stream(handle) else { continue }
             stream.isQueued = false
             send(stream)
@@ -123,7 +125,11 @@ extension HTTP2Session {
         if count > 0 || (isLast && !isGRPC) {
             waiting.append(frame: .data, flags: isLast && !isGRPC ? FrameFlag.endStream : 0, stream: stream.id, count: count)
             noteSending(count, of: stream)
-            if count > 0 { server.dequeue(stream, count, into: &waiting) }
+            if count >= GatheredSlices.sliceBytesMin, connection.takesSlices {
+                server.dequeue(stream, count, behind: &waiting)
+            } else if count > 0 {
+                server.dequeue(stream, count, into: &waiting)
+            }
             stream.sendWindow -= count
             sendWindow -= count
             pingIsFree = true

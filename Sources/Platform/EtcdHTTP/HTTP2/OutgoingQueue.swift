@@ -56,6 +56,15 @@ struct OutgoingQueue: ~Copyable {
         }
     }
 
+    /// Removes the next `wanted` bytes if that needs no copy. Requires as many.
+    mutating func takeSlice(_ wanted: Int) -> Bytes? {
+        guard let slice = unsafe (pieces.unsafelyUnwrapped + head).pointee.slice(from: offset, count: wanted) else { return nil }
+        bytes -= wanted
+        offset += wanted
+        if firstPieceBytes == 0 { dropFirst() }
+        return slice
+    }
+
     private mutating func dropFirst() {
         unsafe (pieces.unsafelyUnwrapped + head).deinitialize(count: 1)
         head = head &+ 1 == capacity ? 0 : head &+ 1

@@ -250,7 +250,7 @@ final class Connection: EventHandler, TimerHandler {
             case .webSocket(let session): session.encode(limit: limit)
             case .sniffing, .closed: break
             }
-            more = server.output.count >= limit
+            more = server.output.count + server.outputSlices.byteCount >= limit
             if !server.output.isEmpty, !writeOutput() { more = false }
         }
         guard !isClosed else { return }
@@ -337,6 +337,7 @@ final class Connection: EventHandler, TimerHandler {
     /// Writes the server's output buffer. False when the socket took less than all of it; the rest is kept.
     private func writeOutput() -> Bool {
         let server = self.server
+        guard server.outputSlices.byteCount == 0 else { return writeGathered() }
         switch stream.write(server.output.span) {
         case .bytes(let written):
             lastWrittenAt = server.loop.now
@@ -344,6 +345,23 @@ final class Connection: EventHandler, TimerHandler {
             if written == server.output.count { return true }
             keep(server.output, from: written)
         case .wouldBlock: keep(server.output, from: 0)
+        case .ended: close()
+        }
+        return false
+    }
+
+    /// TLS needs each record in one piece.
+    var takesSlices: Bool { !stream.hasLayer }
+
+    private func writeGathered() -> Bool {
+        let slices: GatheredSlices = exchange(&server.outputSlices, with: GatheredSlices())
+        switch slices.write(between: server.output.span, to: stream.descriptor) {
+        case .bytes(let written):
+            lastWrittenAt = server.loop.now
+            server.counters.sent.add(UInt64(written))
+            if written == server.output.count + slices.byteCount { return true }
+            keep(slices.joined(with: server.output.span, from: written), from: 0)
+        case .wouldBlock: keep(slices.joined(with: server.output.span, from: 0), from: 0)
         case .ended: close()
         }
         return false

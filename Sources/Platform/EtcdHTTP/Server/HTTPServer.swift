@@ -30,6 +30,12 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         @inline(__always) _read { yield unsafe uncheckedOutput }
         @inline(__always) _modify { yield unsafe &uncheckedOutput }
     }
+    /// What belongs between the bytes of `output`.
+    @exclusivity(unchecked) private var uncheckedSlices: GatheredSlices = .init()
+    var outputSlices: GatheredSlices {
+        @inline(__always) _read { yield unsafe uncheckedSlices }
+        @inline(__always) _modify { yield unsafe &uncheckedSlices }
+    }
     /// What the end of the turn has to see to.
     struct Due {
         /// Those that may have something to write.
@@ -366,6 +372,18 @@ package final class HTTPServer: TurnHandler, TimerHandler {
 
     func dequeue(_ stream: ServerStream, _ count: Int, into output: inout ByteBuffer) {
         stream.queue.take(count, into: &output)
+        noteDequeued(stream, count)
+    }
+
+    /// The same for the buffer that is about to be written. The bytes become one of the `outputSlices` if they can.
+    func dequeue(_ stream: ServerStream, _ count: Int, behind output: inout ByteBuffer) {
+        guard let slice = stream.queue.takeSlice(count) else { return dequeue(stream, count, into: &output) }
+        outputSlices.add(slice, at: output.count)
+        noteDequeued(stream, count)
+    }
+
+    @inline(__always)
+    private func noteDequeued(_ stream: ServerStream, _ count: Int) {
         discount(stream, count)
         guard stream.overHighWater, stream.queuedBytes < limits.streamLowWater else { return }
         stream.overHighWater = false

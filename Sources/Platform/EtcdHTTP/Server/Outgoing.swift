@@ -38,6 +38,15 @@ struct Outgoing {
         return limit - rest + fromShared
     }
 
+    /// These bytes without a copy. Nil unless they are all in `head` or all in `shared`.
+    func slice(from start: Int, count: Int) -> Bytes? {
+        let inHead: Int = start - (prefixed ? 5 : 0)
+        if inHead >= 0, inHead + count <= head.count { return head.slice(inHead, count: count) }
+        let inShared: Int = inHead - head.count
+        guard let shared, inShared >= 0, inShared + count <= shared.count else { return nil }
+        return shared.slice(inShared, count: count)
+    }
+
     /// Compression flag and length (gRPC over HTTP/2, "Length-Prefixed-Message"). Leaves in `skip` what of the parts is sent.
     private func copyPrefix(_ skip: inout Int, _ rest: inout Int, into out: inout ByteBuffer) {
         let length = UInt32(truncatingIfNeeded: count - 5)

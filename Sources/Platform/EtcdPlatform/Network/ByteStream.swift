@@ -31,6 +31,8 @@ package struct ByteStream: ~Copyable {
     /// What the socket carries is TLS.
     package var isSecure: Bool { layer?.isSecure ?? false }
 
+    package var hasLayer: Bool { layer != nil }
+
     deinit { if descriptor >= 0 { ByteStream.release(descriptor, registration, loop) } }
 
     // MARK: Events

@@ -46,10 +46,20 @@ package enum Socket {
         write(descriptor, buffer.span._extracting(unchecked: start, count: buffer.count - start))
     }
 
-    package static func write(_ descriptor: Int32, _ bytes: RawSpan) -> Transfer {
+    package static func write(_ descriptor: Int32, _ bytes: RawSpan, flags: Int32 = 0) -> Transfer {
         unsafe bytes.withUnsafeBytes { raw in
-            let result = transfer { unsafe send(descriptor, raw.baseAddress!, raw.count, Int32(MSG_NOSIGNAL)) }
+            let result = transfer { unsafe send(descriptor, raw.baseAddress!, raw.count, Int32(MSG_NOSIGNAL) | flags) }
             return result
+        }
+    }
+
+    /// Linux takes at most 1,024 parts in one call.
+    package static func write(_ descriptor: Int32, parts: inout [iovec]) -> Transfer {
+        unsafe parts.withUnsafeMutableBufferPointer { parts in
+            var message = unsafe msghdr()
+            unsafe message.msg_iov = parts.baseAddress
+            unsafe message.msg_iovlen = min(parts.count, 1024)
+            return transfer { unsafe sendmsg(descriptor, &message, Int32(MSG_NOSIGNAL)) }
         }
     }
 

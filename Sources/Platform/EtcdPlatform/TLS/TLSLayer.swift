@@ -132,12 +132,14 @@ package final class TLSLayer: ByteStreamLayer {
                 var count = 0
                 ERR_clear_error()
                 // Takes one record at a time, of up to 16 KiB.
+                socket.hasMoreRecords = bytes.count - total > 16 << 10
                 let result = unsafe SSL_write_ex(session, bytes.baseAddress.unsafelyUnwrapped + total, bytes.count - total, &count)
                 if result == 1 {
                     total += count
                     continue
                 }
                 if let event = awaitedEvent(result) { writeWaitsFor = event }
+                socket.flush()
                 break
             }
             return total

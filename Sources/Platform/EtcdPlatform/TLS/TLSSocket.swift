@@ -1,4 +1,5 @@
 import CEtcdOpenSSL
+import CEtcdSystem
 import EtcdBase
 
 /// The socket as OpenSSL sees it. Its own would raise a signal when the other side is gone.
@@ -23,6 +24,17 @@ final class TLSSocket {
         return unsafe Socket.read(descriptor, into: buffer)
     }
 
+    /// Another record follows the one that is being written. TCP then waits for that, and sends fewer and longer segments.
+    var hasMoreRecords: Bool = false
+
+    private func write(_ bytes: RawSpan) -> Socket.Transfer { Socket.write(descriptor, bytes, flags: hasMoreRecords ? Int32(MSG_MORE) : 0) }
+
+    /// The announced record does not come for now. Setting this option sends what waits, see tcp(7).
+    func flush() {
+        hasMoreRecords = false
+        Socket.setOption(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, 1)
+    }
+
     private static let retry = BIO_FLAGS_READ | BIO_FLAGS_WRITE | BIO_FLAGS_IO_SPECIAL | BIO_FLAGS_SHOULD_RETRY
 
     /// Made once, and never changed after that.
@@ -44,7 +56,7 @@ final class TLSSocket {
         unsafe BIO_meth_set_write(method) { bio, bytes, count in
             unsafe BIO_clear_flags(bio, retry)
             guard let bytes = unsafe bytes, count > 0 else { return 0 }
-            switch unsafe Socket.write(end(of: bio).descriptor, RawSpan(_unsafeStart: bytes, byteCount: Int(count))) {
+            switch unsafe end(of: bio).write(RawSpan(_unsafeStart: bytes, byteCount: Int(count))) {
             case .bytes(let written): return Int32(written)
             case .wouldBlock:
                 unsafe BIO_set_flags(bio, BIO_FLAGS_WRITE | BIO_FLAGS_SHOULD_RETRY)

@@ -7,8 +7,10 @@ package struct WebAddress: Hashable, Sendable, CustomStringConvertible {
     package let query: String
 
     /// From a URL with the scheme http or https. User names are not allowed: they would end in logs.
-    package init(_ text: String) throws(TransportURLError) {
-        guard let scheme = ["http", "https"].first(where: { text.lowercased().hasPrefix($0 + "://") }) else {
+    /// `allowsSockets`: also unix and unixs, where the host and the port are the name of a socket file.
+    package init(_ text: String, allowsSockets: Bool = false) throws(TransportURLError) {
+        let schemes: [String] = allowsSockets ? ["http", "https", "unix", "unixs"] : ["http", "https"]
+        guard let scheme = schemes.first(where: { text.lowercased().hasPrefix($0 + "://") }) else {
             throw TransportURLError(reason: "URL scheme must be http or https: \(text)")
         }
         let rest = text.dropFirst(scheme.count + 3).prefix { $0 != "#" }
@@ -17,7 +19,7 @@ package struct WebAddress: Hashable, Sendable, CustomStringConvertible {
         let hasPort = authority.hasSuffix("]") ? false : authority.contains(":")
         let standardPort = scheme == "https" ? "443" : "80"
         server = try TransportURL("\(scheme)://\(authority)\(!hasPort ? ":" + standardPort : authority.hasSuffix(":") ? standardPort : "")")
-        guard !server.host.isEmpty else { throw TransportURLError(reason: "URL has no host: \(text)") }
+        guard scheme.hasPrefix("unix") ? hasPort : !server.host.isEmpty else { throw TransportURLError(reason: "URL has no host: \(text)") }
         let target = rest.dropFirst(authority.count)
         let raw = target.prefix { $0 != "?" }
         path = WebAddress.encoded(path: String(raw.reversed().drop { $0 == "/" }.reversed()))

@@ -12,7 +12,7 @@ struct KeysRegistry: FounderRegistry {
 
     init(_ url: String, proxy: WebAddress?, logger: Logger) throws(DiscoveryError) {
         do {
-            let address = try WebAddress(url)
+            let address = try WebAddress(url, allowsSockets: true)
             let dialer = try ClientSecurity().makeDialer(application: nil)
             client = try KeysClient([address], dialer: dialer, proxy: proxy)
         } catch { throw DiscoveryError("--discovery \(url): \(error)") }

@@ -110,7 +110,7 @@ extension EtcdConfiguration {
     private static func url(_ flags: FlagSettings) throws(UsageError) -> Discovery {
         let text = flags.text("discovery")
         do throws(TransportURLError) {
-            guard !(try WebAddress(text)).path.isEmpty else {
+            guard !(try WebAddress(text, allowsSockets: true)).path.isEmpty else {
                 throw TransportURLError(reason: "the token is missing behind the host; a new one comes from <service>/new?size=3")
             }
         } catch { throw UsageError("\(flags.describe("discovery")): \(error.reason)") }

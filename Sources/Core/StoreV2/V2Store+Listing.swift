@@ -94,6 +94,11 @@ extension V2Store {
         return files
     }
 
+    package func hasChildren(of path: String) -> Bool {
+        let top: UInt32 = tree.find(V2Path(path))
+        return top != V2Tree.none && tree.firstChild(top) != V2Tree.none
+    }
+
     /// How many keys of clients were there at `index` and still are.
     package func clientKeys(through index: UInt64) -> Int {
         var count = 0

@@ -52,6 +52,9 @@ struct V2Remains {
 
     private mutating func note(_ store: borrowing V2Store) {
         guard store.hasClientData else { return }
+        // Nobody can delete this switch of the v2 API's users, and upstream etcd starts with it.
+        let isOnlySwitch: Bool = !store.hasChildren(of: "/1") && store.files(below: "/2").allSatisfy { $0.path.elementsEqual("/2/enabled".utf8) }
+        guard !isOnlySwitch else { return }
         keys = store.clientKeys(through: .max)
         for top in ["/1", "/2"] where example.isEmpty {
             // Clients know their keys without the first component.

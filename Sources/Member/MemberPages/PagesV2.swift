@@ -85,16 +85,18 @@ package final class PagesV2 {
     // MARK: Waiting for events
 
     private func wait(_ reply: PageReply, _ request: HTTPRequest, _ keys: KeysRequest) {
-        replica.follow(Self.question(.v2Watch, keys.message, of: request), for: reply) { [self] answer in tell(reply, answer) }
+        // nginx would hold the events of a stream back.
+        let headers: [(String, String)] = keys.message.stream ? [clusterHeader, ("X-Accel-Buffering", "no")] : [clusterHeader]
+        replica.follow(Self.question(.v2Watch, keys.message, of: request), for: reply) { [self] answer in tell(reply, answer, headers) }
     }
 
     /// The head of the answer, then events. A client that does not read its stream loses it, and asks again from the index it has.
-    private func tell(_ reply: PageReply, _ answer: FollowedAnswer) -> Bool {
+    private func tell(_ reply: PageReply, _ answer: FollowedAnswer, _ headers: [(String, String)]) -> Bool {
         switch answer {
         case .whole(.message(let bytes)): respondV2(reply, KeysReply.make(bytes, omitsNodes: false))
         case .whole(.failure(_, let text)): respondV2(reply, V2Error(.raftInternal, text).answer)
         case .part(let head, nil):
-            reply.begin(200, KeysReply.headers(V2Answer(decoding: head.span)) + [clusterHeader])
+            reply.begin(200, KeysReply.headers(V2Answer(decoding: head.span)) + headers)
             return true
         case .part(_, let event?) where reply.hasRoom:
             reply.write(event)

@@ -40,14 +40,19 @@ final class CommandContext {
 
     // MARK: The client
 
+    /// For a command that runs until it is stopped. Like the library, it leaves a silent member for another, unless the keep-alive flags say when.
+    func lastingClient() throws(ExitError) -> EtcdClient { try client(silence: SilenceLimits()) }
+
     /// The client for the endpoints in the flags or the environment. Its calls have the command's timeout.
-    func client(logName: String = "etcd-client") throws(ExitError) -> EtcdClient {
+    func client(logName: String = "etcd-client", silence: SilenceLimits? = nil) throws(ExitError) -> EtcdClient {
         if let made { return made }
         try readEnvironment()
         if bool("debug") { printSettings() }
         try chooseOutput()
         try findEndpoints()
         var configuration = configuration(endpoints)
+        let hasOwnKeepalive: Bool = invocation.isGiven("keepalive-time") || invocation.isGiven("keepalive-timeout")
+        if endpoints.count > 1, !hasOwnKeepalive { configuration.silence = silence }
         configuration.security = try security
         do throws(ClientError) { configuration.dialer = try configuration.security.makeDialer(application: "h2") } catch {
             throw .arguments(error.description)

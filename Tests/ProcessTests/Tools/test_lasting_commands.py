@@ -67,3 +67,36 @@ def test_a_watch_reads_on_while_its_command_is_busy(clusters, tmp_path):
             until(lambda: member.metric("etcd_debugging_mvcc_events_total") >= 121, "all events are sent")
             member.call("Compact", revision=member.revision)
         until(lambda: output.read_text().count("PUT\n") == 121, lambda: output.read_text()[-200:], pause=0.5)
+
+
+def test_a_candidate_wins_although_its_member_goes_silent(three, tmp_path):
+    output = tmp_path / "output"
+    leader, (silent, late) = three.leader(), three.followers()
+    lease = leader.call("LeaseGrant", TTL=600).ID
+    leader.call("Campaign", name=b"office", lease=lease, value=b"first")
+    late.freeze()
+    with running([silent, late], output, "--command-timeout=60s", "elect", "office", "second"):
+        until(lambda: leader.call("Range", key=b"office/", range_end=b"office0").count == 2, output.read_text)
+        late.resume()
+        silent.freeze()
+        until(lambda: leader.put(b"quorum"), three.tails)
+        leader.call("LeaseRevoke", ID=lease)
+        until(lambda: "second" in output.read_text(), output.read_text)
+    silent.resume()
+
+
+def test_a_mirror_goes_on_after_a_compaction_and_a_restart(clusters, tmp_path):
+    output = tmp_path / "output"
+    (source,), (target,) = clusters("ours").members, clusters("ours").members
+    source.put(b"quiet/key", b"first")
+    with running([source], output, "make-mirror", "--prefix=quiet/", target.address):
+        until(lambda: target.get(b"quiet/key") == b"first", output.read_text)
+        for _ in range(3):
+            source.put(b"other")
+        answers = watch_responses(source)
+        until(lambda: watch_responses(source) >= answers + 4, "the mirror has asked for its progress", pause=0.5)
+        source.call("Compact", revision=source.revision, physical=True)
+        source.stop()
+        source.drop_client()
+        source.start().put(b"quiet/key", b"second")
+        until(lambda: target.get(b"quiet/key") == b"second", output.read_text)

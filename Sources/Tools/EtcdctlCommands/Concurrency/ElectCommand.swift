@@ -27,7 +27,7 @@ enum ElectCommand {
             let listens = context.bool("listen")
             if words.count == 1, !listens { throw .arguments("no proposal argument but -l not set") }
             if words.count == 2, listens { throw .arguments("proposal given but -l is set") }
-            let client = try context.client()
+            let client = try context.lastingClient()
             if listens { try observe(words[0], client, context.output) } else { try campaign(words[0], words[1], client, context.output) }
         }
     }

@@ -26,7 +26,7 @@ enum LockCommand {
             guard let name = context.arguments.first else {
                 throw .arguments("lock takes a lock name argument and an optional command to execute")
             }
-            let client = try context.client()
+            let client = try context.lastingClient()
             // limits.tsv, "session TTL of the client concurrency library".
             let seconds = context.int("ttl") > 0 ? context.int("ttl") : 60
             let session = try LeasedSession(client, seconds: seconds)

@@ -15,7 +15,7 @@ enum LeaseKeepAliveCommand {
             let context = CommandContext(invocation)
             guard context.arguments.count == 1 else { throw .arguments("lease keep-alive command needs lease ID as argument") }
             let id = try LeaseCommand.id(context.arguments[0])
-            let client = try context.client()
+            let client = try context.lastingClient()
             if context.bool("once") {
                 let response: Etcdserverpb.LeaseKeepAliveResponse
                 do throws(ClientError) { response = try client.leaseKeepAliveOnce(id) } catch {

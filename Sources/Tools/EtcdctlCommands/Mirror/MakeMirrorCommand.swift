@@ -24,7 +24,7 @@ enum MakeMirrorCommand {
                 prefix: context.text("prefix"), destination: context.text("dest-prefix"), isAtRoot: context.bool("no-dest-prefix"))
             let operationsMax = context.int("max-txn-ops")
             guard operationsMax > 0 else { throw .arguments("--max-txn-ops must be 1 or more") }
-            let source = try context.client()
+            let source = try context.lastingClient()
             let destination = try destination(context)
             let mirror = Mirror(from: source, to: destination, names, operationsMax: Int(operationsMax))
             try mirror.run(from: context.int("rev"))

@@ -27,12 +27,12 @@ enum WatchCommand {
                         "Warning: watch -i takes its keys from standard input, and ignores its arguments; write the line `watch \(word)` there.\n")
                 }
                 // The client is made before the first line is read, so that mistakes in the environment are reported at once.
-                let client = try context.client()
+                let client = try context.lastingClient()
                 try WatchDialogue(client, context.output).run()
                 return
             }
             let target = try WatchTarget(invocation)
-            let client = try context.client()
+            let client = try context.lastingClient()
             let backlog = WatchBacklog(context.output, target.program, on: client.loop)
             client.watchStream.pollProgress()
             _ = client.startWatch(target, backlog)

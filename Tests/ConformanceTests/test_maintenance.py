@@ -225,6 +225,8 @@ def test_the_snapshot_stream(filled):
         assert {p.version for p in parts} == {getattr(DIFFERENCES["snapshot version"], side.label)}, side.label
         left = [p.remaining_bytes for p in parts]
         assert left == sorted(left, reverse=True) and left[-1] == 0, f"{side.label}: remaining bytes {left}"
+        # A client may stop after any piece, and take the size from it.
+        assert left[:-1] == [sum(len(p.blob) for p in parts[n + 1:-1]) for n in range(len(parts) - 1)], side.label
     heads = filled.each(lambda s: take(s)[0][0].HasField("header"))
     filled.same("header of the first piece", *heads)
 

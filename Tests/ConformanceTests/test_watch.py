@@ -275,6 +275,29 @@ def test_fragments_of_one_revision(both, watching):
     watching.expect("deletes with previous values in fragments", quiet=0.4)
 
 
+@pytest.mark.parametrize("value_bytes, revisions", [(10, 1100), (100_000, 20)])
+def test_a_client_may_stop_after_any_response_and_resume_behind_its_last_event(both, value_bytes, revisions):
+    """The two servers cut a history into other responses. Each must have whole revisions, and no progress may be reported before its events."""
+    start = both.revision + 1
+    for _ in range(revisions):
+        both.txn(success=[ops.put(key, b"x" * value_bytes) for key in (b"a", b"b", b"c")])
+    creation = messages.WatchRequest(create_request={"key": b"a", "range_end": b"d", "start_revision": start})
+    for side in both.sides:
+        asks = [messages.WatchRequest(progress_request={})] * (side is both.ours)
+        call = side.client.stream_stream("/etcdserverpb.Watch/Watch", messages.WatchRequest, messages.WatchResponse)
+        stream = call(iter([creation, *asks]), timeout=120)
+        assert next(stream).created
+        resumed_at = start
+        while resumed_at < start + revisions:
+            response = next(stream)
+            seen = [event.kv.mod_revision for event in response.events]
+            last = seen[-1] if seen else response.header.revision
+            assert seen == sorted([*range(resumed_at, last + 1)] * 3), side.label
+            assert response.header.revision >= last, side.label
+            resumed_at = last + 1
+        stream.cancel()
+
+
 def test_thousands_of_events_in_order(both, watching):
     start = both.revision + 1
     for batch in range(20):

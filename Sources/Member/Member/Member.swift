@@ -29,7 +29,7 @@ package final class Member {
     private let peerLoop: EventLoop
     private let logInbox: LogInbox
     let replicaInbox: ReplicaInbox
-    private let backgroundInbox = Inbox<BackgroundThread.Work>()
+    let backgroundInbox = Inbox<BackgroundThread.Work>()
     let control: Mailbox<Control>
     let metrics: MemberMetrics
     /// Nil: the tokens of logins are made from the log.
@@ -169,7 +169,8 @@ package final class Member {
             sites: SiteRules.Scope(refusesForeignSites: flags.refusesForeignSites, hasConsole: flags.enableUI)
                 .map(SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames).applied))
         gateway.logsInByCertificate = flags.logsInJSONByCertificate
-        let pages = MemberRoutes(metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil, pod: pod)
+        let pages = MemberRoutes(
+            metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil, pod: pod, inbox: replicaInbox)
         var clients: [ClientLoop] = []
         // Each turn of a loop asks all its servers whether there is something to do: none is made without a listener.
         for index in 0..<count + (flags.listenMetricsURLs.isEmpty ? 0 : 1) {

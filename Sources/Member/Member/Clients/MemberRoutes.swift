@@ -11,10 +11,11 @@ struct MemberRoutes {
     /// What the v2 API has to know that is no part of a request. Nil: it is off.
     var settingsV2: (clusterID: ClusterID, name: String)?
     var pod: PodLink?
+    var inbox: ReplicaInbox?
 
     func routes(for audience: Audience, _ replica: any ReplicaAccess) -> [HTTPRoute] {
         let health = HealthPages(replica, metrics.health) { [pod] in pod?.objectionToReadiness }
-        var routes = [.metrics(metrics.registry)] + health.routes
+        var routes = [.metrics(metrics.registry) { [inbox] in inbox?.updateMetrics() }] + health.routes
         guard audience == .clients else { return routes }
         routes.append(.version(replica))
         // A console takes these requests before any route.

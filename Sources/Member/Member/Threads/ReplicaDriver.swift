@@ -126,9 +126,11 @@ struct ReplicaDriver: ~Copyable {
         if let memory { unsavedSiteMemory = onSiteMemory(memory) ? nil : memory }
     }
 
+    func updateMetrics() { if !hasEnded { metrics.update(replica.counters, status.value) } }
+
     private mutating func countIfDue(_ now: Instant) {
         guard nextCount <= now else { return }
-        metrics.update(replica.counters, status.value)
+        updateMetrics()
         // Less than the usual heartbeat interval, so that no tick comes just too early.
         nextCount = now + .milliseconds(90)
     }

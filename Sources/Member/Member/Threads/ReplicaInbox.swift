@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdPlatform
+import Glibc
 import Raft
 import Replica
 import Synchronization
@@ -118,6 +119,15 @@ final class ReplicaInbox: Sendable {
             // The loop in whose turn this is takes its answers in the same turn.
             if loop?.isHelped == true || receiver === loop?.waker { receiver.wake() } else { receiver.help() }
         }
+    }
+
+    /// For a scrape, which should count every request that was answered. It waits a moment for a turn to end, and never for a long one.
+    func updateMetrics() {
+        guard !driver.isHeldByThisThread, !log.isHeldByThisThread else { return }
+        let deadline: Instant = Clock.now + .milliseconds(2)
+        while driver.withLockIfAvailable({ $0?.updateMetrics() != nil }) == nil, Clock.now < deadline { sched_yield() }
+        // Others may have left their turns to the thread that had the lock.
+        if hasWork { inbox.waker.wake() }
     }
 
     /// Runs `body` between two turns, while the replica has no view of the database.

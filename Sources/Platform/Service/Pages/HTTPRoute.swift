@@ -19,8 +19,13 @@ package struct HTTPRoute {
         self.answer = answer
     }
 
-    package static func metrics(_ registry: MetricsRegistry, methods: [String] = ["GET", "HEAD"]) -> HTTPRoute {
-        HTTPRoute("/metrics", methods: methods) { _, reply in reply.send(200, MetricsRegistry.contentType, Bytes(registry.exposition())) }
+    package static func metrics(_ registry: MetricsRegistry, methods: [String] = ["GET", "HEAD"], updating update: @escaping () -> Void = {})
+        -> HTTPRoute
+    {
+        HTTPRoute("/metrics", methods: methods) { _, reply in
+            update()
+            reply.send(200, MetricsRegistry.contentType, Bytes(registry.exposition()))
+        }
     }
 
     /// The pages of any service: `/metrics`; `/livez`, which `etcd healthcheck` asks; and `/health`, which fails while there is a `complaint`.

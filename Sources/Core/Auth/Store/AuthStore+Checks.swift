@@ -39,7 +39,8 @@ extension AuthStore {
     package func checkRead(_ access: KeyAccess, _ key: RawSpan, _ rangeEnd: RawSpan) throws(AuthError) {
         switch access {
         case .unlimited: return
-        case .limited(let user): if !users[user].readable.contains(key, rangeEnd) { throw .refused(.permissionDenied) }
+        case .limited(let user):
+            if !users[user].readable.contains(key, rangeEnd) || overlooks(.read, of: user, key, rangeEnd) { throw .refused(.permissionDenied) }
         case .backup(let user): if !Self.isReadOfBackup(key, rangeEnd) { try checkRead(.limited(user: user), key, rangeEnd) }
         case .none(let reason): throw .refused(reason)
         }
@@ -57,8 +58,25 @@ extension AuthStore {
     package func checkWrite(_ access: KeyAccess, _ key: RawSpan, _ rangeEnd: RawSpan) throws(AuthError) {
         switch access {
         case .unlimited: return
-        case .limited(let user), .backup(let user): if !users[user].writable.contains(key, rangeEnd) { throw .refused(.permissionDenied) }
+        case .limited(let user), .backup(let user):
+            if !users[user].writable.contains(key, rangeEnd) || overlooks(.write, of: user, key, rangeEnd) { throw .refused(.permissionDenied) }
         case .none(let reason): throw .refused(reason)
+        }
+    }
+
+    /// Whether the range ends before it begins, and upstream etcd would not find the permission for its key.
+    private func overlooks(_ kind: Authpb.Permission.Kind, of user: Int, _ key: RawSpan, _ rangeEnd: RawSpan) -> Bool {
+        let hasEnd: Bool = rangeEnd.byteCount > 1 || rangeEnd.byteCount == 1 && rangeEnd.byte(at: 0) != 0
+        guard hasEnd, rangeEnd.compare(key) < 0 else { return false }
+        let granted: [Authpb.Permission] = permissions(ofUserAt: user).filter { $0.permType == kind || $0.permType == .readwrite }
+        return !PermissionTree(granted).finds(key.array, backTo: rangeEnd.array)
+    }
+
+    /// Whether the role has another entry for the same keys that permits something which this one does not.
+    package func exceeds(_ permission: Authpb.Permission, inRole name: [UInt8]) -> Bool {
+        guard permission.permType != .readwrite, let position = roles.position(of: name) else { return false }
+        return roles[position].keyPermission.contains {
+            $0.key == permission.key && $0.rangeEnd == permission.rangeEnd && $0.permType != permission.permType
         }
     }
 

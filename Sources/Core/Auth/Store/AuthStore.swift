@@ -88,12 +88,16 @@ package struct AuthStore: Sendable {
     /// To be called after the user's roles, or a role's permissions, have changed.
     mutating func updatePermissions(ofUserAt position: Int) {
         let names = users[position].row.roles.map { Array($0.utf8) }
-        // A role that does not exist permits nothing, except `root`, which needs no row.
-        let granted = names.compactMap { name in roles.position(of: name).map { roles[$0].keyPermission } }.joined()
+        let granted: [Authpb.Permission] = permissions(ofUserAt: position)
         users[position].isAdmin = names.contains(Self.rootName)
         users[position].rights = granted.compactMap { ClusterRight($0) }
         users[position].readable = KeyIntervals(granted.filter { $0.permType == .read || $0.permType == .readwrite })
         users[position].writable = KeyIntervals(granted.filter { $0.permType == .write || $0.permType == .readwrite })
+    }
+
+    /// Role by role. A role that does not exist permits nothing, except `root`, which needs no row.
+    func permissions(ofUserAt position: Int) -> [Authpb.Permission] {
+        users[position].row.roles.compactMap { roles.position(of: Array($0.utf8)) }.flatMap { roles[$0].keyPermission }
     }
 }
 

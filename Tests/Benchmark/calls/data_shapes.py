@@ -65,6 +65,14 @@ def whole_store(meter: Meter, keys: int, size: int) -> None:
     meter.calls("Compact", [{"revision": member.put(b"last").header.revision, "physical": True}])
 
 
+@shape(("8,000 values of 5 kB", {}))
+def sorted_values(meter: Meter) -> None:
+    meter.start()
+    meter.fill(8000, 5000)
+    meter.reads("Range, first 10 by value", 20, **ALL, sort_target="VALUE", sort_order="ASCEND", limit=10)
+    meter.reads("Range, all by value", 10, **ALL, sort_target="VALUE", sort_order="ASCEND")
+
+
 @shape(*STORES)
 def offline(meter: Meter, keys: int, size: int) -> None:
     member, folder = meter.start(), pathlib.Path(meter.stack.enter_context(tempfile.TemporaryDirectory()))

@@ -4,7 +4,7 @@ import pathlib
 
 from systems import System
 
-HELP = "compare only ours, or the first PROGRAM, with and without this flag: the rows of CPU and p99"
+HELP = "compare only ours, or the first PROGRAM, with and without this flag: the rows of CPU, p99 and disk space"
 # Twice the time between two renewals of the checkpoint. A shorter window could miss their cost.
 SECONDS = 10
 

@@ -12,7 +12,8 @@ from collections.abc import Iterator
 import tools
 
 KINDS = {
-    "reads": ("read", "pread64", "recvfrom"), "writes": ("write", "writev", "pwrite64", "pwritev", "sendto"), "syncs": ("fsync", "fdatasync"),
+    "reads": ("read", "pread64", "recvfrom"), "writes": ("write", "writev", "pwrite64", "pwritev", "sendto", "sendmsg"),
+    "syncs": ("fsync", "fdatasync"),
     "polls": ("epoll_wait", "epoll_pwait", "epoll_pwait2"), "futex": ("futex",)}
 # Tracepoint -> column. Architectures differ in the system calls that they have.
 EVENTS = {"raw_syscalls:sys_enter": "system calls"} | {

@@ -35,8 +35,8 @@ class Members:
         self.written_bytes = 0
         # The removal of the last members' data would otherwise delay the first syncs.
         os.sync()
-        site = systems.Site(Setting(), stack)
-        self.folder = site.folder
+        site = systems.Site(Setting(tls=given.tls), stack)
+        self.site, self.folder = site, site.folder
         if self.is_floor:
             self.floor = self._start_floor(site)
         else:
@@ -52,8 +52,9 @@ class Members:
             running = systems.start_floor(site, has_thread=False)
             running.pids.reverse()
             return running
-        process = self.stack.enter_context(tools.ready([tools.program("floor"), 0, site.folder / "log", "inline", site.client_ports[0], 0, 0]))
-        return Running("floor", [process.pid], site.client_ports[:1], [], [])
+        command = [tools.program("floor"), 0, site.folder / "log", "inline", site.client_ports[0], 0, 0, *site.tls_files]
+        process = self.stack.enter_context(tools.ready(command))
+        return Running("floor", [process.pid], site.client_ports[:1], [], site.tls_files)
 
     def _start_etcd(self, flags: tuple[str, ...]) -> None:
         # The last is for a new member. They are made first, because a cgroup can be removed only after its processes.
@@ -61,7 +62,8 @@ class Members:
         self.prefixes = [self.stack.enter_context(kernel.memory_limit(limit)) if limit else [] for _ in range(self.count + 1)]
         cluster.PROGRAMS["measured"] = self.program
         quota = int((4 * self.given.gigabytes + 8) * 1e9)
-        self.cluster = cluster.Cluster(["measured"] * self.count, flags=[f"--quota-backend-bytes={quota}", *flags, *self.given.flag])
+        self.cluster = cluster.Cluster(
+            ["measured"] * self.count, flags=[f"--quota-backend-bytes={quota}", *flags, *self.given.flag], secure=lambda name: self.site.security)
         self.stack.callback(self._close)
         for member, prefix in zip(self.cluster.members, self.prefixes, strict=False):
             member.prefix = prefix
@@ -80,7 +82,7 @@ class Members:
             return self.floor
         leader = self.cluster.leader(self.cluster.members[:self.count])
         voters = sorted(self.cluster.members[:self.count], key=lambda member: member is not leader)
-        return Running("etcd", [member.process.pid for member in voters], [member.client_port for member in voters], [], [], leader)
+        return Running("etcd", [member.process.pid for member in voters], [member.client_port for member in voters], [], self.site.tls_files, leader)
 
     @property
     def leader(self) -> cluster.Member:

@@ -115,7 +115,8 @@ def rows(given: argparse.Namespace) -> list[Row]:
     if not given.keep_bbolt:
         return found
     return [dataclasses.replace(row, rule=f"≤ {factor} × without", bound=lambda own, without, floor, factor=factor: factor * without)
-            for row in found if (factor := kept_bbolt.factor_max(row.figure))]
+            for row in found if (factor := kept_bbolt.factor_max(row.figure))] + [
+        dataclasses.replace(row, rule="≤ 4", bound=fixed(4)) for row in found if row.figure == "file / data"]
 
 
 def table(shown: list[Row], results: report.Results) -> list[str]:

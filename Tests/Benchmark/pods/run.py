@@ -141,6 +141,7 @@ def arguments() -> argparse.Namespace:
     add("--node-scale", type=positive(float), default=1, help="multiplies the 100,000 nodes and their rates (1)")
     add("--seed", type=positive(int), default=1, help="of arrivals and keys, which are the same for every program and round (1)")
     add("--flag", action="append", default=[], help="a further flag for every member, as in --flag=--snapshot-count=1000")
+    add("--tls", action="store_true", help="with mutual TLS")
     add("--keep", action="store_true", help="keep the members' data directories and logs")
     add("--keep-bbolt", action="store_true", help=f"{kept_bbolt.HELP}, with --seconds {kept_bbolt.SECONDS}")
     given = parser.parse_args()

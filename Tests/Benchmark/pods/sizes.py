@@ -6,7 +6,7 @@ import generator
 import kernel
 from members import Members
 
-SIZES = {"500 B": 500, "16 kB": 16_000, "100 kB": 100_000, "1 MB": 1_000_000}
+SIZES = {"500 B": 500, "16 kB": 16_000, "50 kB": 50_000, "100 kB": 100_000, "1 MB": 1_000_000}
 # As the load generator names them.
 CALLS = {"list": "range", "get": "get", "watch": "replay", "put": "put"}
 CLIENTS, PAGE_VALUES, PAGE_BYTES_MAX = 4, 500, 50_000_000
@@ -16,7 +16,7 @@ COMMIT_SECONDS = 1.2
 
 
 def page_values(size: str) -> int:
-    return min(PAGE_VALUES, PAGE_BYTES_MAX // SIZES[size])
+    return 100 if size == "50 kB" else min(PAGE_VALUES, PAGE_BYTES_MAX // SIZES[size])
 
 
 def shape(size: str) -> str:

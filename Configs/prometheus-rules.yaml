@@ -369,6 +369,14 @@ groups:
           summary: "{{ $labels.instance }} can't use its changed {{ $labels.certificate }} certificate files and goes on with the earlier ones"
           action: The log says what is wrong. Correct the files before the next restart, which would fail.
 
+      - alert: etcdRollbackAtRisk
+        expr: etcd_swift_rollback_risk{job=~".*etcd.*"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "a rollback of {{ $labels.instance }} to upstream etcd is at risk, or not possible"
+          action: Run `etcdctl cluster status`, which names the cause. See docs/operate/upgrades.md#roll-back-a-trial.
+
       - alert: etcdClientWithManyWatches
         expr: etcd_swift_client_watches{job=~".*etcd.*"} > 50000
         for: 30m

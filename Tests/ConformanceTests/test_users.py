@@ -1,5 +1,6 @@
 """Users, roles and permissions: the same calls to both servers, by the same users."""
 
+import functools
 import random
 
 import pytest
@@ -31,6 +32,15 @@ def users(_pair, request):
         users.clean()
 
 
+def grant(call, role, perm):
+    """The reference may keep an earlier entry for the range beside the new one, see `test_a_permission_is_lowered`. Such a one is revoked first."""
+    entries = getattr(call("RoleGet", role=role).reply, "perm", []) if role != "root" else []
+    same_start = [one for one in entries if one.key == perm.key]
+    if perm.permType != READWRITE and any(one.range_end == perm.range_end and one.permType != perm.permType for one in same_start[1:]):
+        call("RoleRevokePermission", role=role, key=perm.key, range_end=perm.range_end)
+    call("RoleGrantPermission", name=role, perm=perm)
+
+
 def test_every_call_without_authentication(users):
     call = users.pair.call
     call("AuthStatus")
@@ -52,7 +62,7 @@ def test_every_call_without_authentication(users):
         ("reader", b"", b"\0"), ("reader", b"c", b"a"), ("reader", b"c", b"c"), ("reader", b"\0", b"\0"), ("no", b"a", b""), ("root", b"a", b""),
     ):
         for kind in (READ, WRITE):
-            call("RoleGrantPermission", name=role, perm=permission(kind, key, end))
+            grant(call, role, permission(kind, key, end))
     call("RoleGrantPermission", name="reader")
     call("RoleGet", role="reader")
     call("RoleGet", role="no")
@@ -232,8 +242,36 @@ def test_the_order_of_many_permissions(users):
         for _ in range(150):
             kind = draw.choice([READ, WRITE, READWRITE])
             perm = permission(kind, b"%02d" % draw.randrange(keys), b"z%d" % draw.randrange(30))
-            pair.ok("RoleGrantPermission", name=role, perm=perm)
+            grant(pair.call, role, perm)
         pair.ok("RoleGet", role=role)
+
+
+def test_a_permission_is_lowered(users):
+    """etcd #21845: the reference keeps the earlier entry if it is not the first with its start key."""
+    users.pair.ok("RoleAdd", name="app")
+    for kind, end in ((READ, b""), (READWRITE, b"b"), (READ, b"b")):
+        users.pair.ok("RoleGrantPermission", name="app", perm=permission(kind, b"a", end))
+    kinds = [[one.permType for one in found.reply.perm if one.range_end] for found in users.pair.answers("RoleGet", role="app")]
+    assert kinds == [[READWRITE, READ], [READ]]
+    users.pair.restart_fresh()
+
+
+@pytest.mark.parametrize("number", repetitions(8))
+def test_ranges_that_end_before_they_begin(users, number):
+    """Whether the reference allows one depends on the shape of its tree of permissions."""
+    draw = random.Random(f"{SEED}/backward/{number}")
+    users.enable()
+    users.call("root", "UserAdd", name="app", password="app")
+    for role in ("r0", "r1", "r2"):
+        users.call("root", "RoleAdd", name=role)
+        users.call("root", "UserGrantRole", user="app", role=role)
+        for start in draw.sample(range(30), 7):
+            end = draw.choice([b"", b"%02d" % (start + 1), b"%02d" % (start + 4)])
+            users.call("root", "RoleGrantPermission", name=role, perm=permission(draw.choice([READ, WRITE, READWRITE]), b"%02d" % start, end))
+    users.log_in("app")
+    for _ in range(150):
+        end, key = sorted(b"%02d" % draw.randrange(33) for _ in range(2))
+        users.call("app", draw.choice(["Range", "DeleteRange"]), key=key, range_end=end)
 
 
 def test_a_name_that_is_not_utf_8(users):
@@ -259,7 +297,7 @@ class Draw:
         self.random = random.Random(seed)
 
     def interval(self) -> tuple[bytes, bytes]:
-        """Never an end before its beginning: whether the reference allows that depends on the shape of its tree of permissions."""
+        """Never an end before its beginning: see `test_ranges_that_end_before_they_begin`."""
         draw = self.random
         start = draw.randrange(len(KEYS))
         kind = draw.random()
@@ -309,7 +347,7 @@ def change(draw, users):
     kind = draw.random.random()
     role, user = draw.random.choice(["r0", "r1", "r2"]), draw.random.choice(["u0", "u1", "u2", "u3"])
     if kind < 0.4:
-        users.call("root", "RoleGrantPermission", name=role, perm=draw.permission())
+        grant(functools.partial(users.call, "root"), role, draw.permission())
     elif kind < 0.6:
         key, end = draw.interval()
         users.call("root", "RoleRevokePermission", role=role, key=key, range_end=end)
@@ -326,7 +364,7 @@ def test_random_permissions(users, number):
     for role in ("r0", "r1", "r2"):
         users.call("root", "RoleAdd", name=role)
         for _ in range(draw.random.randint(0, 4)):
-            users.call("root", "RoleGrantPermission", name=role, perm=draw.permission())
+            grant(functools.partial(users.call, "root"), role, draw.permission())
     names = ["u0", "u1", "u2", "u3"]
     for name in names:
         users.call("root", "UserAdd", name=name, password=name)

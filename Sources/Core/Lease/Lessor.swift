@@ -206,17 +206,15 @@ package struct Lessor: ~Copyable {
         package var grantedTTL: Int64
         /// Seconds left, rounded down; 0 if the lease has expired.
         package var ttl: Int64
-        /// Sorted. Empty if the request did not ask for the keys.
-        package var keys: [Bytes]
     }
 
     /// Throws `.notFound`, for which the client gets TTL −1 and no error, or `.notPrimary`.
-    package func timeToLive(_ id: LeaseID, withKeys: Bool, now: Instant) throws(LeaseError) -> Status {
+    package func timeToLive(_ id: LeaseID, now: Instant) throws(LeaseError) -> Status {
         guard isPrimary else { throw .notPrimary }
         guard let slot = slots[id] else { throw .notFound }
         let lease = leases[Int(slot)]
         let left = Swift.max(0, (lease.deadline - now).nanoseconds / 1_000_000_000)
-        return Status(grantedTTL: lease.ttl, ttl: left, keys: withKeys ? keys.sortedKeys(head: lease.head) : [])
+        return Status(grantedTTL: lease.ttl, ttl: left)
     }
 
     /// The attached keys in no order, until `body` returns false. A lease that does not exist has none.

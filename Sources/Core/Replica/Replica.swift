@@ -175,6 +175,7 @@ package struct Replica: ~Copyable {
         case diskSpace(isLow: Bool)
         /// The bbolt checkpoint is given up for this reason.
         case checkpointEnded(String)
+        case checkpointSizes(CheckpointSizes)
         /// Nothing but time has passed.
         case tick
 
@@ -186,7 +187,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): Self.weight(of: messages)
             case .tick: 0
             case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
-                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded:
+                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .checkpointSizes:
                 nil
             }
         }
@@ -209,7 +210,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero || Self.isSignOfLife($0) }
             case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin,
                 .snapshotSent,
-                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .tick:
+                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .checkpointSizes, .tick:
                 false
             }
         }
@@ -260,8 +261,10 @@ package struct Replica: ~Copyable {
             switch work.task {
             case .answer(_, let call): if let answer = longAnswers.resume(call) { _ = continueLongAnswer(answer, hasRead: true, into: &effects) }
             case .history: watches.hub.sliceReturned()
+            case .leaseKeys(let listing): leaseCalls.finish(listing, effects.responses)
             }
         case .checkpointEnded(let reason): configuration.bbolt = .ended(reason: reason)
+        case .checkpointSizes(let sizes): commits.checkpoint = sizes
         case .diskSpace(let isLow):
             raft.reportDisk(isLow: isLow)
             space.watchDisks(raft, &state, now: self.now)
@@ -384,7 +387,8 @@ extension Replica {
 
     private mutating func handOverEntries(into effects: inout Effects) {
         defer { forgetOffered() }
-        guard let write = output.write else { return }
+        guard var write = output.write else { return }
+        if configuration.bbolt.isKept { commitAhead(in: &write) }
         let entries = output.entries
         output.entries = []
         if let snapshot = output.snapshot {

@@ -9,11 +9,15 @@ package enum DatabaseChoice {
         let (ours, theirs): (String, String) = (snap + "/lmdb", snap + "/db")
         let present: [String] = [ours, theirs].filter { (try? Files.kind($0)) == .file && Files.stamp($0)?.bytes != 0 }
         // A file with a digest is a snapshot that somebody has put there.
-        guard present.count == 2, let bolt = try? BoltReader(theirs), bolt.byteCount % 512 == 0, let index = appliedIndex(of: theirs) else {
+        guard present.count == 2, let bolt = try? BoltReader(unverified: theirs), bolt.byteCount % 512 == 0, let index = appliedIndex(of: theirs)
+        else {
             return present.first
         }
         // A checkpoint trails our database, but only it is safe to copy while it is written. It has no v2 keys.
-        if bolt.checkpointMark != nil { return SyncedEnd.isCopy(in: log) && (try? reader(ours).lastKey(of: .v2)) == nil ? theirs : ours }
+        if bolt.checkpointMark != nil {
+            let isPreferred: Bool = SyncedEnd.isCopy(in: log) && (try? reader(ours).lastKey(of: .v2)) == nil
+            return isPreferred && (try? BoltReader(theirs)) != nil ? theirs : ours
+        }
         // Upstream etcd has written it last: either after our database, or before an import by an earlier release.
         if appliedIndex(of: ours).map({ $0 <= index }) == true { return theirs }
         do throws(WALFileError) {
@@ -29,7 +33,7 @@ package enum DatabaseChoice {
             if Engine.isStore(at: path) {
                 try reader(path).scan(.meta) { key, value, _ in if key.array == MetaKey.consistentIndex.bytes { row = value.array } }
             } else {
-                row = try BoltReader(path).value(.consistentIndex)
+                row = try BoltReader(unverified: path).value(.consistentIndex)
             }
         } catch { return nil }
         return LogIndex((row ?? []).prefix(8).reduce(0) { $0 << 8 | UInt64($1) })

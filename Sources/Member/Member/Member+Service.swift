@@ -56,6 +56,7 @@ extension Member {
     private func setQuota(_ new: EtcdConfiguration) {
         let bytes = new.backendQuota ?? -1
         replicaInbox.post(.quota(bytes))
+        backgroundInbox.post(.quota(new.backendQuota))
         metrics.show(quotaBytes: bytes)
     }
 

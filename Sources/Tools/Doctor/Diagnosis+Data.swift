@@ -213,6 +213,15 @@ extension Diagnosis {
         let cure = "Finish the upgrade, one member at a time, and ask `etcdctl member can-stop` before each. See docs/operate/upgrades.md."
         findings.append(Finding(.mixedVersions, .warning, groups.dropFirst().flatMap(\.value), evidence, cure: cure))
     }
+
+    mutating func checkRollback() {
+        func isAtRisk(_ text: String) -> Bool { text.hasPrefix("not possible") || text.contains(", but ") }
+        let concerned: [Member] = answering.filter { isAtRisk($0.status?.rollback ?? "") }
+        guard !concerned.isEmpty else { return }
+        let evidence: String = concerned.map { "a rollback of \($0.label) is \($0.status?.rollback ?? "")" }.joined(separator: "; ")
+        let cure: String = "Remove the cause, or finish the move if you need no rollback. See docs/operate/upgrades.md, \"Roll back a trial\"."
+        findings.append(Finding(.rollbackAtRisk, .warning, concerned.map(\.id), evidence, cure: cure))
+    }
 }
 
 extension DoctorFacts {

@@ -49,6 +49,7 @@ package struct Diagnosis {
         checkWatchers()
         checkClocks()
         checkVersions()
+        checkRollback()
         checkAccess()
         findings = findings.filter { $0.severity == .critical } + findings.filter { $0.severity == .warning }
     }

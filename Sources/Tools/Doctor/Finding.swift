@@ -25,6 +25,7 @@ package struct Finding {
         case slowWatchers = "slow-watchers"
         case clockSkew = "clock-skew"
         case mixedVersions = "mixed-versions"
+        case rollbackAtRisk = "rollback-at-risk"
         case openCluster = "open-cluster"
         case openPeerPort = "open-peer-port"
     }

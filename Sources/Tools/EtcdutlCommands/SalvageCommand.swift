@@ -36,7 +36,7 @@ enum SalvageCommand {
             let lock: FileDescriptor = try StoppedMember.keepStopped(directory, timeout: input.flags.duration("timeout"))
             defer { _ = lock.path }
             let member: StoredFiles = try StoredFiles(directory, log: log, takesUncommitted: true)
-            if let bolt = member.database, bolt.hasSuffix("/db"), (try? BoltReader(bolt))?.checkpointMark == nil {
+            if let bolt = member.database, bolt.hasSuffix("/db"), (try? BoltReader(unverified: bolt))?.checkpointMark == nil {
                 throw ToolError("upstream etcd has written the newest database, \(bolt). Use etcdutl snapshot restore \(directory)")
             }
             let report: SalvageReport
@@ -68,7 +68,9 @@ enum SalvageCommand {
                     + "have changed other keys than before, and got other revisions: check them, and restore with --bump-revision and --mark-compacted"
             )
         }
-        if report.intactFrom == nil, let bolt = ["db", "db.damaged"].first(where: { (try? BoltReader("\(snap)/\($0)"))?.checkpointMark != nil }) {
+        if report.intactFrom == nil,
+            let bolt = ["db", "db.damaged"].first(where: { (try? BoltReader(unverified: "\(snap)/\($0)"))?.checkpointMark != nil })
+        {
             StandardStreams.errorLine("Note: the checkpoint \(snap)/\(bolt) may have more, but has no checksums; `etcdutl diff` compares the two")
         }
         try appendDigest(to: part.path)

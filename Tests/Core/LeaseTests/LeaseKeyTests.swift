@@ -37,15 +37,15 @@ private func bytes(_ text: String) -> Bytes { Bytes(text) }
         #expect(refusal == .notFound)
     }
 
-    @Test func `a time-to-live request returns the keys only if it asks for them`() throws {
+    @Test func `all attached keys are listed`() throws {
         var lessor = Lessor(minimumTTL: 2)
         lessor.promote(extension: .zero, now: start)
         _ = try lessor.grant(LeaseID(1), ttl: 10, now: start)
         try lessor.attach(bytes("z").span, to: LeaseID(1))
         try lessor.attach(bytes("y").span, to: LeaseID(1))
-        let shown = try lessor.timeToLive(LeaseID(1), withKeys: true, now: start)
-        let hidden = try lessor.timeToLive(LeaseID(1), withKeys: false, now: start)
-        #expect(shown.keys.map(\.string) == ["y", "z"] && hidden.keys.isEmpty)
+        var shown: Set<String> = []
+        lessor.forEachKey(of: LeaseID(1)) { shown.insert(Bytes(copying: $0).string).inserted }
+        #expect(shown == ["y", "z"])
     }
 
     @Test(arguments: 1...20)

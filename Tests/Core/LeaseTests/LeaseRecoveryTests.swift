@@ -60,7 +60,7 @@ private func row(_ key: [UInt8], _ value: [UInt8]) throws(LeaseError) -> LeaseRo
         #expect(row == LeaseRow(id: LeaseID(1), ttl: 600))
         let again = lessor.renew(LeaseID(1), now: start + .seconds(10))
         #expect(again == .renewed(ttl: 600))
-        let status = try lessor.timeToLive(LeaseID(1), withKeys: false, now: start + .seconds(10))
+        let status = try lessor.timeToLive(LeaseID(1), now: start + .seconds(10))
         #expect(status.ttl == 600)
     }
 

@@ -101,11 +101,11 @@ private func primary(minimumTTL: Int64 = 2, checkpointInterval: Interval? = nil)
         _ = try lessor.grant(LeaseID(1), ttl: 10, now: start)
         var seen: [Int64] = []
         for milliseconds in [0, 1, 999, 1000, 1001, 9_999, 10_000, 12_000] as [Int64] {
-            seen.append(try lessor.timeToLive(LeaseID(1), withKeys: false, now: start + .milliseconds(milliseconds)).ttl)
+            seen.append(try lessor.timeToLive(LeaseID(1), now: start + .milliseconds(milliseconds)).ttl)
         }
         #expect(seen == [10, 9, 9, 9, 8, 0, 0, 0])
         var refusal: LeaseError?
-        do { _ = try lessor.timeToLive(LeaseID(9), withKeys: true, now: start) } catch { refusal = error }
+        do { _ = try lessor.timeToLive(LeaseID(9), now: start) } catch { refusal = error }
         #expect(refusal == .notFound)
     }
 
@@ -114,10 +114,10 @@ private func primary(minimumTTL: Int64 = 2, checkpointInterval: Interval? = nil)
         _ = try lessor.grant(LeaseID(1), ttl: 10, now: start)
         lessor.demote()
         var refusal: LeaseError?
-        do { _ = try lessor.timeToLive(LeaseID(1), withKeys: false, now: after(1)) } catch { refusal = error }
+        do { _ = try lessor.timeToLive(LeaseID(1), now: after(1)) } catch { refusal = error }
         #expect(refusal == .notPrimary)
         lessor.promote(extension: .seconds(1), now: after(5))
-        let status = try lessor.timeToLive(LeaseID(1), withKeys: false, now: after(5))
+        let status = try lessor.timeToLive(LeaseID(1), now: after(5))
         #expect(status.grantedTTL == 10 && status.ttl == 11 && status.keys.isEmpty)
     }
 

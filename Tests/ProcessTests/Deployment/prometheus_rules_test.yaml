@@ -268,6 +268,7 @@ tests:
       - {series: 'etcd_server_quota_backend_bytes{job="etcd", instance="without a quota"}', values: -1x60}
       - {series: 'etcd_swift_tls_certificate_expiry_seconds{job="etcd", instance="a", certificate="client"}', values: 259200x60}
       - {series: 'etcd_swift_database_lost{job="etcd", instance="a"}', values: 1x60}
+      - {series: 'etcd_swift_rollback_risk{job="etcd", instance="a"}', values: 1x60}
       - {series: 'etcd_swift_tls_files_rejected{job="etcd", instance="a", certificate="client"}', values: 1x60}
       - {series: 'etcd_swift_client_watches{job="etcd", instance="a", client="10.0.0.1"}', values: 60000x60}
       - {series: 'etcd_backup_interval_seconds{job="backup", instance="a"}', values: 3600x60}
@@ -286,6 +287,7 @@ tests:
           - {labels: '{alertname="etcdDatabaseLost", severity="critical"}', value: 1}
           - {labels: '{alertname="etcdCertificateExpires", severity="warning"}', value: 1}
           - {labels: '{alertname="etcdCertificateFilesRejected", severity="warning"}', value: 1}
+          - {labels: '{alertname="etcdRollbackAtRisk", severity="warning"}', value: 1}
           - {labels: '{alertname="etcdClientWithManyWatches", severity="warning"}', value: 1}
           - {labels: '{alertname="etcdBackupTooOld", severity="critical"}', value: 1}
 

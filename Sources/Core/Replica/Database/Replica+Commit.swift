@@ -13,6 +13,10 @@ struct CommitTracking {
     var sealedAt: Instant
     /// The database's `EntryMark` is the latest possible one up to here.
     var marked = LogIndex.zero
+    /// With `--keep-bbolt`.
+    var checkpoint: CheckpointSizes?
+    /// An entry was applied that upstream etcd must not replay.
+    var isCheckpointDue: Bool = false
 }
 
 /// Hands writes to the database. When the database has them, raft snapshots shorten the log.
@@ -20,6 +24,10 @@ extension Replica {
     mutating func commitIfDue(into effects: inout Effects) {
         guard !isInstalling else { return }
         startSnapshotIfDue(into: &effects)
+        if commits.isCheckpointDue, commits.inFlight < configuration.commitsInFlight {
+            commits.isCheckpointDue = false
+            sealOpenBatch(isFinal: true, into: &effects)
+        }
         let open = state.store.backend.openOperations
         guard open > 0, commits.inFlight < configuration.commitsInFlight else { return }
         let isFull = open >= configuration.commitOperations || state.store.backend.openByteCount >= configuration.commitBytes

@@ -84,7 +84,7 @@ extension Replica {
         downgrade.targetVersion = state.membership.downgradeTarget?.description ?? ""
         response.downgradeInfo = downgrade
         response.storageVersion = state.reportedStorageVersion?.description ?? ""
-        response.rollback = configuration.bbolt.rollback(in: state.membership)
+        response.rollback = rollbackOutlook?.text ?? ""
         response.standbys = sites.standbys(raft, applied: state.applied, revision: state.store.currentRevision, now: now)
         response.errors = state.alarms.all().map { alarm in
             (alarm.member == .zero ? "" : "memberID:\(alarm.member) ") + "alarm:\(alarm.name ?? String(alarm.kind)) "

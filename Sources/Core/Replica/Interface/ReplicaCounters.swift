@@ -36,6 +36,8 @@ package struct ReplicaCounters: Sendable {
     package var slowRequests: UInt64 = 0
     /// Heartbeats, one for each other member, that this leader sent a whole interval too late.
     package var lateHeartbeats: UInt64 = 0
+    /// `RollbackOutlook.risk`.
+    package var rollbackRisk: Int = 0
     /// What requests keep the replica busy for, and how long clients wait for the answers.
     package var work: RequestTimes?
     package var answers: RequestTimes?
@@ -100,6 +102,7 @@ extension Replica {
         counters.sentEvents = watches.hub.sentEvents
         counters.pendingEvents = watches.hub.pendingEvents
         counters.isWithoutDatabase = isWithoutDatabase
+        counters.rollbackRisk = rollbackOutlook?.risk ?? 0
         counters.openReaders = state.store.backend.openReaders
         counters.authRevision = state.auth.revision
         counters.quotas = quotas.reports

@@ -59,12 +59,11 @@ struct ForwardedLeaseCall {
         try state.checkLeaseKeys(lease, .write, state.auth.leaseAccess(user))
     }
 
-    /// The keys that an answer names. The leader knows them better than this member does.
-    private func checkRead(_ keys: [[UInt8]], _ state: inout ReplicatedState, now: Instant) throws(CallError) {
-        guard state.auth.isEnabled, !keys.isEmpty else { return }
+    /// The keys that an answer may name; nil: all. The leader knows better than this member which ones it does name.
+    func readableKeys(_ state: inout ReplicatedState, now: Instant) throws(CallError) -> KeyIntervals? {
+        guard state.auth.isEnabled, withKeys, !isFromPeer else { return nil }
         let user = try state.user(origin.caller, in: origin.block, now: now)
-        let access = state.auth.leaseAccess(user)
-        for key in keys { try state.checkRead(access, key.rawSpan, RawSpan()) }
+        do throws(AuthError) { return try state.auth.readableKeys(state.auth.leaseAccess(user)) } catch { throw CallError(error) }
     }
 
     // MARK: Answers
@@ -86,37 +85,13 @@ struct ForwardedLeaseCall {
         responses.finishStreamMessage(ticket, from: start, shared: nil)
     }
 
-    func answerTimeToLive(
-        _ found: Etcdserverpb.LeaseTimeToLiveResponse?, stamp: ResponseStamp, _ state: inout ReplicatedState, now: Instant,
-        _ responses: ResponseBuilder
-    ) {
-        if isFromPeer {
-            guard let found else { return responses.failPeer(ticket, status: 404, "lease not found\n") }
-            let start = responses.bytes.count
-            LeaseInternal.encode(found, into: &responses.bytes)
-            return responses.finishMessage(ticket, from: start)
-        }
-        do throws(CallError) { try checkRead(found?.keys ?? [], &state, now: now) } catch { return responses.fail(ticket, error) }
-        var response = found ?? .with { $0.ttl = -1 }
+    func answerNotFound(stamp: ResponseStamp, _ state: borrowing ReplicatedState, _ responses: ResponseBuilder) {
+        guard !isRenewal, !isFromPeer else { return answerRenewal(ttl: nil, stamp: stamp, state, responses) }
+        var response = Etcdserverpb.LeaseTimeToLiveResponse()
         response.id = lease.rawValue
+        response.ttl = -1
         response.header = state.header(stamp)
         responses.answer(ticket, response)
-    }
-
-    /// Answers with what the leader has said. False if that is a failure, cannot be decoded, or is for another lease.
-    func relay(_ answer: PeerAnswer, stamp: ResponseStamp, _ state: inout ReplicatedState, now: Instant, _ responses: ResponseBuilder) -> Bool {
-        switch answer {
-        case .body(let body) where isRenewal:
-            guard let response = try? Etcdserverpb.LeaseKeepAliveResponse(decoding: body.span), response.id == lease.rawValue else { return false }
-            answerRenewal(ttl: response.ttl, stamp: stamp, state, responses)
-        case .body(let body):
-            guard let response = try? LeaseInternal.response(body.span), response.id == lease.rawValue else { return false }
-            answerTimeToLive(response, stamp: stamp, &state, now: now, responses)
-        case .status(404, _) where isRenewal: answerRenewal(ttl: nil, stamp: stamp, state, responses)
-        case .status(404, _): answerTimeToLive(nil, stamp: stamp, &state, now: now, responses)
-        case .status, .unreachable: return false
-        }
-        return true
     }
 
     func giveUp(hasLeader: Bool, _ responses: ResponseBuilder) {
@@ -126,7 +101,7 @@ struct ForwardedLeaseCall {
 }
 
 /// leasepb.LeaseInternalRequest and LeaseInternalResponse. Both consist of one message as field 1.
-private enum LeaseInternal {
+enum LeaseInternal {
     static func request(_ lease: LeaseID, withKeys: Bool) -> Bytes {
         let inner = Etcdserverpb.LeaseTimeToLiveRequest.with {
             $0.id = lease.rawValue
@@ -143,7 +118,7 @@ private enum LeaseInternal {
         do throws(WireError) { return try .init(decoding: inner(span)) } catch { throw .malformed(error) }
     }
 
-    static func response(_ span: RawSpan) throws(WireError) -> Etcdserverpb.LeaseTimeToLiveResponse { try .init(decoding: inner(span)) }
+    static func response(_ span: RawSpan) throws(WireError) -> Bytes { Bytes(copying: try inner(span)) }
 
     static func encode(_ response: Etcdserverpb.LeaseTimeToLiveResponse, into buffer: inout ByteBuffer) {
         var response = response

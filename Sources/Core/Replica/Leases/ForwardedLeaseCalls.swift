@@ -23,6 +23,10 @@ struct ForwardedLeaseCalls {
     /// When the first call is to be repeated or given up, or earlier.
     private var nextLook = Instant.distantFuture
     private let countMax: Int
+    /// Long lists of keys for the pool of readers.
+    var reads: [ReadWork] = []
+    /// Those, and the ones that the readers have.
+    private(set) var longListings: Int = 0
 
     /// The time between two attempts (limits.tsv, "leader-forward retry interval (lease renew over HTTP)").
     private static let retryInterval = Interval.milliseconds(50)
@@ -76,8 +80,42 @@ struct ForwardedLeaseCalls {
     ) {
         guard let entry = waiting[number] else { return }
         precondition(entry.nextTry == nil, "only a question gets an answer")
-        if entry.call.relay(answer, stamp: stamp, &state, now: now, responses[Int(entry.call.loop)]) { return remove(number) }
+        if relay(answer, to: entry.call, stamp: stamp, &state, now: now, responses[Int(entry.call.loop)]) { return remove(number) }
         set(number, entry.call, nextTry: now + Self.retryInterval)
+    }
+
+    /// False if the answer is a failure, cannot be decoded, or is for another lease.
+    private mutating func relay(
+        _ answer: PeerAnswer, to call: ForwardedLeaseCall, stamp: ResponseStamp, _ state: inout ReplicatedState, now: Instant,
+        _ responses: ResponseBuilder
+    ) -> Bool {
+        switch answer {
+        case .body(let body) where call.isRenewal:
+            guard let response = try? Etcdserverpb.LeaseKeepAliveResponse(decoding: body.span), response.id == call.lease.rawValue else {
+                return false
+            }
+            call.answerRenewal(ttl: response.ttl, stamp: stamp, state, responses)
+        case .body(let body):
+            guard let found = try? LeaseInternal.response(body.span) else { return false }
+            return begin(LeaseListing(found, for: call, stamp: stamp, &state, now: now), responses)
+        case .status(404, _): call.answerNotFound(stamp: stamp, state, responses)
+        case .status, .unreachable: return false
+        }
+        return true
+    }
+
+    /// A short one is answered at once. False: it is of no use.
+    mutating func begin(_ listing: LeaseListing, _ responses: ResponseBuilder) -> Bool {
+        guard listing.isLong else { return listing.answer(responses) }
+        reads.append(ReadWork(task: .leaseKeys(listing)))
+        longListings += 1
+        return true
+    }
+
+    mutating func finish(_ listing: LeaseListing, _ responses: [ResponseBuilder]) {
+        longListings -= 1
+        let responses: ResponseBuilder = responses[Int(listing.call.loop)]
+        if !listing.answer(responses) { listing.call.giveUp(hasLeader: true, responses) }
     }
 
     /// Another member leads. The former leader may never answer, and if it does, there is no call of that number any more.

@@ -28,6 +28,7 @@ extension Replica {
 
     /// Part of every turn. Answers, repeats or gives up the calls that wait.
     mutating func continueForwardedLeaseCalls(into effects: inout Effects) {
+        defer { if !leaseCalls.reads.isEmpty { effects.reads += exchange(&leaseCalls.reads, with: []) } }
         guard let deadline = leaseCalls.nextDeadline else { return }
         guard leaseLeadership.takeNews() && knowsLeases(through: raft.committed) || deadline <= now else { return }
         for (number, call) in leaseCalls.inOrder {
@@ -119,16 +120,27 @@ extension Replica {
         var response = Etcdserverpb.LeaseTimeToLiveResponse()
         response.id = call.lease.rawValue
         do throws(LeaseError) {
-            let status = try state.lessor.timeToLive(call.lease, withKeys: call.withKeys, now: now)
+            let status = try state.lessor.timeToLive(call.lease, now: now)
             response.ttl = status.ttl
             response.grantedTTL = status.grantedTTL
-            response.keys = status.keys.map(\.array)
-            noteList(bytes: status.keys.reduce(0) { $0 + 16 + $1.count })
-            call.answerTimeToLive(response, stamp: stamp, &state, now: now, responses)
         } catch {
             guard error != .notPrimary else { return false }
-            call.answerTimeToLive(nil, stamp: stamp, &state, now: now, responses)
+            call.answerNotFound(stamp: stamp, state, responses)
+            return true
         }
-        return true
+        var found = ByteBuffer()
+        response.encode(into: &found)
+        if call.withKeys {
+            // One long list at a time bounds the memory, and leaves a reader to others.
+            let bytesMax: Int = leaseCalls.longListings == 0 ? .max : LeaseListing.shortBytesMax
+            state.lessor.forEachKey(of: call.lease) { key in
+                found.appendField(LeaseListing.keyTag, key)
+                return found.count <= bytesMax
+            }
+            guard found.count <= bytesMax else { return false }
+            noteList(bytes: 2 * found.count)
+        }
+        let listing = LeaseListing(Bytes(found.freeze()), for: call, stamp: stamp, &state, now: now)
+        return leaseCalls.begin(listing, responses)
     }
 }

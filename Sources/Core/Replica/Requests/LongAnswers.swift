@@ -12,6 +12,7 @@ package struct ReadWork: Sendable {
     enum Task {
         case answer(RowJob, ClientStream)
         case history(HistorySlice)
+        case leaseKeys(LeaseListing)
     }
 
     let task: Task
@@ -21,6 +22,7 @@ package struct ReadWork: Sendable {
         switch task {
         case .answer(let job, _): job.run()
         case .history(let slice): slice.run()
+        case .leaseKeys(let listing): listing.run()
         }
     }
 }

@@ -180,7 +180,8 @@ extension Replica {
             turn.spend(bytes: keys << 10)
         }
         // The estimate may look at many rows. A transaction that its user may not run is refused where it would have its effect.
-        if try mayRunTxn(request, batch, message), !isAffordable(state.plan.isReadOnly, in: message) { throw .transactionTooCostly }
+        let isPermitted: Bool = try mayRunTxn(request, batch, message)
+        if isPermitted, !isAffordable(state.plan.isReadOnly, in: message) { throw .transactionTooCostly }
         if state.plan.isReadOnly {
             guard state.plan.isSerializable else { return try gather(request, batch) }
             try checkOutstanding(responses)
@@ -195,8 +196,8 @@ extension Replica {
             countRead(WaitingRequest(request, of: batch), answerBytes: responses.producedBytes - produced)
             return
         }
-        if configuration.bbolt.isKept, !isLeaderless, try mayRunTxn(request, batch, message), let failure = state.foreseeFailure(in: message) {
-            // Behind a read barrier the failure is a linearizable answer, and needs no entry that a rollback would replay.
+        if let failure = try failureToKeepOutOfLog(request, batch, isPermitted: isPermitted) {
+            // Behind a read barrier the failure is a linearizable answer, and needs no entry that upstream etcd would read.
             guard batch.isAtBarrier else { return postpone(request, batch) }
             throw failure
         }

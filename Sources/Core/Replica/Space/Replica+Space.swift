@@ -20,7 +20,7 @@ extension Replica {
             if isCurrent, let revision = space.takeCompaction(state, now: now) { proposeCompaction(to: revision) }
         }
         if isCurrent { space.endAlarmsWithoutCause(raft, state, now: now) }
-        let isReady: Bool = isCurrent && !jobs.isDefragmenting && !disk.isDatabaseStalled
+        let isReady: Bool = isCurrent && !jobs.isDefragmenting && !disk.isDatabaseStalled && !defragmentationEndsRollback
         if space.shrinksFile(state, isReady: isReady, isDiskLow: raft.report.isDiskLow, now: now) {
             sealOpenBatch(into: &effects)
             jobs.start(.defragment, waiter: nil, into: &effects)

@@ -50,6 +50,8 @@ struct AppliedRequest {
         static let clusterVersionSet = Notices(rawValue: 8)
         /// Another member has named a site for the first time. It may have run an earlier release, which did not store this member's.
         static let siteLearnt: Notices = Notices(rawValue: 16)
+        /// A transaction has failed in a way that upstream etcd may not repeat when it replays the entry.
+        static let unsafeToReplay: Notices = Notices(rawValue: 32)
     }
 
     var result: Result

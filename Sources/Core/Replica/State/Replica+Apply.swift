@@ -93,14 +93,15 @@ extension Replica {
         if let call { trackedCalls.note(call, applied.result, response: responses.bytes, from: start, at: entry.index, now: now) }
         switch applied.result {
         case .answered where waiter.method == .authenticate: loginApplied(request.id, waiter, from: start, into: &effects)
+        case .answered where waiter.method == .roleGrantPermission: grantApplied(request, in: data, waiter, from: start, responses)
         case .answered: responses.finishMessage(waiter.ticket, from: start)
         case .answeredAfterCompaction(let revision):
             responses.bytes.truncate(to: start)
             compactions.waiting.append((revision, waiter))
         case .failed(let error):
             // A tracked call has one entry at most. Its proxy sends it anew.
-            if error == .grpc(.authOldRevision), call == nil, proposeAgain(overtaken: request, in: data, for: waiter) { return }
-            responses.fail(waiter.ticket, error)
+            guard error == .grpc(.authOldRevision), call == nil else { return responses.fail(waiter.ticket, error) }
+            do throws(CallError) { try proposeAgain(overtaken: request, in: data, for: waiter) } catch { responses.fail(waiter.ticket, error) }
         }
     }
 
@@ -113,6 +114,7 @@ extension Replica {
         if notices.contains(.siteLearnt), leadership.isAnnounced, !configuration.site.isEmpty {
             (leadership.isAnnounced, leadership.nextAnnouncement) = (false, now)
         }
+        if notices.contains(.unsafeToReplay), configuration.bbolt.isKept { commits.isCheckpointDue = true }
         if notices.contains(.clusterVersionSet) { monitors.versions.proposedUntil = now }
     }
 }

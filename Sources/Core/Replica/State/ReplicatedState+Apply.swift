@@ -47,6 +47,7 @@ extension ReplicatedState {
         } catch {
             out.truncate(to: start)
             _ = store.takeGaps()
+            if request.kind == .txn, error.mayDifferUpstream { notices.insert(.unsafeToReplay) }
             result = .failed(error)
         }
         assert(leasesSeen == changes.changes.count || store.backend.isDamaged, "every change must reach the lessor")
@@ -76,7 +77,7 @@ extension ReplicatedState {
         try checkPut(access, put, in: body)
         try checkSpace(cost: Quota.cost(ofPut: put))
         #if PLANTED_BUGS
-            let status = try? lessor.timeToLive(LeaseID(put.lease), withKeys: false, now: now)
+            let status = try? lessor.timeToLive(LeaseID(put.lease), now: now)
             if PlantedBug.isActive(.applyByLocalClock), status?.ttl == 0 { throw .grpc(.leaseNotFound) }
         #endif
         let leaseExists = put.lease == 0 || lessor.contains(LeaseID(put.lease))
@@ -124,17 +125,8 @@ extension ReplicatedState {
         return unknown
     }
 
-    /// The error of the transaction in `plan` if it were applied now. Only for one that upstream etcd may replay differently: that skips its ranges,
-    /// and so applies its puts (etcd #18667), and panics if a put keeps the value or lease of a key that it has just deleted.
+    /// The error of the transaction in `plan` if it were applied now.
     mutating func foreseeFailure(in message: RawSpan) -> CallError? {
-        let isAtRisk: Bool = plan.operations.contains { operation in
-            switch operation {
-            case .range(let range): range.revision != 0
-            case .put(let put): put.ignoreValue || put.ignoreLease
-            case .none, .deleteRange, .txn: false
-            }
-        }
-        guard isAtRisk else { return nil }
         let unknown: Set<LeaseID> = Self.unknownLeases(of: plan, lessor)
         do throws(StoreError) { try store.check(&plan, in: message) { !unknown.contains($0) } } catch { return CallError(error) }
         return nil

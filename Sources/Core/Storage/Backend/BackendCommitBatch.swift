@@ -29,7 +29,7 @@ package final class CommitBatch: Sendable {
     }
 
     /// Bytes of keys and values.
-    var byteCount: Int { rows.bytes.count + changes.reduce(0) { $0 + $1.byteCount } }
+    package var byteCount: Int { rows.bytes.count + changes.reduce(0) { $0 + $1.byteCount } }
 }
 
 /// The latest state of each key of one bucket (not `key`) that was written since the last seal.

@@ -28,6 +28,8 @@ package struct BackendCompaction: Sendable {
     /// The checksum over the rows read. Complete when done, and only if no earlier run of this compaction had deleted rows.
     package private(set) var hash = HashRows.seed
     package private(set) var deletedRows = 0
+    /// By the last slice.
+    package private(set) var lastDeleted: [Revision] = []
 
     /// `dropped` ascends, all ≤ revision. `keepsNothing`: no key was alive at `revision`.
     package init(revision: Int64, previous: Int64, dropped: [Revision], keepsNothing: Bool) {
@@ -64,6 +66,7 @@ package struct BackendCompaction: Sendable {
         if case .lmdb(let store) = writer.engine { store.keptRows.withLock { $0 += slice.kept } }
         self = after
         deletedRows += slice.doomed.count
+        lastDeleted = slice.doomed.map(\.revision)
         return isLast ? .done : .more
     }
 

@@ -24,6 +24,7 @@ extension BackendError {
         switch self {
         case .corrupt(_, let reason), .notOurs(_, let reason): reason
         case .bolt(.malformed(let path, let page, let reason)): "page \(page) of \(path): \(reason)"
+        case .bolt(.inconsistentCheckpoint(let path)): "\(path) does not match its checksum"
         case .foreignBoltDatabase, .newerFormat, .locked, .full, .system, .bolt(.unreadable), .bolt(.missingBucket), .bolt(.unknownBucket): nil
         }
     }

@@ -26,6 +26,8 @@ enum BoltFormat {
     /// A bucket up to this size is stored within its parent.
     static let inlineBytesMax = pageBytes / 4
 
+    static func pageCount(ofBytes bytes: Int) -> Int { (bytes + pageBytes - 1) / pageBytes }
+
     static func checksum(_ bytes: RawSpan) -> UInt64 {
         var sum: UInt64 = 0xCBF2_9CE4_8422_2325
         for index in 0..<bytes.byteCount { sum = (sum ^ UInt64(bytes.byte(at: index))) &* 0x0000_0100_0000_01B3 }
@@ -45,6 +47,16 @@ extension ByteBuffer {
     mutating func append(littleEndian value: UInt16) {
         append(UInt8(truncatingIfNeeded: value))
         append(UInt8(truncatingIfNeeded: value >> 8))
+    }
+
+    /// A page with all its overflow pages, padded with zeros. `appendBody` has to append `bodyBytes`.
+    mutating func appendBoltPage(id: UInt64, flags: UInt16, count: Int, bodyBytes: Int, _ appendBody: (inout ByteBuffer) -> Void) {
+        let bytes: Int = BoltFormat.headerBytes + bodyBytes
+        let pages: Int = BoltFormat.pageCount(ofBytes: bytes)
+        appendBoltHeader(id: id, flags: flags, count: count, overflow: pages - 1)
+        appendBody(&self)
+        append(zeros: pages * BoltFormat.pageBytes - bytes)
+        precondition(self.count % BoltFormat.pageBytes == 0, "a page is not as long as announced")
     }
 
     mutating func appendBoltHeader(id: UInt64, flags: UInt16, count: Int, overflow: Int = 0) {

@@ -35,6 +35,9 @@ struct BoltPageWriter: ~Copyable {
     private var pending = ByteBuffer()
     /// Number of the page that the next `append` writes; at the end, the file's number of pages.
     private(set) var nextPage: UInt64 = 3
+    private var checkpoint: CheckpointFile?
+    /// The pages that it has taken.
+    private(set) var placed: [BoltExtent] = []
 
     private static let pendingBytesMax = 1 << 18
 
@@ -47,22 +50,21 @@ struct BoltPageWriter: ~Copyable {
         appendFirstPages(layout, origin, descent, namesRowPages)
     }
 
-    /// For a file whose first pages somebody else writes.
-    init(_ output: any BoltOutput, from page: UInt64) { (self.output, nextPage) = (output, page) }
+    /// Leaves the places of the pages to a checkpoint.
+    init(placingIn checkpoint: CheckpointFile) { self.checkpoint = checkpoint }
 
     /// Adds a page with all its overflow pages, padded with zeros. `appendBody` has to append `bodyBytes`. Returns the page's number.
     mutating func append(
         flags: UInt16, count: Int, bodyBytes: Int, _ appendBody: (inout ByteBuffer) -> Void
     ) throws(BackendError) -> UInt64 {
+        if let extent = checkpoint?.write(flags: flags, count: count, bodyBytes: bodyBytes, appendBody) {
+            placed.append(extent)
+            return UInt64(extent.first)
+        }
         let id = nextPage
-        let bytes = BoltFormat.headerBytes + bodyBytes
-        let pages = (bytes + BoltFormat.pageBytes - 1) / BoltFormat.pageBytes
-        nextPage += UInt64(pages)
+        nextPage += UInt64(BoltFormat.pageCount(ofBytes: BoltFormat.headerBytes + bodyBytes))
         guard output != nil else { return id }
-        pending.appendBoltHeader(id: id, flags: flags, count: count, overflow: pages - 1)
-        appendBody(&pending)
-        pending.append(zeros: pages * BoltFormat.pageBytes - bytes)
-        precondition(pending.count % BoltFormat.pageBytes == 0, "a page is not as long as announced")
+        pending.appendBoltPage(id: id, flags: flags, count: count, bodyBytes: bodyBytes, appendBody)
         if pending.count >= Self.pendingBytesMax { try flush() }
         return id
     }

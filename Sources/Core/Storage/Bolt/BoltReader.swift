@@ -11,6 +11,12 @@ package final class BoltReader {
     package let pageBytes: Int
     /// Number of the file's last transaction.
     package let transaction: UInt64
+    /// What `BoltCheckpoint` has left in the meta page in effect. Nil once bbolt has written the file.
+    package let checkpointMark: UInt64?
+    /// See `BoltExtent`. Earlier releases wrote none.
+    let checkpointDigest: UInt64?
+    /// The file ends before the pages of its last transaction.
+    let isCut: Bool
     /// Page numbers from this one on are not in use.
     private let pageEnd: UInt64
     private let root: UInt64
@@ -26,13 +32,14 @@ package final class BoltReader {
     /// The largest run of overflow pages accepted as valid; etcd's requests are far smaller.
     static let runBytesMax = 1 << 31
 
-    package init(_ path: String) throws(BoltError) {
+    /// Leaves out the comparison with a checkpoint's digest.
+    package init(unverified path: String) throws(BoltError) {
         let descriptor = unsafe csystem_open_for_reading(path)
         guard descriptor >= 0 else { throw Self.unreadable(path, "opening") }
         do throws(BoltError) {
             var status = stat()
             guard unsafe fstat(descriptor, &status) == 0 else { throw Self.unreadable(path, "reading the size") }
-            let meta = try BoltMeta.read(descriptor, path)
+            let meta = try BoltMeta.read(descriptor, path, fileBytes: Int(status.st_size))
             self.path = path
             self.descriptor = descriptor
             byteCount = Int64(status.st_size)
@@ -40,6 +47,9 @@ package final class BoltReader {
             transaction = meta.transaction
             pageEnd = meta.pageEnd
             root = meta.root
+            checkpointMark = meta.checkpoint?.mark
+            checkpointDigest = meta.checkpoint?.digest == 0 ? nil : meta.checkpoint?.digest
+            isCut = meta.isCut
         } catch {
             close(descriptor)
             throw error
@@ -158,21 +168,11 @@ package final class BoltReader {
         throw malformed(page.id, "the tree is deeper than \(Self.depthMax) pages")
     }
 
-    /// The children of the last branch page of each level, from the root down.
-    func lastBranches(of bucket: BoltBucket) throws(BoltError) -> [[(key: [UInt8], page: UInt64)]] {
-        guard case .page(let root) = bucket.contents else { return [] }
-        var branches: [[(key: [UInt8], page: UInt64)]] = []
-        while case let page = try self.page(branches.last?.last?.page ?? root), !page.isLeaf {
-            guard branches.count < Self.depthMax else { throw malformed(page.id, "the tree is deeper than \(Self.depthMax) pages") }
-            var children: [(key: [UInt8], page: UInt64)] = []
-            for index in 0..<page.count {
-                let element: BoltPage.BranchElement
-                do { element = try page.branchElement(index) } catch { throw malformed(page.id, error.reason) }
-                children.append((page.span(element.key).array, element.page))
-            }
-            branches.append(children)
-        }
-        return branches
+    /// Of the root bucket, and of each other that is not inline.
+    func rootPages() throws(BoltError) -> [UInt64] {
+        var roots: [UInt64] = [root]
+        for case .page(let page) in try buckets().map(\.contents) { roots.append(page) }
+        return roots
     }
 
     package func value(_ key: MetaKey) throws(BoltError) -> [UInt8]? {
@@ -182,14 +182,6 @@ package final class BoltReader {
             if cursor.key.array == key.bytes { return cursor.value.array }
         }
         return nil
-    }
-
-    /// What `BoltCheckpoint` has left in the meta page in effect. Nil once bbolt has written the file.
-    package var checkpointMark: UInt64? {
-        guard let page = try? pages(transaction % 2, count: 1), page.span.loadLittleEndian64(at: BoltOrigin.offset) == BoltCheckpoint.magic else {
-            return nil
-        }
-        return page.span.loadLittleEndian64(at: BoltOrigin.offset + 8)
     }
 
     /// A cursor before the bucket's first entry.

@@ -5,27 +5,8 @@ import EtcdBase
 /// A page is written when the next entry does not fit; its first key and number then go to the level above. A leaf that would be left with much
 /// free space gets overflow pages and goes on: entries of 4 KB would otherwise take 8 KB each.
 struct BoltTreeWriter: ~Copyable {
-    /// Elements of a page being filled: the keys and values, and each one's sizes.
-    private struct Leaf: ~Copyable {
-        var elements: [(flags: UInt32, key: UInt32, value: UInt32)] = []
-        /// Nothing of entries that were only counted.
-        var bytes = ByteBuffer()
-        /// Of all keys and values.
-        var entryBytes = 0
-
-        var pageBytes: Int { BoltFormat.headerBytes + elements.count * BoltFormat.elementBytes + entryBytes }
-
-        /// Whether an entry of so many bytes belongs on the next leaf.
-        func isFull(for entryBytes: Int) -> Bool {
-            guard !elements.isEmpty else { return false }
-            let room = BoltFormat.pageBytes * ((pageBytes + BoltFormat.pageBytes - 1) / BoltFormat.pageBytes)
-            guard pageBytes + BoltFormat.elementBytes + entryBytes > room else { return false }
-            return room - pageBytes <= room / 16 || room >= Self.bytesMax
-        }
-
-        /// etcd reads and writes a leaf as a whole.
-        private static let bytesMax = 64 << 10
-    }
+    /// etcd reads and writes a leaf as a whole.
+    private static let leafBytesMax: Int = 64 << 10
 
     private struct Branch {
         var children: [(key: [UInt8], page: UInt64)] = []
@@ -33,20 +14,19 @@ struct BoltTreeWriter: ~Copyable {
         var hasWritten = false
     }
 
-    private var leaf = Leaf()
+    private var leaf = BoltLeaf()
     private var firstKey: [UInt8] = []
     private var levels: [Branch] = [Branch()]
     private(set) var entries = 0
 
     init() {}
 
-    /// Goes on behind the last entry of a tree that is in the file already. Only its last branch page of each level is written again.
-    init(continuing branches: [[(key: [UInt8], page: UInt64)]]) {
-        levels = branches.reversed().enumerated().map { level, all in
-            let children: [(key: [UInt8], page: UInt64)] = level == 0 ? all : Array(all.dropLast())
-            let bytes: Int = children.reduce(BoltFormat.headerBytes) { $0 + BoltFormat.elementBytes + $1.key.count }
-            return Branch(children: children, bytes: bytes, hasWritten: level < branches.count - 1)
-        }
+    /// Whether an entry of so many bytes belongs on the next leaf.
+    private func isLeafFull(for entryBytes: Int) -> Bool {
+        guard leaf.count > 0 else { return false }
+        let room = BoltFormat.pageBytes * BoltFormat.pageCount(ofBytes: leaf.pageBytes)
+        guard leaf.pageBytes + BoltFormat.elementBytes + entryBytes > room else { return false }
+        return room - leaf.pageBytes <= room / 16 || room >= Self.leafBytesMax
     }
 
     /// Requires a key greater than the last one, and sizes below 2 GiB.
@@ -63,18 +43,15 @@ struct BoltTreeWriter: ~Copyable {
         _ key: RawSpan, valueBytes: Int, isBucket: Bool = false, to file: inout BoltPageWriter
     ) throws(BackendError) {
         let bytes = key.byteCount + valueBytes
-        if leaf.isFull(for: bytes) { try writeLeaf(to: &file) }
-        if leaf.elements.isEmpty { firstKey = key.array }
-        leaf.elements.append((isBucket ? BoltFormat.bucketElementFlag : 0, UInt32(key.byteCount), UInt32(valueBytes)))
-        leaf.entryBytes += bytes
+        if isLeafFull(for: bytes) { try writeLeaf(to: &file) }
+        if leaf.count == 0 { firstKey = key.array }
+        leaf.addElement(keyBytes: key.byteCount, valueBytes: valueBytes, isBucket: isBucket)
         entries += 1
     }
 
-    /// Writes the remaining pages and returns the number of the root's page. More entries may follow, for a later root.
+    /// Writes the remaining pages and returns the number of the root's page.
     mutating func finish(in file: inout BoltPageWriter) throws(BackendError) -> UInt64 {
-        if !leaf.elements.isEmpty || !hasWrittenPages { try writeLeaf(to: &file) }
-        let open: [Branch] = levels
-        defer { levels = open }
+        if leaf.count > 0 || !hasWrittenPages { try writeLeaf(to: &file) }
         var number = 0
         while levels[number].hasWritten || levels[number].children.count > 1 {
             if !levels[number].children.isEmpty { try writeBranch(number, to: &file) }
@@ -92,37 +69,22 @@ struct BoltTreeWriter: ~Copyable {
         var value = ByteBuffer()
         value.append(littleEndian: UInt64(0))
         value.append(littleEndian: UInt64(0))
-        value.appendBoltHeader(id: 0, flags: BoltFormat.leafFlag, count: leaf.elements.count)
-        Self.appendBody(of: leaf, to: &value)
+        value.appendBoltHeader(id: 0, flags: BoltFormat.leafFlag, count: leaf.count)
+        leaf.appendBody(to: &value)
         return Bytes(value.freeze())
     }
 
     var hasWrittenPages: Bool { levels[0].hasWritten || !levels[0].children.isEmpty }
 
-    private static func appendBody(of leaf: borrowing Leaf, to body: inout ByteBuffer) {
-        var position = UInt32(leaf.elements.count * BoltFormat.elementBytes)
-        for element in leaf.elements {
-            body.append(littleEndian: element.flags)
-            body.append(littleEndian: position)
-            body.append(littleEndian: element.key)
-            body.append(littleEndian: element.value)
-            position = position + element.key + element.value - UInt32(BoltFormat.elementBytes)
-        }
-        body.append(leaf.bytes.span)
-        body.append(zeros: leaf.entryBytes - leaf.bytes.count)
-    }
-
     private mutating func writeLeaf(to file: inout BoltPageWriter) throws(BackendError) {
         let page = try file.append(
-            flags: BoltFormat.leafFlag, count: leaf.elements.count, bodyBytes: leaf.pageBytes - BoltFormat.headerBytes
-        ) { Self.appendBody(of: leaf, to: &$0) }
-        leaf.elements.removeAll(keepingCapacity: true)
-        leaf.entryBytes = 0
-        leaf.bytes.removeAll(keepingCapacity: leaf.bytes.capacity <= 1 << 16)
+            flags: BoltFormat.leafFlag, count: leaf.count, bodyBytes: leaf.pageBytes - BoltFormat.headerBytes
+        ) { leaf.appendBody(to: &$0) }
+        leaf.removeAll()
         try addChild(firstKey, page, level: 0, to: &file)
     }
 
-    private mutating func addChild(_ key: [UInt8], _ page: UInt64, level: Int, to file: inout BoltPageWriter) throws(BackendError) {
+    mutating func addChild(_ key: [UInt8], _ page: UInt64, level: Int, to file: inout BoltPageWriter) throws(BackendError) {
         if level == levels.count { levels.append(Branch()) }
         let bytes = BoltFormat.elementBytes + key.count
         if levels[level].children.count >= 3, levels[level].bytes + bytes > BoltFormat.pageBytes {
@@ -135,9 +97,8 @@ struct BoltTreeWriter: ~Copyable {
         levels[level].bytes += bytes
     }
 
-    private mutating func writeBranch(_ level: Int, to file: inout BoltPageWriter) throws(BackendError) {
-        let children = levels[level].children
-        var body = ByteBuffer(capacity: levels[level].bytes)
+    static func branchBody(_ children: [(key: [UInt8], page: UInt64)]) -> ByteBuffer {
+        var body = ByteBuffer(capacity: BoltFormat.pageBytes)
         var position = UInt32(children.count * BoltFormat.elementBytes)
         for child in children {
             body.append(littleEndian: position)
@@ -146,6 +107,12 @@ struct BoltTreeWriter: ~Copyable {
             position = position + UInt32(child.key.count) - UInt32(BoltFormat.elementBytes)
         }
         for child in children { body.append(child.key) }
+        return body
+    }
+
+    private mutating func writeBranch(_ level: Int, to file: inout BoltPageWriter) throws(BackendError) {
+        let children = levels[level].children
+        let body: ByteBuffer = Self.branchBody(children)
         let page = try file.append(flags: BoltFormat.branchFlag, count: children.count, bodyBytes: body.count) { $0.append(body.span) }
         levels[level] = Branch(hasWritten: true)
         try addChild(children[0].key, page, level: level + 1, to: &file)

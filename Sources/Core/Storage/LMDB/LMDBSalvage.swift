@@ -61,7 +61,7 @@ struct LMDBSalvage: ~Escapable {
     /// Takes damaged rows from a bbolt file, if their checksums here confirm what that has.
     @_lifetime(self: copy self)
     mutating func repair(from path: String) throws(BoltError) {
-        let reader: BoltReader = try BoltReader(path)
+        let reader: BoltReader = try BoltReader(unverified: path)
         let wanted: Set<[UInt8]> = Set(damaged.map(\.key))
         guard !wanted.isEmpty, let bucket = try reader.buckets().first(where: { $0.text == Bucket.key.name }) else { return }
         defer { rows.sort { $0.revision < $1.revision } }

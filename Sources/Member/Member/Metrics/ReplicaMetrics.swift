@@ -180,6 +180,11 @@ final class ReplicaMetrics: Sendable {
             isCounter: true
         ) { Double($0.lateHeartbeats) },
         Row(
+            name: "etcd_swift_rollback_risk", help: "With --keep-bbolt: 1 if a rollback to upstream etcd is at risk, 2 if it is not possible; else 0."
+        ) {
+            Double($0.rollbackRisk)
+        },
+        Row(
             name: "etcd_server_slow_read_indexes_total", help: "Rounds of linearizable reads that no leader has confirmed in time.",
             isCounter: true
         ) { Double($0.slowReadIndexes) },

@@ -73,7 +73,7 @@ extension Bootstrap {
         if (try? Files.read(directory.keepBboltFile))?.string != setting { try Files.replace(directory.keepBboltFile, with: Bytes(setting)) }
         logger.info("keeping member/snap/db and the cluster's version, so that upstream etcd can start here; --keep-bbolt=false ends that")
         let kept: KeptBbolt = KeptBbolt(
-            in: directory.snap, mark: directory.incarnation, quotaBytes: flags.backendQuota ?? .max, logger: logger)
+            in: directory.snap, mark: directory.incarnation, quotaBytes: flags.backendQuota, logger: logger)
         try kept.follow(store)
         return kept
     }
@@ -106,5 +106,5 @@ extension DataDirectory {
     /// Is there while `--keep-bbolt` is on, also if the checkpoint is lost.
     fileprivate var keepBboltFile: String { member + "/keep-bbolt" }
     /// The `incarnation` of the directory whose checkpoint `db` is.
-    var checkpointMark: UInt64? { (try? BoltReader(goDatabase))?.checkpointMark }
+    var checkpointMark: UInt64? { (try? BoltReader(unverified: goDatabase))?.checkpointMark }
 }

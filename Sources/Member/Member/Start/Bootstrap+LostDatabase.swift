@@ -65,7 +65,7 @@ extension Bootstrap {
         guard !isMeantToBeForced, !isAlone else {
             if try salvage(for: found, directory) { return try resume(directory, walDirectory, now: now) }
             if directory.checkpointMark != nil, try LostDatabaseFiles.putAside(directory.database) != nil {
-                logger.warn("the database is lost, and is made again from the log and the bbolt checkpoint, whose values have no checksums", fields)
+                logger.warn("the database is lost, and is made again from the log and the bbolt checkpoint", fields)
                 do { return try resume(directory, walDirectory, now: now) } catch { guard LostDatabase(error) != nil else { throw error } }
             }
             throw StartError(adviceWithoutOthers(lost, found, directory, walDirectory))

@@ -16,6 +16,8 @@ import Storage
 struct BackgroundThread: ~Copyable {
     enum Work: Sendable {
         case work(BackgroundWork)
+        /// Nil: none.
+        case quota(Int64?)
         case stop
     }
 
@@ -60,6 +62,8 @@ struct BackgroundThread: ~Copyable {
     private var places: PlaceWatch
     /// Nil without `--keep-bbolt`, and once the replica knows that it is given up.
     var bbolt: KeptBbolt?
+    /// What the replica was told last.
+    private var checkpointSizes: CheckpointSizes?
     var status: SharedStatus = SharedStatus()
     private var nextRelief: Instant = Instant(nanoseconds: 0)
     /// Begins after a compaction, and when a database was opened without reading all of it. It runs while no job is due.
@@ -106,7 +110,8 @@ struct BackgroundThread: ~Copyable {
                     try commit(batch)
                     metrics.disk.commit.observe((Clock.now - start).seconds)
                     if isFinal { try writer.sync() }
-                    try bbolt?.committed(writer, renews: isFinal)
+                    try bbolt?.committed(bytes: batch.byteCount, to: writer)
+                    if isFinal { try bbolt?.catchUp(with: writer) }
                     replica.post(.input(.committed(batch.id)))
                 case .work(.start(let id, .exportForPeer(let index, let hasV2Keys))): try beginExport(id, index, hasV2Keys)
                 case .work(.start(let id, let job)):
@@ -115,9 +120,8 @@ struct BackgroundThread: ~Copyable {
                     } else {
                         queue.append((id, .job(job)))
                     }
-                case .stop:
-                    bbolt?.dropSuccessor()
-                    return try bbolt?.committed(writer, renews: true) ?? ()
+                case .quota(let bytes): bbolt?.quotaBytes = bytes
+                case .stop: return try bbolt?.catchUp(with: writer) ?? ()
                 }
             }
             work.removeAll(keepingCapacity: true)
@@ -137,7 +141,6 @@ struct BackgroundThread: ~Copyable {
         while true {
             do throws(BackendError) { return try writer.commit(batch) } catch {
                 guard case .full = error else { throw error }
-                bbolt?.dropSuccessor()
                 // A job that has a view of the database has to end first.
                 while writer.hasOtherReaders, !active.isEmpty || !queue.isEmpty { try runSlice(atOnce: true) }
                 presentSnapshot = nil
@@ -186,7 +189,8 @@ struct BackgroundThread: ~Copyable {
 
     private mutating func tendCheckpoint() throws(BackendError) {
         guard let kept = bbolt else { return }
-        try kept.tend(writer, hasLeader: status.hasLeader, isIdle: queue.isEmpty && active.count == snapshots.count)
+        try kept.tend(writer, hasLeader: status.hasLeader)
+        if let sizes = kept.sizes, exchange(&checkpointSizes, with: sizes) != sizes { replica.post(.input(.checkpointSizes(sizes))) }
         metrics.checkpointAge.set(kept.endedBecause != nil ? -1 : kept.behindSince.map { (Clock.now - $0).seconds } ?? 0)
         guard let reason = kept.endedBecause else { return }
         bbolt = nil
@@ -231,7 +235,6 @@ struct BackgroundThread: ~Copyable {
         guard !queue.isEmpty, active.allSatisfy({ $0.running.snapshot != nil }) else { return nil }
         for (place, entry) in queue.enumerated() {
             if case .job(.install) = entry.waiting, !active.isEmpty { return nil }
-            if case .job(.compact) = entry.waiting, bbolt?.isRewriting == true { return nil }
             if case .job(.snapshot) = entry.waiting, !mayBeginForClients { continue }
             return place
         }
@@ -263,7 +266,8 @@ struct BackgroundThread: ~Copyable {
         switch waiting {
         case .job(let job):
             if case .snapshot = job { presentSnapshot = id }
-            if case .defragment = job { try bbolt?.giveWay(to: writer.bytesInUse()) }
+            if case .defragment = job { try bbolt?.giveWay(to: writer.sizes().inUse) }
+            if case .compact = job { try bbolt?.catchUp(with: writer) }
             running = try RunningJob(job, directory: directory, version: version, mapBytes: mapBytes, logger: logger)
         case .begun(let begun): running = begun
         }
@@ -283,10 +287,14 @@ struct BackgroundThread: ~Copyable {
         }
         do throws(BackendError) {
             let step = try job.running.step(writer, rows: rowsPerSlice, beside: snapshots)
+            bbolt?.noteDeleted(job.running.lastDeleted)
             let end = Clock.now
             job.running.noteSlice(end - start, in: metrics.disk)
             if case .last(let result) = step {
                 job.running.noteEnd(after: end - job.begunAt, in: metrics.disk, metrics.timeline)
+                if case .compaction(let done, _, _, _) = job.running {
+                    logger.info("finished scheduled compaction", ["compact-revision": .int(done.revision), "took": .interval(end - job.begunAt)])
+                }
                 if case .defragment = job.running { defragmentation.take()?.finished(metrics) }
                 return try finish(job.id, result)
             }

@@ -47,6 +47,9 @@ enum RunningJob {
         }
     }
 
+    /// The rows that the last slice has deleted.
+    var lastDeleted: [Revision] { if case .compaction(let compaction, _, true, _) = self { compaction.lastDeleted } else { [] } }
+
     var awaitsSnapshot: Bool { if case .compaction(_, _, _, true) = self { true } else { false } }
 
     var snapshot: SnapshotBuild? { if case .snapshot(let build) = self { build } else { nil } }

@@ -255,7 +255,7 @@ def test_member_list(both, linearizable):
 @pytest.mark.parametrize("method, fields", [
     ("MemberAdd", {}), ("MemberAdd", {"isLearner": True}), ("MemberRemove", {}), ("MemberRemove", {"ID": 7}), ("MemberPromote", {}),
     ("MemberPromote", {"ID": 7}), ("MemberUpdate", {"ID": 7, "peerURLs": ["http://127.0.0.1:1"]}), ("MoveLeader", {}),
-    ("MoveLeader", {"targetID": 7}), ("Downgrade", {}), ("Downgrade", {"version": "3.1.0"}),
+    ("MoveLeader", {"targetID": 7}), ("Downgrade", {}), ("Downgrade", {"version": "3.1.0"}), ("MemberUpdate", {"peerURLs": ["http://127.0.0.1:1"]}),
 ], ids=str)
 def test_impossible_changes_of_members(both, method, fields):
     """Valid changes are compared on clusters of three, in `test_cluster_members.py`."""

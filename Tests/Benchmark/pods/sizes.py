@@ -42,6 +42,8 @@ def measure(members: Members, steps: set[str]) -> None:
         if reads := [call for call in CALLS if call != "put" and f"{call} {size}" in steps]:
             revision = 0
             if not members.is_floor:
+                # A list must not get keys of the size before.
+                members.leader.call("DeleteRange", key=b"\0", range_end=b"\0")
                 revision = members.leader.revision + 1
                 members.load(f"{shape(size)} fill={page_values(size)}", 0)
                 time.sleep(COMMIT_SECONDS)

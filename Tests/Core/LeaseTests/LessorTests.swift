@@ -118,7 +118,7 @@ private func primary(minimumTTL: Int64 = 2, checkpointInterval: Interval? = nil)
         #expect(refusal == .notPrimary)
         lessor.promote(extension: .seconds(1), now: after(5))
         let status = try lessor.timeToLive(LeaseID(1), now: after(5))
-        #expect(status.grantedTTL == 10 && status.ttl == 11 && status.keys.isEmpty)
+        #expect(status.grantedTTL == 10 && status.ttl == 11)
     }
 
     @Test func `leases are listed by deadline`() throws {

@@ -3,10 +3,12 @@ little memory."""
 
 import concurrent.futures
 import contextlib
+import json
 import pathlib
 import random
 import resource
 import socket
+import subprocess
 import time
 
 import pytest
@@ -15,7 +17,7 @@ from etcdtest import paths
 from etcdtest.pair import SEED, http
 from etcdtest.rpc import Client, kv
 from etcdtest.server import Server
-from etcdtest.waiting import PATIENCE, is_readable
+from etcdtest.waiting import PATIENCE, is_readable, until
 from frames import (
     ACK, CONTINUATION, DATA, END_HEADERS, GOAWAY, HEADERS, PING, PREFACE, RST_STREAM, SETTINGS, WINDOW_UPDATE, block,
     call, call_headers, frame, grpc_message, hello, parse, read_until, stream_ended)
@@ -314,6 +316,20 @@ def test_http1_http2_and_the_upgrade_on_one_port(target):
         connection.sendall(hello())
         answer = rest + read_until(connection, lambda data: stream_ended(1)(rest + data))
     assert b"etcdserver" in b"".join(p for kind, _, stream, p in parse(answer) if kind == DATA and stream == 1)
+
+
+def test_curl_gets_a_long_answer_after_the_upgrade(target):
+    done = subprocess.run(["curl", "-sS", "--noproxy", "*", "--http2", target.endpoint + "/metrics"], capture_output=True, timeout=60)
+    assert done.returncode == 0 and len(done.stdout) > 32_768, done.stderr
+
+
+def test_a_scrape_counts_the_requests_that_were_answered(target):
+    """Only a scrape that meets a long turn may trail."""
+    def is_current():
+        answer = json.loads(http(target.endpoint + "/v3/kv/put", "POST", b'{"key":"YQ=="}')[2])
+        return f"etcd_debugging_mvcc_current_revision {answer['header']['revision']}\n" in http(target.endpoint + "/metrics")[2]
+
+    until(lambda: all(is_current() for _ in range(5)), "five current scrapes in a row")
 
 
 def peak_kib(server) -> int:

@@ -33,6 +33,8 @@ extension Replica {
         let id = MemberID(message.id)
         // etcd accepts any text, and members that get an invalid address exit.
         try explained { () throws(MembershipError) in _ = try MembershipChange.checkedURLs(message.peerURLs) }
+        // In the log, an update of member 0 stands for no change.
+        guard id != .zero else { throw .grpc(.memberNotFound) }
         try propose(
             .update(id, peerURLs: message.peerURLs, isLearner: state.membership[id]?.isLearner ?? false), request, batch.loop)
     }

@@ -22,7 +22,11 @@ extension EtcdConfiguration.Log {
             throw UsageError("\(flags.describe("log-format")): expected one of: json, console")
         }
         format = named
-        outputs = flags.list("log-outputs")
+        outputs = flags.list("log-outputs").map { output in
+            // etcd also takes the URL of a file.
+            guard let start = ["file:///", "file://localhost/"].first(where: output.hasPrefix) else { return output }
+            return "/" + String(decoding: PercentEncoding.decoded(output.utf8.dropFirst(start.count)), as: UTF8.self)
+        }
         let origin = flags.describe("log-outputs")
         guard !outputs.isEmpty else { throw UsageError("\(origin): name at least one output") }
         for name in ["default", "systemd/journal"] where outputs.count > 1 && outputs.contains(name) {

@@ -176,6 +176,13 @@ def test_settings_without_a_certificate_let_no_stranger_in(stopped, settings, tm
         http(stopped.endpoint + "/health", context=stranger.context)
 
 
+def test_a_log_file_may_be_named_by_its_url(stopped):
+    log = stopped.directory / "the member.log"
+    stopped.flags = ["--log-outputs", f"stderr,{log.as_uri()}"]
+    stopped.start()
+    until(lambda: "ready to serve" in log.read_text(), stopped.log)
+
+
 def test_a_log_file_that_was_moved_away_is_made_anew(stopped):
     log = stopped.directory / "member.log"
     audit = stopped.directory / "audit.log"

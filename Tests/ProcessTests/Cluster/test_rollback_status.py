@@ -159,6 +159,29 @@ def test_the_status_the_doctor_and_the_metric_warn_before_the_quota_is_reached(c
     until(lambda: member.metric(RISK) == 2, member.log)
 
 
+def test_leases_count_before_the_checkpoint_has_them(clusters):
+    [member] = clusters("ours", flags=["--keep-bbolt", f"--quota-backend-bytes={1 << 20}", "--unsafe-no-fsync"]).members
+    while member.call("Status").rollback.startswith("possible"):
+        for _ in range(50):
+            member.call("LeaseGrant", TTL=600)
+    member.flags = [f"--quota-backend-bytes={1 << 20}"]
+    become(member, OFFICIAL)
+    assert member.put(b"after").header.revision == 2
+
+
+def test_a_page_that_another_program_overwrites_ends_the_rollback(clusters):
+    [member] = clusters("ours", flags=["--keep-bbolt"]).members
+    write(member.call, range(600), 10_000)
+
+    def is_noticed():
+        with contextlib.suppress(FileNotFoundError), checkpoint(member).open("r+b") as file:
+            file.seek(5_000_000)
+            file.write(bytes(50_000))
+        return "not possible, because another program" in member.call("Status").rollback
+
+    until(is_noticed, member.log, pause=0.5)
+
+
 @pytest.mark.parametrize("stays_open", [True, False])
 def test_a_slow_copy_is_whole_or_refused(clusters, tmp_path, stays_open):
     [member] = clusters("ours", flags=["--keep-bbolt"]).members

@@ -14,6 +14,9 @@ package struct CheckpointSizes: Sendable, Equatable {
     /// The checkpoint is given up when the disk has lost so much of its free space.
     let spareDiskBytes: Int64
 
+    /// What bbolt may need for a write besides its bytes.
+    package static let operationBytes: Int = 128
+
     package init(bytesAfterStart: Int64, spareDiskBytes: Int64) {
         self.bytesAfterStart = bytesAfterStart
         self.spareDiskBytes = spareDiskBytes

@@ -52,7 +52,8 @@ extension Replica {
     private var quotaPercentAfterRollback: Int64 {
         guard let sizes = commits.checkpoint, configuration.quotaBytes > 0 else { return 0 }
         // etcd may fill its pages only by half, and its start writes some of its own.
-        let bytes: Int64 = sizes.bytesAfterStart + 2 * Int64(state.store.backend.uncommittedBytes) + 64 << 10
+        let uncommitted: Int = 2 * state.store.backend.uncommittedBytes + CheckpointSizes.operationBytes * state.store.backend.openOperations
+        let bytes: Int64 = sizes.bytesAfterStart + Int64(uncommitted) + (64 << 10)
         return 100 * bytes / configuration.quotaBytes
     }
 

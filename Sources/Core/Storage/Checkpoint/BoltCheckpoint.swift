@@ -18,6 +18,9 @@ package final class BoltCheckpoint {
     /// Of the leaves that were replaced before and after the last commit. Their pages cannot be used again yet.
     private var replacedBytes: (before: Int, since: Int) = (0, 0)
 
+    /// Another program has touched the file, and the pages from this row on are not verified yet.
+    private var unverified: Revision?
+
     private init(_ file: CheckpointFile, _ rows: CheckpointRows) {
         self.file = file
         self.rows = rows
@@ -53,8 +56,10 @@ package final class BoltCheckpoint {
     /// What etcd would hold against its quota.
     package var byteCount: Int64 { Int64(file.pageCount * BoltFormat.pageBytes) }
     package var usedBytes: Int64 { Int64(file.usedPages * BoltFormat.pageBytes) }
+    /// Those of them that are no rows: mostly leases.
+    package var otherBytes: Int { otherPages.count * BoltFormat.pageBytes }
     /// How many bytes of replaced pages are worth two commits.
-    package var batchBytes: Int { max(min(Int(usedBytes) / 64, 16 << 20), 256 << 10, 2 * otherPages.count * BoltFormat.pageBytes) }
+    package var batchBytes: Int { max(min(Int(usedBytes) / 64, 16 << 20), 256 << 10, 2 * otherBytes) }
 
     /// What etcd would write before its compaction frees the first page: two batches of 1,000 rows, each of which may be on a leaf of its own.
     package var pendingCompactionBytes: Int64 { Int64(rows.outdatedBytes / max(1, rows.outdatedLeaves) * min(2000, rows.outdatedLeaves)) }
@@ -62,7 +67,21 @@ package final class BoltCheckpoint {
     package var isOpenElsewhere: Bool { file.isOpenElsewhere }
 
     /// Whether another program has removed, replaced, cut or overwritten the file.
-    package func wasChanged(at path: String) -> Bool { file.wasChanged(at: path) }
+    /// After any other sign of a change, such as a `chmod`, `verifySlice` has to decide.
+    package func wasChanged(at path: String) -> Bool {
+        if file.noteChange() { unverified = .least }
+        return file.wasChanged(at: path)
+    }
+
+    package var awaitsVerification: Bool { unverified != nil }
+
+    /// False if a page is not as it was written.
+    package func verifySlice() -> Bool {
+        guard let row = unverified else { return true }
+        let (extents, next): ([BoltExtent], Revision?) = rows.pages(around: row)
+        unverified = next
+        return (row == .least ? otherPages + extents : extents).allSatisfy(file.isIntact)
+    }
 
     // MARK: Following the store
 
@@ -127,7 +146,7 @@ package final class BoltCheckpoint {
     /// Marks the leaves at the end of the file as outdated: as many as half of the free pages can take.
     package func beginShrinking() {
         rows.vacate(from: file.free.end - file.free.count / 2)
-        replacedBytes.since += otherPages.count * BoltFormat.pageBytes
+        replacedBytes.since += otherBytes
     }
 
     package var isTooLong: Bool { file.isTooLong }

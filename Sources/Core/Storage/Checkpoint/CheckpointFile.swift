@@ -31,6 +31,8 @@ final class CheckpointFile {
     private var pending: ByteBuffer = .init()
     private var pendingOffset: Int = 0
     private var dirtyBytes: Int = 0
+    /// The time of the last change that is known, in nanoseconds.
+    private var changedAt: Int?
     /// `flush` throws it.
     private var failure: BackendError?
 
@@ -79,6 +81,7 @@ final class CheckpointFile {
     private func resize(to bytes: Int) throws(BackendError) {
         guard ftruncate(file.descriptor, bytes) == 0 else { throw LMDBFile.failure(file.path, "resizing") }
         length = bytes
+        _ = noteChange()
     }
 
     // MARK: Pages
@@ -133,6 +136,7 @@ final class CheckpointFile {
 
     func flush() throws(BackendError) {
         writePending()
+        _ = noteChange()
         if let failure { throw failure }
     }
 
@@ -152,6 +156,7 @@ final class CheckpointFile {
             retired.append(Retired(transaction: number, runs: exchange(&retiring, with: [])))
         }
         try sync()
+        _ = noteChange()
     }
 
     private func sync() throws(BackendError) { guard fdatasync(file.descriptor) == 0 else { throw LMDBFile.failure(file.path, "syncing") } }
@@ -168,6 +173,23 @@ final class CheckpointFile {
         guard let transaction else { return false }
         // The number of the transaction stands 64 bytes into one of the two meta pages.
         return [0, BoltFormat.pageBytes].allSatisfy { word(at: $0 + 64) ?? transaction != transaction }
+    }
+
+    /// Whether the file's time has changed since the last call, or since this process wrote to it.
+    func noteChange() -> Bool {
+        var status = stat()
+        guard unsafe fstat(file.descriptor, &status) == 0 else { return false }
+        let time: Int = status.st_ctim.tv_sec &* 1_000_000_000 &+ status.st_ctim.tv_nsec
+        return exchange(&changedAt, with: time) ?? time != time
+    }
+
+    /// Whether the file still has what was written there.
+    func isIntact(_ extent: BoltExtent) -> Bool {
+        var bytes = ByteBuffer()
+        unsafe bytes.appendUninitialized(extent.byteCount) { room in
+            max(0, unsafe pread(file.descriptor, room.baseAddress, room.count, extent.first * BoltFormat.pageBytes))
+        }
+        return CRC32C.checksum(bytes.span) == extent.checksum
     }
 
     /// Nil if it cannot be read.

@@ -64,6 +64,14 @@ struct CheckpointRows {
         return leaves[places.lowerBound].firstRow..<(following?.firstRow ?? next)
     }
 
+    /// The pages of the branch that has this row, and where the next branch begins.
+    func pages(around row: Revision) -> (extents: [BoltExtent], next: Revision?) {
+        guard !branches.isEmpty else { return ([], nil) }
+        let branch: Int = Self.lastPlace(of: branches.count) { branches[$0].leaves[0].firstRow <= row } ?? 0
+        let extents: [BoltExtent] = branches[branch].leaves.map(\.extent) + [branches[branch].extent].compactMap(\.self)
+        return (extents, branches[(branch + 1)...].first?.leaves[0].firstRow)
+    }
+
     // MARK: Marking leaves
 
     private mutating func change(_ place: Int, of branch: Int, _ body: (inout CheckpointLeaf) -> Void) {

@@ -110,7 +110,7 @@ struct BackgroundThread: ~Copyable {
                     try commit(batch)
                     metrics.disk.commit.observe((Clock.now - start).seconds)
                     if isFinal { try writer.sync() }
-                    try bbolt?.committed(bytes: batch.byteCount, to: writer)
+                    try bbolt?.committed(batch, to: writer)
                     if isFinal { try bbolt?.catchUp(with: writer) }
                     replica.post(.input(.committed(batch.id)))
                 case .work(.start(let id, .exportForPeer(let index, let hasV2Keys))): try beginExport(id, index, hasV2Keys)

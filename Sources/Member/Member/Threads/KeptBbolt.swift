@@ -46,7 +46,9 @@ final class KeptBbolt {
         guard let checkpoint else { return nil }
         // Not every free page is next to as many others as etcd needs.
         let reusable: Int64 = (checkpoint.byteCount - checkpoint.usedBytes) / 2
-        let growth: Int64 = behindBytes + Int64(unwrittenBytes) + checkpoint.pendingCompactionBytes - reusable
+        // A few new leases split all of their full pages.
+        let splits: Int64 = 2 * Int64(checkpoint.otherBytes)
+        let growth: Int64 = behindBytes + Int64(unwrittenBytes) + checkpoint.pendingCompactionBytes + splits - reusable
         return CheckpointSizes(bytesAfterStart: checkpoint.byteCount + max(0, growth), spareDiskBytes: spareBytes)
     }
 
@@ -78,11 +80,11 @@ final class KeptBbolt {
     }
 
     /// After each commit of the store, and before the replica hears of it.
-    func committed(bytes: Int, to store: BackendWriter) throws(BackendError) {
+    func committed(_ batch: CommitBatch, to store: BackendWriter) throws(BackendError) {
         guard let checkpoint else { return }
         behindSince = behindSince ?? Clock.now
-        behindBytes += Int64(bytes)
-        unwrittenBytes += bytes
+        behindBytes += Int64(batch.byteCount + batch.operations * CheckpointSizes.operationBytes)
+        unwrittenBytes += batch.byteCount
         guard unwrittenBytes >= Self.sliceBytes else { return }
         try attempt {
             try check(store)
@@ -117,7 +119,8 @@ final class KeptBbolt {
             if isLate || isFarBehind { try renew(store) }
             let start: Instant = Clock.now
             guard deadline <= start || deadline == .distantFuture else { return }
-            let hasMore: Bool = try reclaim(checkpoint, store, bytesMax: Self.sliceBytes)
+            guard checkpoint.verifySlice() else { throw try putChangedFileAside() }
+            let hasMore: Bool = try reclaim(checkpoint, store, bytesMax: Self.sliceBytes) || checkpoint.awaitsVerification
             // The pause leaves the disk to the log.
             deadline = hasMore ? Clock.now + min((Clock.now - start).scaled(by: 3), .milliseconds(50)) : .distantFuture
         }
@@ -190,10 +193,13 @@ final class KeptBbolt {
         lookAtDisk()
         if spareBytes < 0 { throw Obstacle.noRoom }
         if try store.hasV2KeysWithoutPlace() { throw Obstacle.v2Keys }
-        guard checkpoint?.wasChanged(at: path) == true else { return }
-        // It may be somebody's only copy of a backup.
+        if checkpoint?.wasChanged(at: path) == true { throw try putChangedFileAside() }
+    }
+
+    /// It may be somebody's only copy of a backup.
+    private func putChangedFileAside() throws -> Obstacle {
         if let aside = try LostDatabaseFiles.putAside(path) { logger.warn("the changed file is kept", ["path": .string(aside)]) }
-        throw Obstacle.changed
+        return .changed
     }
 
     /// A checkpoint that cannot follow is removed, so that nobody takes it for the present data. If that fails too, the member has to exit.

@@ -14,6 +14,7 @@
 #   setup.sh for-ARCH     what a release for amd64 or arm64 needs: .build/trixie/ARCH with the newest C libraries of Debian trixie, and for
 #                         another processor than this machine's .build/cross, with Swift of Debian sid and an emulator
 #   setup.sh kubernetes-api   .build/kubernetes-api: the sources of Kubernetes' API, from Debian sid
+#   setup.sh upstream-suites  .build/upstream/sid: Go, the official etcd, and the sources of etcd and of Kubernetes' API server, from Debian sid
 #   setup.sh kubernetes-node  Debian packages with which a kubelet runs pods
 #   setup.sh docker       Docker Engine, and the compose plugin in the user's ~/.docker where the machine has none
 set -eu
@@ -276,6 +277,23 @@ kubernetes_api() {
     end_apt "$tree"
 }
 
+# etcd's tests come from its source package, which also has the files that they read.
+upstream_suites() {
+    install_missing dpkg-dev iproute2 util-linux curl
+    tree=$build/upstream/sid
+    [ -d "$tree" ] && return
+    say "unpacking Go, etcd and Kubernetes' API server of Debian sid into .build/upstream/sid: it downloads 400 MB"
+    begin_apt "$tree.work" sid "$(dpkg --print-architecture)"
+    sed 's/^deb /deb-src /' "$work/etc/debian.list" >"$work/etc/sources.list"
+    private_apt update
+    private_apt install --download-only -y --no-install-recommends golang-go golang-etcd-server-dev golang-k8s-apiserver-dev
+    private_apt download etcd-server etcd-client
+    private_apt source --download-only etcd
+    mkdir -p "$work/files/usr/src"
+    dpkg-source -q --no-copy --extract "$work"/cache/archives/etcd_*.dsc "$work/files/usr/src/etcd" >/dev/null
+    end_apt "$tree"
+}
+
 # Debian's package would also start a server if it were installed.
 prometheus() {
     [ -x "$build/prometheus" ] && [ -x "$build/promtool" ] && return
@@ -354,6 +372,7 @@ for step in "$@"; do
     eslint | lintian | slirp4netns | zookeeper | golang-etcd-server-dev) install_missing "$step" ;;
     kubernetes-node) install_missing containerd runc containernetworking-plugins busybox-static ;;
     kubernetes-api) kubernetes_api ;;
+    upstream-suites) upstream_suites ;;
     for-amd64) release_for amd64 x86_64 ;;
     for-arm64) release_for arm64 aarch64 ;;
     for-*) echo "setup.sh: ARCH is \"${step#for-}\": write amd64 or arm64" >&2; exit 2 ;;

@@ -2,7 +2,7 @@
 # reference etcd under .build) and says so. Without apt it names what is missing.
 
 .DEFAULT_GOAL := help
-.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-system test-released test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-arm64 test-helm test-kubernetes sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate kubernetes-fields references screenshots library-docs check-generated clean setup
+.PHONY: help up down status learner promote snapshot restore replace chaos upgrade logs image test test-system test-released test-quick test-races test-swift test-conformance test-process test-library test-proxy test-long bad-day test-dist test-arm64 test-helm test-kubernetes test-upstream sim sim-bugs fuzz release dist install bench hot-functions soak check fix generate kubernetes-fields references screenshots library-docs check-generated clean setup
 
 # The scripts of a zip file are not executable.
 $(shell [ -x Sources/Scripts/setup.sh ] || chmod +x .ci/run .ci/*.sh docker/*.sh Sources/Scripts/*.sh Sources/Executables/*/*.sh)
@@ -109,6 +109,11 @@ test-kubernetes: release ## run a real kube-apiserver on a member, decode its sn
 	@Sources/Scripts/setup.sh tests kubernetes-api
 	@.ci/kubernetes.sh
 	$(PYTEST) Tests/KubernetesTests
+
+test-upstream: $(if $(ETCD_PROGRAMS),,release) ## run the Go tests of etcd and of Kubernetes' storage, from Debian sid, against our programs and the official etcd; needs root (ONLY=^e2e/: the tests that this regular expression finds; JOBS=n; RESUME=1: continue the last run)
+	@Sources/Scripts/setup.sh upstream-suites
+	@Tests/UpstreamTests/build.sh e2e integration kubernetes
+	@python3 Tests/UpstreamTests/run.py --only "$$ONLY" $${JOBS:+--jobs "$$JOBS"} $${RESUME:+--resume}
 
 sim-bugs: ## show that the simulator catches each planted bug (its own build, Sources/Core/EtcdBase/PlantedBug.swift)
 	@Sources/Scripts/setup.sh packages tests

@@ -6,6 +6,8 @@ from attempt import Outcome, attempt
 from suites import UPSTREAM
 
 ATTEMPTS_MAX = 3
+# Some tests skip themselves when the machine is too slow.
+REPEATED = {Outcome.FAILED, Outcome.SKIPPED}
 
 
 class Results:
@@ -32,9 +34,9 @@ class Results:
     def complete(self, tests, expected_to_fail, jobs):
         """Makes the attempts that are still missing. Each round runs fewer tests at a time, because many tests assume an idle machine."""
         for earlier_attempts in range(ATTEMPTS_MAX):
-            due = [test for test in tests if self.attempts(test) == [Outcome.FAILED] * earlier_attempts]
+            due = [test for test in tests if len(self.attempts(test)) == earlier_attempts]
             if earlier_attempts > 0:
-                due = [test for test in due if test.name not in expected_to_fail]
+                due = [test for test in due if self.outcome(test) in REPEATED and test.name not in expected_to_fail]
             if due:
                 print(f"{self.name}: attempt {earlier_attempts + 1} of {len(due)} tests", flush=True)
             with concurrent.futures.ThreadPoolExecutor(jobs) as pool:

@@ -6,6 +6,7 @@ import pathlib
 import re
 import sys
 
+from attempt import Outcome
 from exceptions import FAILS_ON_ETCD, kinds_by_test
 from report import Report
 from results import Results
@@ -44,7 +45,8 @@ def main():
     # These results are kept until build.sh finds that their inputs have changed.
     etcd = Results("etcd", UPSTREAM / "sid/usr/bin")
     failing_on_etcd = {name for name, kind in kinds.items() if kind == FAILS_ON_ETCD}
-    etcd.complete(tests, expected_to_fail=failing_on_etcd, jobs=options.jobs)
+    with_programs = [test for test in tests if ours.outcome(test) != Outcome.NO_PROGRAM]
+    etcd.complete(with_programs, expected_to_fail=failing_on_etcd, jobs=options.jobs)
 
     for name in sorted(set(kinds) - {test.name for test in all_tests}):
         print(f"has a row, but does not exist: {name}")

@@ -7,9 +7,8 @@ import tempfile
 
 from suites import HERE, TREE
 
-TEST_SECONDS_MAX = 120
 # Go's own timer does not cover what a suite does before and after its tests.
-PROCESS_SECONDS_MAX = TEST_SECONDS_MAX + 20
+GRACE_SECONDS = 20
 NAMESPACES = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
 
@@ -21,8 +20,9 @@ class Outcome(enum.StrEnum):
 
 
 def attempt(test, programs, log):
-    isolation = [*NAMESPACES, "sh", HERE / "isolate.sh", TREE, test.package, "timeout", "--signal=KILL", str(PROCESS_SECONDS_MAX)]
-    command = ["./suite.test", f"-test.run=^{test.function}$", "-test.v", "-test.parallel=1", f"-test.timeout={TEST_SECONDS_MAX}s"]
+    seconds = test.suite.test_seconds_max
+    isolation = [*NAMESPACES, "sh", HERE / "isolate.sh", TREE, test.package, "timeout", "--signal=KILL", str(seconds + GRACE_SECONDS)]
+    command = ["./suite.test", f"-test.run=^{test.function}$", "-test.v", "-test.parallel=1", f"-test.timeout={seconds}s"]
     if test.suite.name == "e2e":
         command.append(f"-bin-dir={programs}")
     # The folder's name is short, because the path of a Unix socket has at most 107 bytes.

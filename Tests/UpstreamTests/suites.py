@@ -17,6 +17,7 @@ class Suite:
     # What an adapter prints when it starts the program under test. A test that never prints it says nothing about the program.
     launch_notice: str = ""
     through_proxy: bool = False
+    test_seconds_max: int = 120
 
     def tests(self):
         lists = sorted((TREE / self.folder).rglob("tests.txt"))
@@ -43,5 +44,6 @@ SUITES = [
     Suite("e2e", "etcd/tests/e2e"),
     Suite("integration", "etcd/tests/integration", "launching a member program"),
     Suite("proxy", "etcd/tests/integration/clientv3", "launching a proxy program", through_proxy=True),
-    Suite("kubernetes", "kubernetes", "launching a member program"),
+    # One test creates 10,001 pods, one after the other.
+    Suite("kubernetes", "kubernetes", "launching a member program", test_seconds_max=600),
 ]

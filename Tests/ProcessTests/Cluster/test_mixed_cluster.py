@@ -90,7 +90,7 @@ def test_a_go_member_joins_ours(clusters, kind):
 
 def rows_about_users(member, path) -> dict:
     """From a snapshot of the member's database."""
-    run(paths.ETCDCTLS["3.5.16"], "--endpoints", member.address, "--dial-timeout=60s", "--user", "root:root", "snapshot", "save", path)
+    run(paths.ETCDCTLS["3.5.16"], "--endpoints", member.address, "--user", "root:root", "snapshot", "save", path)
     found = buckets(path)
     return {name: found[name] for name in ("auth", "authUsers", "authRoles")}
 

@@ -37,7 +37,8 @@ struct TimedLease: Sendable {
 
     var granted: GrantedLease { GrantedLease(id: id, timeToLive: timeToLive.duration) }
     /// So an outage may last 55 % of the time to live, less the second that it takes to find the cluster again.
-    var renewalDue: Instant { renewedAt + timeToLive.divided(by: 4) }
+    static let renewalsPerLife: Int64 = 4
+    var renewalDue: Instant { renewedAt + timeToLive.divided(by: Self.renewalsPerLife) }
     /// The last fifth is left for a body to stop, and for clocks that run at different speeds.
     var safeUntil: Instant { renewedAt + timeToLive - timeToLive.divided(by: 5) }
 }
@@ -97,7 +98,7 @@ extension EtcdClient {
 
     func keepAlive(_ lease: TimedLease) async throws(EtcdError) {
         try await thread.perform { (engine, request: LoopRequest<Void>) in
-            let renewal = LeaseRenewal(engine, lease) { request.finish(.failure($0)) }
+            let renewal: LeaseRenewal = engine.keepRenewing(lease, onRefusal: { request.finish(.failure($0)) })
             request.onAbort {
                 renewal.stop()
                 return .notDone

@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdClientCore
 import EtcdPlatform
 import Synchronization
 
@@ -75,9 +76,10 @@ final class Tenure: LoopActivity, TimerHandler, @unchecked Sendable {
         guard !engine.isClosing else { return abort(.closed) }
         self.engine = engine
         engine.add(self)
-        renewal = LeaseRenewal(engine, granted) { [self] in fail(.lost("the lease \(lease) has ended: \($0.message)")) }
-        renewal?.onRenewal = { [self] renewed in
+        renewal = engine.keepRenewing(granted) { [self] renewed in
             if let loss { fail(loss) } else { state.withLock { $0.safeUntil = renewed.safeUntil } }
+        } onRefusal: { [self] error in
+            fail(.lost("the lease \(lease) has ended: \(error.message)"))
         }
         timer = engine.loop.schedule(granted.safeUntil, self)
     }

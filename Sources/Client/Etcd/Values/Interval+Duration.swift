@@ -5,6 +5,4 @@ extension Interval {
     init(_ duration: Duration) { self.init(nanoseconds: Int64(clamping: duration.attoseconds / 1_000_000_000)) }
 
     var duration: Duration { .nanoseconds(nanoseconds) }
-
-    func divided(by divisor: Int64) -> Interval { Interval(nanoseconds: nanoseconds / divisor) }
 }

@@ -132,7 +132,8 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
             refusals += 1
             return pause()
         }
-        channel.onAttemptFailed?(attempt, status)
+        // Renewals are repeated through a whole outage, which would flood the log.
+        if method != .leaseKeepAlive { channel.onAttemptFailed?(attempt, status) }
         let mayRepeat = isRepeatable || !status.mayHaveRun
         guard status.code == GRPCCode.unavailable, mayRepeat, Clock.now < deadline else { return finish(.failure(status)) }
         attempt += 1

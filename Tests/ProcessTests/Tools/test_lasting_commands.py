@@ -12,15 +12,27 @@ from etcdtest.waiting import until
 def running(members, output, *words):
     endpoints = ",".join(member.address for member in members)
     command = [paths.ETCDCTL, f"--endpoints={endpoints}", "--dial-timeout=60s", *words]
-    with open(output, "w") as file, subprocess.Popen(command, stdout=file, stderr=file, env=ctl.environment()) as process:
+    options = {"stdin": subprocess.PIPE, "text": True, "env": ctl.environment()}
+    with open(output, "w") as file, subprocess.Popen(command, stdout=file, stderr=file, **options) as process:
         try:
-            yield
+            yield process
         finally:
             process.kill()
 
 
 def watch_responses(member):
     return member.metric('grpc_server_msg_sent_total{grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"}')
+
+
+def compact_others_and_restart(member):
+    for _ in range(3):
+        member.put(b"other")
+    member.call("Compact", revision=member.revision, physical=True)
+    answers = watch_responses(member)
+    until(lambda: watch_responses(member) >= answers + 4, "the watch has asked for its progress", pause=0.5)
+    member.stop()
+    member.drop_client()
+    return member.start()
 
 
 def test_a_lease_is_renewed_elsewhere_when_its_member_goes_silent(three, tmp_path):
@@ -43,14 +55,7 @@ def test_a_quiet_watch_goes_on_after_a_compaction_and_a_restart(clusters, tmp_pa
     member.put(b"quiet", b"first")
     with running([member], output, "watch", "quiet", "--rev=1"):
         until(lambda: "first" in output.read_text(), output.read_text)
-        for _ in range(3):
-            member.put(b"other")
-        member.call("Compact", revision=member.revision, physical=True)
-        answers = watch_responses(member)
-        until(lambda: watch_responses(member) >= answers + 4, "the watch has asked for its progress", pause=0.5)
-        member.stop()
-        member.drop_client()
-        member.start().put(b"quiet", b"second")
+        compact_others_and_restart(member).put(b"quiet", b"second")
         until(lambda: output.read_text() == "PUT\nquiet\nfirst\nPUT\nquiet\nsecond\n", output.read_text)
 
 
@@ -100,3 +105,16 @@ def test_a_mirror_goes_on_after_a_compaction_and_a_restart(clusters, tmp_path):
         source.drop_client()
         source.start().put(b"quiet/key", b"second")
         until(lambda: target.get(b"quiet/key") == b"second", output.read_text)
+
+
+def test_an_interactive_watch_goes_on_too_and_prints_only_the_progress_that_was_asked_for(clusters, tmp_path):
+    output = tmp_path / "output"
+    (member,) = clusters("ours").members
+    member.put(b"quiet", b"first")
+    with running([member], output, "watch", "-i") as process:
+        print("watch quiet --rev=1", file=process.stdin, flush=True)
+        until(lambda: "first" in output.read_text(), output.read_text)
+        print("progress", file=process.stdin, flush=True)
+        until(lambda: "progress" in output.read_text(), output.read_text)
+        compact_others_and_restart(member).put(b"quiet", b"second")
+        until(lambda: output.read_text() == "PUT\nquiet\nfirst\nprogress notify: 2\nPUT\nquiet\nsecond\n", output.read_text)

@@ -42,6 +42,8 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         fileprivate var creation: (revision: Int64, progressRequests: Int) = (0, 0)
         /// The number of its last request for progress on the stream; 0 if it has made none.
         fileprivate var lastProgressRequest: Int = 0
+        /// Its own requests that have no answer yet. While the stream is polled, further answers are not for its receiver.
+        fileprivate var awaitedProgress: Int = 0
         /// The last polled progress, unless an event has come since.
         fileprivate var polledRevision: Int64?
         /// How many tokens were refused for it; nil once a member has created it, after which it never gives up.
@@ -124,10 +126,13 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     /// Asks the servers for their progress: every watch receives a response without events.
     package func requestProgress() {
         for stream in streams { stream.requestProgress() }
-        for watcher in watchers { watcher.lastProgressRequest = (watcher.stream ?? current)?.progress.requests ?? 0 }
+        for watcher in watchers {
+            watcher.lastProgressRequest = (watcher.stream ?? current)?.progress.requests ?? 0
+            watcher.awaitedProgress += 1
+        }
     }
 
-    /// For a program that never calls `requestProgress`.
+    /// For a program that never calls `requestProgress(of:)`.
     package func pollProgress() { polling = polling ?? ProgressPolling(self, on: channel.loop) }
 
     func askStreamsForProgress() { for stream in streams where !stream.byID.isEmpty { stream.requestProgress() } }
@@ -157,6 +162,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         if let id = watcher.id { watcher.stream?.byID[id] = nil }
         (watcher.stream, watcher.id, watcher.pieces, watcher.lastProgressRequest) = (nil, nil, [], 0)
         watcher.polledRevision = nil
+        watcher.awaitedProgress = 0
     }
 
     private func closeUnusedStreams() {
@@ -349,7 +355,10 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         }
         for watcher in watchers where watcher.lastProgressRequest >= stream.progress.answers && watcher.stream === stream && watcher.id != nil {
             let isNewer: Bool = stream.progress.answers > watcher.creation.progressRequests || revision > watcher.creation.revision
-            if isNewer || revision < watcher.nextRevision { deliver(response, to: watcher) }
+            let isAwaited: Bool = polling == nil || watcher.awaitedProgress > 0
+            guard isAwaited, isNewer || revision < watcher.nextRevision else { continue }
+            watcher.awaitedProgress = max(0, watcher.awaitedProgress - 1)
+            deliver(response, to: watcher)
         }
     }
 }

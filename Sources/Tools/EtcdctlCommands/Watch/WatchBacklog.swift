@@ -5,47 +5,71 @@ import EtcdWire
 import Service
 import Synchronization
 
-/// Hands the responses of a watch to a printer on another thread, so that a slow command or pipe does not make the watch fall behind a compaction.
+/// Hands the responses of watches to printers on another thread, so that a slow command or pipe does not make them fall behind a compaction.
 ///
-/// Beyond its bound it stops reading until the printer has caught up. It is `Sendable` because only the worker's thread uses the printer.
-final class WatchBacklog: WatchReceiver, @unchecked Sendable {
-    private let printer: WatchPrinter
+/// Beyond its bound it stops reading until the printers have caught up. It is `Sendable` because the worker's thread uses only the printers and
+/// `heldBytes`.
+final class WatchBacklog: @unchecked Sendable {
+    private final class Receiver: WatchReceiver, @unchecked Sendable {
+        private let printer: WatchPrinter
+        private let backlog: WatchBacklog
+
+        init(_ printer: WatchPrinter, _ backlog: WatchBacklog) {
+            self.printer = printer
+            self.backlog = backlog
+        }
+
+        func received(_ response: Etcdserverpb.WatchResponse) { backlog.hold(response) { [self] in printer.received(response) } }
+
+        func failed(_ error: ClientError) { backlog.submit { [self] in printer.failed(error) } }
+    }
+
+    private let client: EtcdClient
+    private let output: Output
     private let worker: ClientWorker = .init(name: "watch-output", queueMax: .max)
     private let heldBytes: Atomic<Int> = Atomic(0)
     private let ends: Mailbox<ExitError>
-    private let loop: EventLoop
 
     private static let bytesMax: Int = 64 << 20
     /// What a response or an event takes in memory, besides keys and values.
     private static let overheadBytes: Int = 400
 
-    init(_ output: Output, _ program: [String], on loop: EventLoop) {
-        let ends = Mailbox<ExitError>(waker: loop.waker)
-        self.ends = ends
-        self.loop = loop
-        printer = WatchPrinter(output, program) { ends.post($0) }
+    init(_ client: EtcdClient, _ output: Output) {
+        self.client = client
+        self.output = output
+        ends = Mailbox<ExitError>(waker: client.loop.waker)
+        client.watchStream.pollProgress()
     }
 
-    /// Turns the loop until the printer has come to the watch's end.
+    func watch(_ target: WatchTarget) {
+        let printer = WatchPrinter(output, target.program) { [ends] in ends.post($0) }
+        _ = client.watchStream.watch(target.options.request(target.range), Receiver(printer, self))
+    }
+
+    /// Ends `run` as soon as all that has arrived is printed.
+    func end(with error: ExitError) {
+        worker.drain()
+        ends.post(error)
+    }
+
+    /// Turns the loop until a printer has come to its watch's end.
     func run() -> ExitError {
         var found: [ExitError] = []
         while true {
             ends.drain(into: &found)
             if let end = found.first { return end }
-            loop.turn()
+            client.loop.turn()
         }
     }
 
-    func received(_ response: Etcdserverpb.WatchResponse) {
+    private func hold(_ response: Etcdserverpb.WatchResponse, until print: @escaping @Sendable () -> Void) {
         let bytes: Int = response.events.reduce(Self.overheadBytes) { $0 + Self.overheadBytes + Self.size($1.kv) + Self.size($1.prevKv) }
         if heldBytes.add(bytes, ordering: .relaxed).newValue > Self.bytesMax { worker.drain() }
         submit { [self] in
-            printer.received(response)
+            print()
             heldBytes.subtract(bytes, ordering: .relaxed)
         }
     }
-
-    func failed(_ error: ClientError) { submit { [self] in printer.failed(error) } }
 
     /// The worker refuses a job only if its thread cannot start.
     private func submit(_ job: @escaping @Sendable () -> Void) { if !worker.submit(job) { job() } }

@@ -32,11 +32,9 @@ enum WatchCommand {
                 return
             }
             let target = try WatchTarget(invocation)
-            let client = try context.lastingClient()
-            let backlog = WatchBacklog(context.output, target.program, on: client.loop)
-            client.watchStream.pollProgress()
-            _ = client.startWatch(target, backlog)
-            throw withExtendedLifetime(client) { backlog.run() }
+            let backlog = WatchBacklog(try context.lastingClient(), context.output)
+            backlog.watch(target)
+            throw backlog.run()
         }.takingBytes
     }
 
@@ -47,12 +45,6 @@ enum WatchCommand {
         .bool("prev-kv", "also print what was stored before"),
         .bool("progress-notify", "when nothing changes, print the revision now and then"),
     ]
-}
-
-extension EtcdClient {
-    func startWatch(_ target: WatchTarget, _ receiver: any WatchReceiver) -> WatchCall.Watcher {
-        watchStream.watch(target.options.request(target.range), receiver)
-    }
 }
 
 /// What to watch, and the program to run for each event.

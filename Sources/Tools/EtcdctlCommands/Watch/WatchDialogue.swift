@@ -6,31 +6,26 @@ import EtcdPlatform
 /// `watch -i`: each line begins a watch or requests a progress notification; events are printed when they arrive.
 final class WatchDialogue: EventHandler {
     private let client: EtcdClient
-    private let output: Output
+    private let backlog: WatchBacklog
     private var held: [UInt8] = []
-    private var watchers: [WatchCall.Watcher] = []
     private var error: ExitError?
-    private var registration = EventLoop.Registration.none
 
     init(_ client: EtcdClient, _ output: Output) {
         self.client = client
-        self.output = output
+        backlog = WatchBacklog(client, output)
     }
 
     /// Runs until the end of the input, which is an error.
     func run() throws(ExitError) {
         // epoll can't wait for a regular file, which always has its next part ready.
-        if let made = try? client.loop.register(0, .readable, self) {
-            registration = made
-            while error == nil { client.loop.turn() }
-            client.loop.unregister(registration, 0)
-        } else {
-            while error == nil { ready(.readable) }
-        }
-        if let error { throw error }
+        let registration: EventLoop.Registration? = try? client.loop.register(0, .readable, self)
+        defer { if let registration { client.loop.unregister(registration, 0) } }
+        while registration == nil, error == nil { ready(.readable) }
+        throw backlog.run()
     }
 
     func ready(_ readiness: Readiness) {
+        defer { if let error { backlog.end(with: error) } }
         let piece: [UInt8]
         do throws(ExitError) { piece = try StandardStreams.readPiece() } catch {
             self.error = error
@@ -71,7 +66,6 @@ final class WatchDialogue: EventHandler {
         do throws(ExitError) { target = try WatchTarget(invocation) } catch {
             return Terminal.error("Invalid command \(line) (\(error.message))\n")
         }
-        let printer = WatchPrinter(output, target.program) { [weak self] end in self?.error = end }
-        watchers.append(client.startWatch(target, printer))
+        backlog.watch(target)
     }
 }

@@ -7,11 +7,13 @@ import os
 
 import pytest
 
+from etcdtest import pair
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import patiently
 from etcdtest.dns import Names
 from etcdtest.metrics import scrape, values
 from etcdtest.proxy import Proxy
+from etcdtest.rpc import Client
 from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE, is_readable, until
 
@@ -209,3 +211,12 @@ def test_voters_that_dns_does_not_list_get_calls(clusters):
                 proxy.prefix = names.prefix
                 proxy.start()
                 until(lambda proxy=proxy: in_use(proxy) == {member.id for member in cluster.members}, proxy.log_tail)
+
+
+def test_a_proxy_with_only_a_learner_passes_its_refusal_on_without_repeating_the_call(clusters):
+    cluster = clusters("3.5.16")
+    cluster.join("3.5.16", learner=True)
+    proxy = made("grpc", [cluster.members[-1].endpoint], "--endpoints-auto-sync-interval=0")
+    with proxy.start(), contextlib.closing(Client(proxy.address)) as client:
+        # Repetitions would go on until this deadline.
+        until(lambda: "not supported for learner" in str(pair.answer(lambda: client.call("Range", key=b"k", timeout=3))), proxy.log_tail)

@@ -226,7 +226,8 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
 
     private func mayRepeat(_ status: GRPCStatus, _ connection: GRPCClientConnection) -> Bool {
         if relay.channel.isRefusedByLearner(status, connection) { return true }
-        guard status.code == GRPCCode.unavailable else { return false }
+        let hasOnlyLearner: Bool = status.message == GRPCError.notSupportedForLearner.text
+        guard status.code == GRPCCode.unavailable, !hasOnlyLearner else { return false }
         let request = request
         return !status.mayHaveRun || method.isRead(request.span)
     }

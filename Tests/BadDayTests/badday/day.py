@@ -6,6 +6,7 @@ import traceback
 
 from . import repair, sites
 from .clients import Clients
+from .commands import LastingCommands
 from .library import Application
 from .operation import EFFECT_SECONDS, Operation
 from .rules import complete, honest, last_copy, recovering, saved, serving
@@ -21,6 +22,7 @@ class Day:
         self.operations = [TABLE[name][0](self.world, self.copies, plan.dice(f"{place} {name}")) for place, name in enumerate(plan.pair)]
         self.begun: list[Operation] = []
         self.application: Application | None = None
+        self.commands: LastingCommands | None = None
 
     def run(self) -> None:
         try:
@@ -29,6 +31,8 @@ class Day:
             self.evening()
             if self.application:
                 self.application.check_serving()
+            if self.commands:
+                self.commands.check_serving()
             clients.stop()
         except Exception:
             self.verdict.violate(Rule.SCRIPT, "the day was broken off", traceback.format_exc(limit=-6))
@@ -52,6 +56,8 @@ class Day:
         if not world.shape.sites:
             self.application = Application(world, clients.ending)
             self.application.start()
+            self.commands = LastingCommands(world, clients.ending)
+            self.commands.start()
         world.look()
         if backup := complete.check_backup(world, is_current=False):
             self.copies.backups.append(backup)

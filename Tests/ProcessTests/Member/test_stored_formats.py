@@ -11,10 +11,12 @@ import subprocess
 import pytest
 
 from etcdtest import paths
+from etcdtest.cluster import PROGRAMS
 from etcdtest.pair import answer
 from etcdtest.sites import Sites, wait_shut_out
 from etcdtest.stored import Administrator, content
 from etcdtest.utl import restore, run
+from etcdtest.waiting import until
 
 FORMATS = [1, 2, 3]
 # The release that wrote format 1 had no etcd-backup.
@@ -128,3 +130,44 @@ def test_a_takeover_opens_whole_at_both_sites(clusters):
     assert [(pair.key, pair.mod_revision > 10**12) for pair in pairs] == [(b"later", True), (b"shared", False)]
     assert [(one.name, one.isLearner) for one in sorted(new.call("MemberList").members, key=lambda one: one.name)] == [("m1", True), ("m2", False)]
     assert "m1 at site east is shut out" in sites.ctl([new], "cluster", "status", code=None).stdout
+
+
+@pytest.fixture(params=[1, 2])
+def histories(clusters, request):
+    """A forced and a fenced member, of Tests/Fixtures/make_histories_fixture.py."""
+    cluster = clusters("ours", "ours", start=False, flags=["--keep-bbolt"])
+    archive = paths.ROOT / f"Tests/Fixtures/histories-{request.param}.tar.xz"
+    subprocess.run(["tar", "--extract", "--no-same-owner", "-f", archive, "-C", cluster.directory], check=True)
+    for member in cluster.members:
+        member.initial_cluster = f"{member.name}={member.peer_url}"
+    return cluster.members
+
+
+def stored_keys(member) -> list[bytes]:
+    return [pair.key for pair in until(lambda: member.call("Range", key=b"a", range_end=b"z"), member.log).kvs]
+
+
+def test_a_stored_checkpoint_is_restored_continued_and_opened_by_upstream_etcd(histories, stopped):
+    member, _ = histories
+    restore(paths.OUR_UTL, member.data / "member/snap/db", stopped, "--skip-hash-check")
+    with contextlib.closing(Administrator(stopped.start())) as root:
+        assert root.call("Range", key=b"shared").kvs[0].value == b"19 " * 3000
+
+    assert stored_keys(member.start()) == [b"forced", b"later", b"shared"]
+    member.put(b"today")
+    expected = member.call("HashKV").hash
+    member.stop()
+    member.drop_client()
+    member.binary, member.kind = PROGRAMS["3.5.16"], "3.5.16"
+    member.flags.remove("--keep-bbolt")
+    assert stored_keys(member.start()) == [b"forced", b"later", b"shared", b"today"]
+    assert member.call("HashKV").hash == expected
+
+
+def test_a_stored_fence_holds_and_keeps_the_data(histories):
+    _, member = histories
+    member.spawn()
+    until(lambda: "is fenced" in str(member.answer("Range", key=b"lost", serializable=True, timeout=2)), member.log)
+    member.kill()
+    member.flags.append("--force-new-cluster")
+    assert stored_keys(member.start()) == [b"lost", b"shared"]

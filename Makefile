@@ -185,7 +185,7 @@ install: ## build and install the programs, the unit, manual pages and completio
 	@python3 Sources/Scripts/dist/install.py
 
 # Each script ends with 3 if ONLY selects none of its rows.
-bench: release ## measure ours, the official etcd and the machine itself, and print four tables: full load, ordinary rates with slow disks and links, real pods, and every call (QUICK=1; ONLY="put, 1 client": the rows with this text; KEYS=40000000; TRIALS=50: of each failover; GIGABYTES=1: of pods)
+bench: release ## measure ours, the official etcd and the machine itself, and print four tables: full load, ordinary rates with slow disks and links, real pods, and every call (QUICK=1; ONLY="put, 1 client": the rows with this text, or with one of several between vertical bars; KEYS=40000000; TRIALS=50: of each failover; GIGABYTES=1: of pods)
 	@Sources/Scripts/setup.sh tests zookeeper
 	@$(PYTHON) Tests/Benchmark/bench.py $${QUICK:+--quick} --only "$$ONLY" $${KEYS:+--keys "$$KEYS"} $${TRIALS:+--trials "$$TRIALS"}; first=$$?; \
 	case $$first in 0 | 3) ;; *) exit $$first ;; esac; \

@@ -166,7 +166,7 @@ def arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("programs", nargs="*", type=pathlib.Path, metavar="PROGRAM", help="an etcd to measure")
     parser.add_argument("--quick", action="store_true", help="one short round, a tenth of the keys and watches, and three trials of failover")
-    parser.add_argument("--only", default="", metavar="TEXT", help="measure only the rows that have this text in their titles")
+    parser.add_argument("--only", default="", metavar="TEXT", help="measure only the rows that have this text in their titles; A|B: either")
     parser.add_argument("--details", action="store_true", help="show latency, CPU and rate of every load")
     parser.add_argument("--keys", type=int, help="how many are stored (1,000,000)")
     parser.add_argument("--gigabytes", type=float, help="how much a new member gets (1)")
@@ -185,7 +185,7 @@ def arguments():
 
 def main() -> int:
     given = arguments()
-    rows = [row for row in all_rows(given) if given.only in row.title]
+    rows = [row for row in all_rows(given) if any(text in row.title for text in given.only.split("|"))]
     if not rows:
         print(f"bench: no row of the first table has {given.only!r} in its title", file=sys.stderr)
         return 3

@@ -54,7 +54,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=positive(int), default=3)
     given = parser.parse_args()
     groups = {f"calls, {one[0].__name__.replace('_', ' ')}, {one[1]}": one for one in SHAPES}
-    selected = [name for name in groups if any(text in name for text in given.only or [""])]
+    selected = [name for name in groups if any(text in name for text in "|".join(given.only or []).split("|"))]
     if not selected:
         print(f"bench: no row of the fourth table is selected by --only {given.only}; its groups are:", *groups, sep="\n  ", file=sys.stderr)
         return 3

@@ -109,7 +109,7 @@ def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("programs", nargs="*", type=pathlib.Path, metavar="PROGRAM", help="an etcd to measure")
     parser.add_argument("--quick", action="store_true", help="one short round, with a tenth of the keys and leases")
-    parser.add_argument("--only", default="", metavar="TEXT", help="measure only the rows that have this text in their titles")
+    parser.add_argument("--only", default="", metavar="TEXT", help="measure only the rows that have this text in their titles; A|B: either")
     parser.add_argument("--rounds", type=positive(int), help="how often each load runs (3)")
     parser.add_argument("--seconds", type=positive(float), help="how long a load runs in a round; some take 0.3 to 2 times as long (2)")
     parser.add_argument("--scale", type=positive(float), help="multiplies the numbers of keys and leases, and the size of the database (1)")
@@ -129,7 +129,7 @@ def arguments() -> argparse.Namespace:
 
 def main() -> int:
     given, began = arguments(), time.monotonic()
-    rows = [row for row in scenarios.rows(given.scale) if given.only in row.title]
+    rows = [row for row in scenarios.rows(given.scale) if any(text in row.title for text in given.only.split("|"))]
     if given.keep_bbolt:
         rows = [row._replace(rule=f"{factor} × without", goal=lambda known, factor=factor: factor * known.etcd)
                 for row in rows if (factor := kept_bbolt.factor_max(row.figure))]

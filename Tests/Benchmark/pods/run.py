@@ -164,7 +164,7 @@ def main() -> int:
     # A run that is cut off still ends its members, and removes their data and cgroups.
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
     selected = [
-        row for row in rows.rows(given) if any(text in row.title for text in given.only or [""])
+        row for row in rows.rows(given) if any(text in row.title for text in "|".join(given.only).split("|"))
         and not any(text in row.title for text in given.skip) and given.members in (None, rows.PARTS[row.part])]
     if not selected:
         say(f"bench: no row of the third table is selected by --only {given.only}, --skip {given.skip} and --members {given.members}")

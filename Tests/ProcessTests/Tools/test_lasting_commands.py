@@ -49,6 +49,20 @@ def test_a_lease_is_renewed_elsewhere_when_its_member_goes_silent(three, tmp_pat
     silent.resume()
 
 
+def test_the_refusals_of_a_learner_do_not_end_a_lease_while_the_voter_restarts(clusters, tmp_path):
+    output = tmp_path / "output"
+    cluster = clusters("ours")
+    cluster.join("ours", learner=True)
+    voter, learner = cluster.members
+    lease = voter.call("LeaseGrant", TTL=600).ID
+    voter.kill()
+    calls = 'grpc_server_started_total{grpc_method="LeaseKeepAlive",grpc_service="etcdserverpb.Lease",grpc_type="bidi_stream"}'
+    with running([voter, learner], output, "lease", "keep-alive", f"{lease:x}"):
+        until(lambda: output.read_text() or learner.metric(calls) > 50, "the learner has refused several attempts")
+        voter.start()
+        assert "keepalived" in until(output.read_text, "an answer")
+
+
 def test_a_quiet_watch_goes_on_after_a_compaction_and_a_restart(clusters, tmp_path):
     output = tmp_path / "output"
     (member,) = clusters("ours").members

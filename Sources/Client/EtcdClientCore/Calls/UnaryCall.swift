@@ -116,7 +116,8 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private func failed(_ status: GRPCStatus, on connection: GRPCClientConnection?) {
         response = nil
         hasAnswerBegun = false
-        if !avoided.isEmpty, status.code == GRPCCode.unavailable, let connection, !avoided.contains(where: { $0 === connection }) {
+        let cannotServe: Bool = status.code == GRPCCode.unavailable || status.message == GRPCError.notSupportedForLearner.text
+        if !avoided.isEmpty, cannotServe, let connection, !avoided.contains(where: { $0 === connection }) {
             avoided.append(connection)
         }
         var status = status

@@ -60,4 +60,7 @@ struct BackupServer {
 }
 
 /// Ends the process while other threads work. `exit` would take OpenSSL's memory from under them.
-private func leave(_ status: Int32) -> Never { _exit(status) }
+private func leave(_ status: Int32) -> Never {
+    Logger.standard.flush()
+    _exit(status)
+}

@@ -1,6 +1,7 @@
 """etcd-backup: only what a trial restore has proved is kept, in a folder or a bucket; each fault is one clear line, and the next attempt works."""
 
 import concurrent.futures
+import fcntl
 import hashlib
 import json
 import os
@@ -193,6 +194,18 @@ def test_a_compaction_keeps_no_data_from_being_compared(member, client, tmp_path
     with Distorted(member, compacting) as distorted:
         for address in (distorted.address, member.address):
             assert success(run("--once", "--to", tmp_path, "--endpoints", address))["compared-with"] == address
+
+
+@pytest.mark.timed
+def test_a_slow_reader_of_the_log_gets_the_result(member, client, tmp_path):
+    fill(client)
+    reading, writing = os.pipe()
+    os.write(writing, b"\n" * fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ))
+    command = [paths.BACKUP, "--once", "--to", tmp_path, "--endpoints", member.address]
+    with open(reading) as log, subprocess.Popen(command, stderr=writing):
+        os.close(writing)
+        until(lambda: list(tmp_path.glob("*.db")), "the backup is stored", pause=0.3)
+        assert "made a verified backup" in log.read().strip()
 
 
 @pytest.mark.parametrize("end", ["SIGTERM", "SIGKILL"])

@@ -252,9 +252,10 @@ def test_a_member_that_has_long_had_no_leader_says_so_at_once(clusters):
     cluster = clusters("ours", "ours", "ours", heartbeat=20, election=200)
     alone = cluster.members[0]
     until(lambda: alone.put(b"k", b"1"), "a write")
+    before = len(alone.log())
     for member in cluster.others(alone):
         member.kill()
-    until(lambda: "the cluster has no leader" in alone.log_tail(50), "the member gives up")
+    until(lambda: "the cluster has no leader" in alone.log()[before:], "the member gives up")
     # A request that is held ends with another error.
     for method, fields in [
         ("Put", {"key": b"k"}), ("Range", {"key": b"k"}), ("LeaseGrant", {"TTL": 5}), ("LeaseTimeToLive", {"ID": 1}),

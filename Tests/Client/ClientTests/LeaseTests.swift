@@ -19,7 +19,7 @@ import Testing
 
     @Test func `a lease is renewed when a third of its time has passed, over a restart too`() throws {
         let fixture = try ClientFixture()
-        answering(fixture.members[0], ttl: 12)
+        answering(fixture.members[0], ttl: 30)
         var renewals = 0
         let keeper = fixture.client.keepAlive(7) { outcome in
             if case .alive(let response) = outcome, response.id == 7 { renewals += 1 }
@@ -53,9 +53,9 @@ import Testing
 
     @Test func `a lease that is kept alive tells its renewals, and its end again and again`() throws {
         let fixture = try ClientFixture()
-        answering(fixture.members[0], ttl: 12)
+        answering(fixture.members[0], ttl: 30)
         let kept = fixture.client.keepAlive(7)
-        #expect(try kept.next(within: 60) == 12)
+        #expect(try kept.next(within: 60) == 30)
         answering(fixture.members[0], ttl: 0)
         fixture.members[0].stop()
         try fixture.members[0].start()

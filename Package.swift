@@ -176,12 +176,13 @@ let tests: [(name: String, dependencies: [String])] = [
         ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "Peer", "CEtcdSystem", "TestSupport"]
     ),
     ("ClientTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore", "CEtcdSystem"]),
+    ("EtcdTests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "EtcdClientCore", "Etcd"]),
     ("GatewayTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "Gateway", "CEtcdSystem", "TestSupport"]),
     ("APIV2Tests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2", "APIV2"]),
     ("CommandLineTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags"]),
     ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
     ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
-    ("PodsTests", ["EtcdBase", "Pods"]),
+    ("PodsTests", ["EtcdBase", "Pods", "TestSupport"]),
     ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "Offline", "BackupService", "TestSupport"]),
     ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "Doctor", "Exports", "EtcdctlCommands"]),
     (
@@ -228,7 +229,7 @@ let testFolders: [String: [String]] = [
         "SimulationTests", "ExplorationTests",
     ],
     "Platform": ["PlatformTests", "HTTPTests", "CommandLineTests", "ServiceTests", "GatewayTests"],
-    "Client": ["CoordinationTests", "ClientTests"],
+    "Client": ["CoordinationTests", "ClientTests", "EtcdTests"],
     "Member": ["DataFilesTests", "APIV2Tests", "DiscoveryTests", "PodsTests", "PeerTests", "MemberTests"],
     "Services": ["ProxyTests", "BackupServiceTests"],
     "Tools": ["EtcdctlTests"],
@@ -258,14 +259,22 @@ let consoleFiles = Target.target(name: "CConsoleFiles", path: "Sources/CLibrarie
 // RE2 has only a C++ interface. This gives it one in C.
 let re2 = Target.target(name: "CRE2", path: "Sources/CLibraries/CRE2", linkerSettings: [.linkedLibrary("re2")])
 
+// The module maps in `Sources/CLibraries`, and the libraries that each one needs. SwiftPM passes each library to the linker once.
+// A `link` line in a module map would pass it again for every object file.
+let linkedLibraries: [String: [String]] = [
+    "CEtcdNGHTTP2": ["nghttp2"], "CEtcdOpenSSL": ["ssl", "crypto"], "CLMDB": ["lmdb"], "CEtcdCAres": ["cares"], "CYAML": ["yaml"],
+    "CCrypt": ["crypt"], "CZstd": ["zstd"], "CEtcdSystem": ["z"],
+]
+
 // Each list has its own type, because Swift 6.2 cannot check them as one expression.
-let systemLibraries: [Target] = ["CEtcdNGHTTP2", "CEtcdOpenSSL", "CLMDB", "CEtcdCAres", "CYAML", "CCrypt", "CZstd", "CEtcdSystem"]
-    .map { .systemLibrary(name: $0, path: "Sources/CLibraries/\($0)") }
+let systemLibraries: [Target] = linkedLibraries.keys.sorted().map { .systemLibrary(name: $0, path: "Sources/CLibraries/\($0)") }
 
 let moduleTargets: [Target] = modules.map { module in
-    .target(
+    let libraries: [String] = module.dependencies.flatMap { linkedLibraries[$0] ?? [] }
+    return .target(
         name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },
-        path: path(of: module.name, in: "Sources", sourceFolders), exclude: excluded[module.name] ?? [], swiftSettings: settings)
+        path: path(of: module.name, in: "Sources", sourceFolders), exclude: excluded[module.name] ?? [], swiftSettings: settings,
+        linkerSettings: libraries.map { .linkedLibrary($0) })
 }
 
 let executableTargets: [Target] = executables.map { executable in
@@ -300,9 +309,25 @@ let testTargets: [Target] = tests.map { test in
 
 let developmentTargets: [Target] = hasTests ? supportTargets + testTargets : []
 
+let allTargets: [Target] = [systemLibraries, [consoleFiles, re2], moduleTargets, executableTargets, developmentTargets].flatMap { $0 }
+
+/// The target with this name, and all targets that it imports directly or indirectly.
+func targets(neededBy root: String, among all: [Target]) -> [Target] {
+    var needed: Set<String> = []
+    var pending: [String] = [root]
+    while let name = pending.popLast() {
+        guard needed.insert(name).inserted, let target = all.first(where: { $0.name == name }) else { continue }
+        for case .byNameItem(let dependency, _) in target.dependencies { pending.append(dependency) }
+    }
+    return all.filter { needed.contains($0.name) }
+}
+
+// SwiftPM builds every target of a package before it runs a test. `make test MODULE=Raft` sets this variable to `RaftTests`, which hides the rest.
+let onlyTestTarget: String? = Context.environment["ETCD_ONLY_TEST_TARGET"]
+
 let package = Package(
     name: "etcd",
     // SwiftPM makes a product of each executable by itself. Declared here, they would bring all modules into a package that depends on this one.
-    products: [.library(name: "Etcd", targets: ["Etcd"])],
-    targets: [systemLibraries, [consoleFiles, re2], moduleTargets, executableTargets, developmentTargets].flatMap { $0 }
+    products: onlyTestTarget == nil ? [.library(name: "Etcd", targets: ["Etcd"])] : [],
+    targets: onlyTestTarget.map { targets(neededBy: $0, among: allTargets) } ?? allTargets
 )

@@ -2,7 +2,7 @@
 # Builds .build/earlier/etcd from the commit from which tests upgrade a cluster, unless it is there.
 set -eu
 cd "$(dirname "$0")/.."
-commit=6c782142363ba4a0935db51b999007d26229525c
+commit=$(.ci/release-commit.sh oldest)
 folder=.build/earlier
 [ ! -x "$folder/etcd" ] || exit 0
 if ! git cat-file -e "$commit" 2>/dev/null; then

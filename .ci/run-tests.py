@@ -1,4 +1,5 @@
 """Runs the suites of `make test`, or with `system` those of `make test-system`. It goes on after a failed test, and its last line counts all tests.
+With `unit RaftTests` it builds and runs only that test target.
 
 Suites that mostly wait run side by side; each draws its own ports (etcdtest.server.free_port).
 What two of them print is never mixed: one prints at once, the other when the first is done. Exit status 0 only if every step
@@ -176,6 +177,17 @@ SYSTEM_STAGES = [
 ]
 
 
+def stages_of_test_target(target: str) -> list[list[list[Step]]]:
+    """The build shares .build/debug with `make test`, so each reuses the modules that the other has compiled."""
+    build = Step(f"build {target}", ["env", f"ETCD_ONLY_TEST_TARGET={target}", *BUILD_UNIT_TESTS.command], needed=True)
+    tests = unit_tests(target, os.environ.get("REPETITIONS") or "few")
+    tests.after = build
+    files = (ROOT / "Tests").glob(f"**/{target}/**/*.swift")
+    runs_upstream_etcd = any(".build/reference" in file.read_text(encoding="utf-8") for file in files)
+    setup = [Step("setup", ["sh", "Sources/Scripts/setup.sh", "reference"], needed=True)] if runs_upstream_etcd else []
+    return [[[*setup, build, tests]]]
+
+
 class Printer:
     """Prints the lines of one lane at once and keeps those of the others until it is their turn."""
 
@@ -300,4 +312,6 @@ def main(stages, not_run: str = "") -> int:
 
 
 if __name__ == "__main__":
+    if sys.argv[1:2] == ["unit"]:
+        sys.exit(main(stages_of_test_target(sys.argv[2])))
     sys.exit(main(SYSTEM_STAGES) if sys.argv[1:] == ["system"] else main(STAGES, NOT_RUN))

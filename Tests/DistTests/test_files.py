@@ -12,7 +12,7 @@ import pytest
 import debian
 import dockerengine
 import installation
-from etcdtest import paths
+from etcdtest import manifest, paths
 from etcdtest.waiting import until
 
 
@@ -88,7 +88,7 @@ def test_each_linked_library_has_a_version_and_a_notice(release):
         assert f"\n{library['name']} {library['versionInfo']}\n" in notices
     assert "The Kubernetes Authors" in notices and "\n/usr/share/common-licenses/Apache-2.0\n" in notices
     taken = set(re.findall(r"lib(\w+)\.a", " ".join(library["comment"] for library in libraries)))
-    asked = set(re.findall(r'link "(\w+)"', "".join(path.read_text() for path in paths.ROOT.glob("Sources/CLibraries/*/module.modulemap"))))
+    asked = manifest.linked_libraries()
     assert asked and asked | {"re2", "absl_base", "c", "gcc", "swiftCore"} <= taken
 
 

@@ -34,9 +34,10 @@ struct ModuleTable {
         executables = section.matches(of: #/\(\s*"([\w-]+)",\s*\[([^\]]*)\]\s*\)/#).map {
             (name: String($0.1), dependencies: Self.names(in: $0.2))
         }
-        let libraries = manifest.firstMatch(of: #/let systemLibraries: \[Target\] = \[([^\]]*)\]/#)
+        let libraries = manifest.firstMatch(of: #/let linkedLibraries: .* = \[\n((?:    .*\n)+)\]/#)
+        let moduleMaps = libraries?.1.matches(of: #/"(\w+)":/#).map { String($0.1) } ?? []
         let targetsInC = manifest.matches(of: #/\.target\(name: "(C[A-Z]\w+)"/#).map { String($0.1) }
-        systemLibraries = (libraries.map { Self.names(in: $0.1) } ?? []).union(targetsInC)
+        systemLibraries = Set(moduleMaps + targetsInC)
         files = try Self.sources(under: root)
     }
 

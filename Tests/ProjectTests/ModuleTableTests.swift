@@ -130,6 +130,16 @@ import Testing
         }
     }
 
+    @Test func `no module map links a library, which the linker would open again for every object file`() throws {
+        let maps = table.systemLibraries.map { table.root.appending(path: "Sources/CLibraries/\($0)/module.modulemap") }
+        let existing = maps.filter { FileManager.default.fileExists(atPath: $0.path()) }
+        #expect(existing.count >= 8)
+        for map in existing {
+            let text = try String(contentsOf: map, encoding: .utf8)
+            #expect(!text.contains("link \""), "\(map.path()): add the library to `linkedLibraries` in Package.swift instead")
+        }
+    }
+
     @Test func `the package has no dependencies`() throws {
         let manifest = try String(contentsOf: table.root.appending(path: "Package.swift"), encoding: .utf8)
         #expect(!manifest.contains(".package("))

@@ -7,10 +7,10 @@ import subprocess
 
 from chart import CHART, PARENT_VALUES
 
-from etcdtest import paths
+from etcdtest import paths, releases
 from installation import QUICK, SMALL, WAIT, is_ready
 
-EARLIER = "f0bf9c66"
+EARLIER = releases.COMMITS["earlier-deployment"]
 # Without --join-stateful-set, today's programs act as that commit's. This names an image with the real ones, if the node has it.
 EARLIER_TAG = os.environ.get("EARLIER_TAG") or "latest"
 

@@ -316,8 +316,8 @@ def test_a_mirror_does_not_mix_its_state_with_a_restored_cluster_that_has_overta
 
 
 def test_watch_mirror_and_lock_outlast_their_token(start, member):
-    def token():
-        return [("token", member.call("Authenticate", name="root", password="root").token)]
+    def token(password="root"):
+        return [("token", member.call("Authenticate", name="root", password=password).token)]
     member.call("UserAdd", name="root", password="root")
     member.call("UserGrantRole", user="root", role="root")
     member.call("AuthEnable")
@@ -326,7 +326,8 @@ def test_watch_mirror_and_lock_outlast_their_token(start, member):
         for value in (b"1", b"2"):
             program.expect(f"put {value.decode()}")
             # This ends all tokens of the user.
-            member.call("UserChangePassword", name="root", password="root", metadata=token())
+            member.call("UserChangePassword", name="root", password="another", metadata=token())
+            member.call("UserChangePassword", name="root", password="root", metadata=token("another"))
             relay.break_connections()
             member.put(b"k", value, metadata=token())
             program.tell()

@@ -169,17 +169,20 @@ extension EtcdClient {
 
     /// Calls `attempt` until it succeeds, fails for another reason than an outage, or has failed after the deadline.
     func persistently<Value>(until deadline: Instant? = nil, _ attempt: () async throws(EtcdError) -> Value) async throws(EtcdError) -> Value {
+        var backoff: Backoff = EtcdClient.backoff
         while true {
             do { return try await attempt() } catch { guard error.isTransient, Clock.now < deadline ?? .distantFuture else { throw error } }
-            try await EtcdClient.pause()
+            try await EtcdClient.pause(backoff.next())
         }
     }
 
     /// Throws when the task is cancelled or the client is closed.
     func waitForCancellation() async throws(EtcdError) { try await thread.perform { (_, _: LoopRequest<Void>) in } }
 
-    /// Between two attempts, spread so that many clients do not come back at once.
-    static func pause() async throws(EtcdError) {
-        do { try await Task.sleep(for: .milliseconds(Int.random(in: 50...250))) } catch { throw .cancelled }
+    /// The backoff between attempts that each consist of whole calls.
+    static var backoff: Backoff { Backoff(first: .milliseconds(150), limit: .seconds(1)) }
+
+    static func pause(_ interval: Interval) async throws(EtcdError) {
+        do { try await Task.sleep(for: interval.duration) } catch { throw .cancelled }
     }
 }

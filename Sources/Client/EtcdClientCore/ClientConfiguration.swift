@@ -29,7 +29,7 @@ public struct ClientConfiguration: Sendable {
     /// The members at `endpoints`, and etcdctl's own defaults for the rest.
     public init(endpoints: [Endpoint]) { self.endpoints = endpoints }
 
-    /// How connections to the endpoints are opened. Nil: as `security` says in an `EtcdClient`, and in the clear in a bare `Channel`.
+    /// How connections to the endpoints are opened. Nil: as `security` says in a `BlockingClient`, and in the clear in a bare `Channel`.
     package var dialer: Dialer?
     /// The longest pause between two attempts to connect to a member.
     package var redialPauseMax = Interval.seconds(3)

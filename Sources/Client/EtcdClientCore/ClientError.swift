@@ -64,8 +64,8 @@ public struct ClientError: Error, Equatable, Sendable, CustomStringConvertible {
 
     /// The server knows no such lease.
     public var isLeaseNotFound: Bool { known == .leaseNotFound }
-    /// A revision that was asked for has been compacted.
-    public var isCompacted: Bool { known == .compacted }
+    /// A revision that was asked for has been compacted, or was lost when the cluster's revision went back.
+    public var isCompacted: Bool { known == .compacted || watchCanceled?.isRewind == true }
     /// The member has no leader: there is no quorum, or an election is under way.
     public var isNoLeader: Bool { known == .noLeader }
     /// The caller's time was up before an answer came. Whether the server did what was asked is in `mayHaveRun`.

@@ -131,7 +131,7 @@ struct Contender: Sendable {
         guard isRefusal || response.watchID == ownWatch || response.watchID == predecessorWatch else { return [] }
         if response.canceled {
             // The history was compacted past the watch: the present state tells as much.
-            guard response.compactRevision != 0 else { return [.fail(code: 2, text: response.cancelReason)] + abandon() }
+            guard response.isCompaction else { return [.fail(code: 2, text: response.cancelReason)] + abandon() }
             if response.watchID == ownWatch { watchesOwnKey = false }
         } else if response.events.isEmpty {
             return []

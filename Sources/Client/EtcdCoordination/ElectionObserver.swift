@@ -52,7 +52,7 @@ struct ElectionObserver: Sendable {
     mutating func watched(_ response: Etcdserverpb.WatchResponse) -> [CoordinationStep] {
         guard response.watchID == watch || response.canceled && response.watchID == -1 else { return [] }
         if response.canceled {
-            guard response.compactRevision != 0 else { return [.fail(code: 2, text: response.cancelReason)] }
+            guard response.isCompaction else { return [.fail(code: 2, text: response.cancelReason)] }
             // The history was compacted past the watch: what counts is who leads now.
             return look()
         }

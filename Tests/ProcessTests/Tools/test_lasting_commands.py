@@ -5,6 +5,7 @@ import os
 import subprocess
 
 from etcdtest import ctl, paths
+from etcdtest.proxy import Proxy
 from etcdtest.waiting import until
 
 
@@ -132,3 +133,15 @@ def test_an_interactive_watch_goes_on_too_and_prints_only_the_progress_that_was_
         until(lambda: "progress" in output.read_text(), output.read_text)
         compact_others_and_restart(member).put(b"quiet", b"second")
         until(lambda: output.read_text() == "PUT\nquiet\nfirst\nprogress notify: 2\nPUT\nquiet\nsecond\n", output.read_text)
+
+
+def test_a_watch_sends_the_upstream_grpc_proxy_nothing_that_it_logs_as_an_error(clusters, tmp_path):
+    (member,) = clusters("ours").members
+    member.put(b"quiet", b"first")
+    with Proxy("official grpc", [member.address]).start() as proxy, running([proxy], tmp_path / "proxied", "watch", "quiet", "--rev=1"):
+        until(lambda: "first" in (tmp_path / "proxied").read_text(), proxy.log)
+        # A watch that starts later, and directly at the member, shows that the time for polling has come.
+        with running([member], tmp_path / "direct", "watch", "quiet"):
+            answers = watch_responses(member)
+            until(lambda: watch_responses(member) >= answers + 3, "the direct watch has asked for its progress", pause=0.5)
+        assert '"level":"error"' not in proxy.log()

@@ -1,3 +1,6 @@
+import EtcdBase
+import EtcdPlatform
+
 extension EtcdClient {
     /// Lists an instance of a service while `body` runs. If the process dies, the entry ends after `timeToLive`.
     ///
@@ -103,16 +106,17 @@ private struct Registration: Sendable {
     }
 
     private func enterAgain() async -> Entry? {
+        var backoff: Backoff = EtcdClient.backoff
         while true {
             do throws(EtcdError) {
-                try await EtcdClient.pause()
+                try await EtcdClient.pause(backoff.next())
                 let entry = try await enter()
                 log(.info, "\(key) is registered again")
                 return entry
             } catch {
                 if Task.isCancelled || error.reason == .closed { return nil }
                 log(.warning, "\(key) is no longer registered, and registering it has failed: \(error)")
-                try? await Task.sleep(for: .seconds(1))
+                try? await EtcdClient.pause(Interval.seconds(1).jittered)
             }
         }
     }

@@ -33,6 +33,7 @@ final class LockQueue: Sendable {
     /// A contender that loses its lease while it waits goes to the end of the queue. The body runs at most once.
     func hold<Result: Sendable>(_ timeToLive: Duration, _ body: @escaping @Sendable (HeldLock) async throws -> Result) async throws -> Result {
         guard !name.isEmpty else { throw EtcdError(.invalidArgument, "the name of a lock or an election is empty: give one") }
+        var backoff: Backoff = EtcdClient.backoff
         while true {
             do {
                 return try await client.withTenure(timeToLive, caller: { self.caller }) { try await self.hold($0, body) }
@@ -43,7 +44,7 @@ final class LockQueue: Sendable {
                 let isOutage = error.isTransient || error.reason == .leaseLost || error.reason == .leaseNotFound
                 guard stage == .queued, isOutage, Clock.now < deadline ?? .distantFuture else { throw error }
             }
-            try await EtcdClient.pause()
+            try await EtcdClient.pause(backoff.next())
         }
     }
 

@@ -107,5 +107,5 @@ struct Put: Equatable, Sendable {
 }
 
 extension Etcdserverpb.DeleteRangeRequest {
-    init(_ range: EtcdClientCore.KeyRange, previous: Bool) { self = .with { ($0.key, $0.rangeEnd, $0.prevKv) = (range.key, range.end, previous) } }
+    init(_ range: RawKeyRange, previous: Bool) { self = .with { ($0.key, $0.rangeEnd, $0.prevKv) = (range.key, range.end, previous) } }
 }

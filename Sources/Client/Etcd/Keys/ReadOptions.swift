@@ -44,7 +44,7 @@ public struct ReadOptions: Hashable, Sendable {
         self.created = created
     }
 
-    func request(_ range: EtcdClientCore.KeyRange) -> Etcdserverpb.RangeRequest {
+    func request(_ range: RawKeyRange) -> Etcdserverpb.RangeRequest {
         .with {
             ($0.key, $0.rangeEnd) = (range.key, range.end)
             $0.revision = revision?.rawValue ?? 0

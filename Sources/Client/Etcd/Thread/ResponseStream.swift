@@ -22,6 +22,7 @@ final class ResponseStream: GRPCClientCallHandler, TimerHandler, LoopActivity, @
     private var end: Result<Bytes?, EtcdError>?
     private var hasBegun = false
     private var tokenNumber = 0
+    private var backoff = Backoff()
     private var tokensReplaced = 0
 
     init(_ engine: ClientEngine, _ channel: Channel, _ method: GRPCMethod, _ message: Bytes, deadline: Instant) {
@@ -76,7 +77,7 @@ final class ResponseStream: GRPCClientCallHandler, TimerHandler, LoopActivity, @
         self.call = nil
         if !hasBegun, channel.login.canMend(status.message, after: tokensReplaced) { return replaceToken() }
         if !hasBegun, Clock.now < deadline, status.code == GRPCCode.unavailable || channel.isRefusedByLearner(status, call.connection) {
-            pause = engine.loop.schedule(Clock.now + .milliseconds(50), self, tag: 1)
+            pause = engine.loop.schedule(Clock.now + backoff.next(), self, tag: 1)
             return
         }
         finish(status.isOK ? .success(nil) : .failure(EtcdError(ClientError(status: status))))

@@ -7,8 +7,8 @@ struct KeyNamespace: Equatable, Sendable {
     /// An empty key stays empty, so that the server refuses it.
     func stored(_ key: ByteString) -> [UInt8] { prefix.isEmpty || key.isEmpty ? key.bytes : prefix + key.bytes }
 
-    func stored(_ range: KeyRange) -> EtcdClientCore.KeyRange {
-        let end = range.end.bytes == [0] ? EtcdClientCore.KeyRange.end(ofPrefix: prefix) : stored(range.end)
+    func stored(_ range: KeyRange) -> RawKeyRange {
+        let end = range.end.bytes == [0] ? RawKeyRange.end(ofPrefix: prefix) : stored(range.end)
         return .init(key: stored(range.start), end: end)
     }
 

@@ -34,5 +34,5 @@ public struct KeyRange: Hashable, Sendable {
 }
 
 extension KeyRange {
-    init(_ range: EtcdClientCore.KeyRange) { self.init(start: ByteString(bytes: range.key), end: ByteString(bytes: range.end)) }
+    init(_ range: RawKeyRange) { self.init(start: ByteString(bytes: range.key), end: ByteString(bytes: range.end)) }
 }

@@ -1,4 +1,5 @@
 import EtcdClientCore
+import EtcdPlatform
 import EtcdWire
 import Synchronization
 
@@ -171,17 +172,18 @@ extension EtcdClient {
     /// `onDeletion` is called as early as possible, perhaps twice.
     func waitForDeletion(of key: ByteString, after revision: Revision, onDeletion: (@Sendable () -> Void)? = nil) async throws(EtcdError) {
         var seen = revision
+        var backoff: Backoff = EtcdClient.backoff
         while true {
             do throws(EtcdError) {
                 let watch = try await watch(.key(key), from: seen.next, only: .delete, previous: false, progress: false, onEvent: onDeletion)
                 do { for try await _ in watch { return } } catch { if let error = error as? EtcdError { throw error } }
-                try await EtcdClient.pause()
+                try await EtcdClient.pause(backoff.next())
                 let read = try await get(.key(key), ReadOptions(keysOnly: true))
                 guard let present = read.first, present.createRevision <= revision else { return onDeletion?() ?? () }
                 seen = read.revision
             } catch {
                 guard error.isTransient || error.isOfCredentials else { throw error }
-                try await EtcdClient.pause()
+                try await EtcdClient.pause(backoff.next())
             }
         }
     }

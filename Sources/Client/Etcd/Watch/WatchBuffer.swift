@@ -23,7 +23,9 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     private var stream: WatchCall
     /// Since when its credentials are refused.
     private var refusedSince: Instant?
-    private var message: Etcdserverpb.WatchCreateRequest
+    private let message: Etcdserverpb.WatchCreateRequest
+    /// Where the watch was suspended. Nil before the first time.
+    private var position: WatchPosition?
     private let reportsProgress: Bool
     private let onEvent: (() -> Void)?
     /// The revision of the last element. A member that lags may report a lower one.
@@ -95,14 +97,15 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     private func suspend() {
         engine.loop.cancel(timer)
         guard let watcher = watcher.take() else { return }
-        message.startRevision = watcher.nextRevision
+        position = watcher.position
         stream.cancel(watcher)
     }
 
     private func resume() {
         guard watcher == nil, end == nil else { return }
         engine.loop.cancel(timer)
-        watcher = stream.watch(message, self)
+        watcher = stream.watch(message, self, from: position)
+        watcher?.reportsProgress = reportsProgress
     }
 
     private func deliver() {
@@ -177,7 +180,7 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
 
     private func resume(after pause: Interval) {
         suspend()
-        timer = engine.loop.schedule(Clock.now + pause, self)
+        timer = engine.loop.schedule(Clock.now + pause.jittered, self)
     }
 }
 

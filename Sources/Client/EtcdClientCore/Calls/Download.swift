@@ -3,7 +3,7 @@ import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
 
-extension EtcdClient {
+extension BlockingClient {
     /// Sends one request and hands over each message of its answer, until the stream ends or `take` returns false. A member has to be reached
     /// within `timeout`, the first message has to come before `deadline`, and each within `silenceMax`. The whole may take any time.
     func download<Response: WireMessage>(

@@ -13,14 +13,14 @@ package final class RangeLoad {
     private static let pageBytes = 2 << 20
 
     private let channel: Channel
-    private let range: KeyRange
+    private let range: RawKeyRange
     private let done: (Outcome) -> Void
     private var call: UnaryCall?
     private var pages: RangePages
     private var keys: [Mvccpb.KeyValue] = []
 
     /// `done` is called once after `start`, unless the load is cancelled. If the cluster does not have `revision`, the newest is read.
-    package init(_ channel: Channel, _ range: KeyRange, at revision: Int64 = 0, _ done: @escaping (Outcome) -> Void) {
+    package init(_ channel: Channel, _ range: RawKeyRange, at revision: Int64 = 0, _ done: @escaping (Outcome) -> Void) {
         self.channel = channel
         self.range = range
         self.done = done

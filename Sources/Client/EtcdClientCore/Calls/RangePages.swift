@@ -22,7 +22,7 @@ package struct RangePages: Sendable {
     }
 
     /// Goes on with another range, at the same revision.
-    package mutating func move(to range: KeyRange) { (request.key, request.rangeEnd, hasMore) = (range.key, range.end, true) }
+    package mutating func move(to range: RawKeyRange) { (request.key, request.rangeEnd, hasMore) = (range.key, range.end, true) }
 
     /// Lets the next page have about `bytes` if its values are like those of `page`. It grows in steps, because later values may be larger.
     package mutating func fitLimit(to page: Etcdserverpb.RangeResponse, bytes: Int, keysMax: Int) {

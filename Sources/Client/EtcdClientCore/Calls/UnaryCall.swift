@@ -23,6 +23,8 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private var returns = 0
     /// Refusals by learners. They do not count for about half a second, or until no other member is left to be tried.
     private var refusals = 0
+    private static let refusalsMin: Int = 8
+    private var backoff = Backoff()
     private var earlierMayHaveRun = false
     /// The number of the token that the present attempt carries.
     private var tokenNumber = 0
@@ -97,6 +99,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
 
     package func received(_ message: Bytes, on call: GRPCClientCall) {
         response = message
+        if needsLeader { channel.leaderOutage.end() }
         guard method.staysOpen else { return }
         call.closeSend()
         finish(.success(message))
@@ -122,14 +125,22 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         }
         var status = status
         // The official etcd also says this of a promotion that it has forwarded to a leader which was then lost.
-        if needsLeader, status.message == GRPCError.noLeader.text, method != .memberPromote { status.mayHaveRun = false }
+        if needsLeader, status.message == GRPCError.noLeader.text, method != .memberPromote {
+            status.mayHaveRun = false
+            // Every other endpoint is tried quickly once, because only this member may be cut off.
+            let outage: Interval = channel.leaderOutage.noteRefusal(now: Clock.now)
+            let hasTriedAllEndpoints: Bool = returns + attempt + 1 >= channel.links.count
+            if hasTriedAllEndpoints { backoff.catchUp(withOutageOf: outage) }
+        }
         guard !channel.isClosed else { return finish(.failure(status)) }
         if method.carriesToken, channel.login.canMend(status.message, after: tokensReplaced) { return replaceToken() }
         if !status.mayHaveRun, status.code == GRPCCode.unavailable, returns < 3 {
             returns += 1
             return pause()
         }
-        if refusals < 20 || channel.isConnecting, Clock.now < deadline, mayAskAnother(after: status, connection) {
+        if refusals < max(Self.refusalsMin, channel.links.count) || channel.isConnecting, Clock.now < deadline,
+            mayAskAnother(after: status, connection)
+        {
             refusals += 1
             return pause()
         }
@@ -163,11 +174,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         }
     }
 
-    /// About 25 ms, spread so that many clients do not come back at once.
-    private func pause() {
-        let spread = Int64(Entropy.number() % 25)
-        timer = channel.loop.schedule(Clock.now + .milliseconds(12 + spread), self)
-    }
+    private func pause() { timer = channel.loop.schedule(min(Clock.now + backoff.next(), deadline), self) }
 
     fileprivate func sendAgain(after patience: Interval) {
         self.patience = patience

@@ -7,7 +7,7 @@ import EtcdWire
 /// is none.
 ///
 /// Decides which member a call goes to, and how long it waits when none can be reached. Leaves retries to `UnaryCall`. Works by callbacks
-/// on one loop, so that a server's loop can embed it: a proxy starts a `GRPCClientCall` here for each call of its clients. `EtcdClient`
+/// on one loop, so that a server's loop can embed it: a proxy starts a `GRPCClientCall` here for each call of its clients. `BlockingClient`
 /// waits for the callbacks. Loop's thread.
 package final class Channel: GRPCClientCallQueue, TimerHandler {
     package let loop: EventLoop
@@ -36,6 +36,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     /// To members that are no longer listed, for the calls that run there.
     private(set) var retired: [EndpointLink] = []
     private var nextLink = 0
+    var leaderOutage: LeaderOutage = .init()
     /// Calls without a connection, in the order of their start, and some that have ended meanwhile.
     private var waiting: [GRPCClientCall] = []
     private var endedWaiting = 0
@@ -76,6 +77,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
 
     /// Starts a call on the next member that takes calls, as soon as there is one. Nothing is added to the call's metadata.
     package func start(_ call: GRPCClientCall) {
+        assert(loop.isOwnedByThisThread)
         guard !isClosed else { return call.end(Channel.closedStatus) }
         connect()
         silence?.start()
@@ -98,6 +100,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
 
     /// Starts a call at one member. False when that takes no calls now; the call is unchanged then.
     package func start(_ call: GRPCClientCall, at endpoint: Endpoint) -> Bool {
+        assert(loop.isOwnedByThisThread)
         connect()
         return links.first { $0.endpoint == endpoint }?.usable?.start(call) ?? false
     }
@@ -239,6 +242,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
 
     /// Replaces the members to choose from. Connections to those that stay are kept, and calls at the others may finish.
     package func setEndpoints(_ endpoints: [Endpoint]) {
+        assert(loop.isOwnedByThisThread)
         guard !isClosed, endpoints != configuration.endpoints else { return }
         configuration.endpoints = endpoints
         let earlier = links

@@ -235,7 +235,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
         lastError = dialError.map { "connection error: desc = \"transport: Error while dialing \($0)\"" } ?? "connection error: desc = \"\(reason)\""
         let pause = Interval.milliseconds(50).backedOff(times: attempts, upTo: channel.configuration.redialPauseMax)
         attempts += 1
-        timer = channel.loop.schedule(Clock.now + pause, self)
+        timer = channel.loop.schedule(Clock.now + pause.jittered, self)
     }
 
     func timerFired(_ tag: UInt64, now: Instant) { if isRetired { retire() } else { start() } }

@@ -15,7 +15,7 @@ package final class CoordinationRun {
         case failed(ClientError)
     }
 
-    private let client: EtcdClient
+    private let client: BlockingClient
     private var call: CoordinationCall
     private let report: (News) -> Void
     private var question: UnaryCall?
@@ -23,7 +23,7 @@ package final class CoordinationRun {
     private var watches: [Int64: WatchCall.Watcher] = [:]
 
     /// Begins at once. `report` is called for each message and once for the end.
-    package init(_ client: EtcdClient, _ method: CoordinationMethod, _ request: some WireMessage, _ report: @escaping (News) -> Void) {
+    package init(_ client: BlockingClient, _ method: CoordinationMethod, _ request: some WireMessage, _ report: @escaping (News) -> Void) {
         self.client = client
         self.report = report
         call = CoordinationCall(method)

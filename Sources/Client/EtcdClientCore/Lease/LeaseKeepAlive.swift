@@ -9,12 +9,12 @@ import EtcdWire
 /// The client has no thread of its own: a lease is renewed while a call, a watch or this waits. A program that does nothing of
 /// the kind for longer than two thirds of the lease's time calls `next(within: 0)` now and then.
 public final class LeaseKeepAlive {
-    private let client: EtcdClient
+    private let client: BlockingClient
     private var keeper: LeaseKeeper?
     private var renewals: [Int64] = []
     private var failure: ClientError?
 
-    init(_ client: EtcdClient, _ id: Int64) {
+    init(_ client: BlockingClient, _ id: Int64) {
         self.client = client
         keeper = client.keepAlive(id) { [weak self] outcome in self?.take(outcome) }
     }

@@ -55,7 +55,9 @@ package final class LeaseRenewal: TimerHandler {
     private func attempt() {
         let sentAt: Instant = Clock.now
         let pause: Interval = min(timeToLive.divided(by: 12), .seconds(1))
-        timer = channel.loop.schedule(sentAt + pause, self)
+        timer = channel.loop.schedule(sentAt + pause.jittered, self)
+        // An attempt that is not at a member retries by itself, with backoff. Another attempt would only multiply the calls.
+        guard attempts.values.allSatisfy(\.isAtMember) else { return }
         // The first attempt waits longer, in case all members are slow.
         let patience: Interval = attempts.isEmpty ? min(timeToLive, .seconds(60)) : pause.scaled(by: 6)
         let asked: [GRPCClientConnection] = attempts.values.compactMap(\.connection)

@@ -1,23 +1,44 @@
 import EtcdBase
+import EtcdHTTP
 import EtcdPlatform
+import EtcdWire
 
-/// Keeps the revision of quiet watches up to date, so that they can be resumed after a compaction of other keys' history. Their receivers hear
-/// nothing of it. It runs as long as the stream of watches lives. Loop's thread.
-final class ProgressPolling: TimerHandler {
-    private weak var watches: WatchCall?
+/// Requests the progress of one Watch stream every second, so that its quiet watches can resume after a compaction of other keys' history. Runs on the
+/// loop's thread until `stop`.
+///
+/// Upstream's gRPC proxy answers no progress request, and logs an error for each. Unlike a member, it has no gRPC health service. So polling begins with
+/// a health check, and stops if the server lacks that service.
+final class ProgressPolling: TimerHandler, GRPCClientCallHandler {
     private let loop: EventLoop
+    private var poll: (() -> Void)?
+    private var timer: TimerID = .none
 
     private static let interval: Interval = .seconds(1)
 
-    init(_ watches: WatchCall, on loop: EventLoop) {
-        self.watches = watches
-        self.loop = loop
-        _ = loop.schedule(Clock.now + Self.interval, self)
+    init(on connection: GRPCClientConnection, of channel: Channel, poll: @escaping () -> Void) {
+        loop = channel.loop
+        self.poll = poll
+        let check = GRPCClientCall(GRPCMethod.healthCheck.path, metadata: channel.metadata, self)
+        check.send(Bytes())
+        check.closeSend()
+        if !connection.start(check) { check.end(GRPCStatus(code: GRPCCode.unavailable, message: "the connection takes no calls")) }
+    }
+
+    func stop() {
+        poll = nil
+        loop.cancel(timer)
+    }
+
+    func received(_ message: Bytes, on call: GRPCClientCall) {}
+
+    func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
+        if status.code == GRPCCode.unimplemented { stop() } else { schedule() }
     }
 
     func timerFired(_ tag: UInt64, now: Instant) {
-        guard let watches else { return }
-        watches.askStreamsForProgress()
-        _ = loop.schedule(now + Self.interval, self)
+        poll?()
+        schedule()
     }
+
+    private func schedule() { if poll != nil { timer = loop.schedule(Clock.now + Self.interval, self) } }
 }

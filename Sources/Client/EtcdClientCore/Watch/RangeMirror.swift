@@ -31,7 +31,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     package var onOvertaken: (([Mvccpb.Event]) -> Void)?
 
     private let channel: Channel
-    private let range: KeyRange
+    private let range: RawKeyRange
     private let confirmEvery: Interval
     private var report: ((Update) -> Void)?
     private let stream: WatchCall
@@ -58,7 +58,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     private enum Hurry { case idle(notBefore: Instant), scheduled, asking }
 
     /// Begins at once. Every `confirmEvery` it asks the cluster whether the copy is up to date.
-    package init(_ channel: Channel, _ range: KeyRange, confirmEvery: Interval = .seconds(1), _ report: @escaping (Update) -> Void) {
+    package init(_ channel: Channel, _ range: RawKeyRange, confirmEvery: Interval = .seconds(1), _ report: @escaping (Update) -> Void) {
         self.channel = channel
         self.range = range
         self.confirmEvery = confirmEvery
@@ -142,7 +142,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
 
     package func failed(_ error: ClientError) {
         halt()
-        wait(Interval.milliseconds(50).backedOff(times: failures, upTo: .seconds(1)))
+        wait(Interval.milliseconds(50).backedOff(times: failures, upTo: .seconds(1)).jittered)
         failures += 1
         report?(.failed(error))
     }

@@ -23,15 +23,20 @@ extension WatchReceiver {
 /// watch that is created again can fail.
 ///
 /// Decides the revision from which a watch continues. It is the one after the last revision of which all events were delivered, so
-/// that no event is lost or repeated, whichever member answers next. If that revision has been compacted meanwhile, the server refuses
-/// the watch and it ends. Loop's thread.
+/// that no event is lost or repeated, whichever member answers next (`WatchPosition`). If events that it needs have been compacted meanwhile,
+/// the server refuses the watch and it ends. Loop's thread.
 package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     /// A watch from the first request until its end.
     package final class Watcher {
         var request: Etcdserverpb.WatchCreateRequest
         let receiver: any WatchReceiver
+        package fileprivate(set) var position: WatchPosition
         /// The next revision to deliver; 0: the first one after the watch is created.
-        package fileprivate(set) var nextRevision: Int64
+        package var nextRevision: Int64 { position.next }
+        /// False if the receiver hides progress notifications from the application.
+        package var reportsProgress: Bool = true
+        /// The read that shows whether the cluster's revision has gone back.
+        var rewindCheck: UnaryCall?
         /// Of the last event that was delivered; 0 before the first.
         var lastRevision: Int64 = 0
         /// The stream that has been asked to create it.
@@ -58,10 +63,10 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         /// Nil while no member has the watch.
         var connection: GRPCClientConnection? { id == nil ? nil : stream?.call.connection }
 
-        init(_ request: Etcdserverpb.WatchCreateRequest, _ receiver: any WatchReceiver) {
+        init(_ request: Etcdserverpb.WatchCreateRequest, _ receiver: any WatchReceiver, from position: WatchPosition) {
             self.request = request
             self.receiver = receiver
-            nextRevision = request.startRevision
+            self.position = position
         }
     }
 
@@ -73,6 +78,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         /// One watch is created at a time, because the server's answers do not name their request.
         var creating: Watcher?
         var progress: (requests: Int, answers: Int) = (0, 0)
+        var polling: ProgressPolling?
 
         init(_ call: GRPCClientCall, _ login: Login) {
             self.call = call
@@ -87,7 +93,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         }
     }
 
-    private let channel: Channel
+    let channel: Channel
     private var streams: [Stream] = []
     /// The one on which watches are created.
     private var current: Stream?
@@ -99,16 +105,17 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     /// When the first of several refusals for want of a leader came; nil after a member has created a watch.
     private var leaderlessSince: Instant?
 
-    private var polling: ProgressPolling?
+    private var pollsProgress: Bool = false
+    private var backoff = Backoff(first: .milliseconds(50), limit: .seconds(1))
     private var isReplacingToken = false
     /// Since a watch was last created or given up.
     private var tokensReplaced = 0
 
     package init(_ channel: Channel) { self.channel = channel }
 
-    /// Begins a watch; the stream is opened when there is none.
-    package func watch(_ request: Etcdserverpb.WatchCreateRequest, _ receiver: any WatchReceiver) -> Watcher {
-        let watcher = Watcher(request, receiver)
+    /// Begins a watch; the stream is opened when there is none. With a `position`, it continues an earlier watch and ignores the request's start revision.
+    package func watch(_ request: Etcdserverpb.WatchCreateRequest, _ receiver: any WatchReceiver, from position: WatchPosition? = nil) -> Watcher {
+        let watcher = Watcher(request, receiver, from: position ?? WatchPosition(next: request.startRevision))
         watchers.append(watcher)
         pending.append(watcher)
         createNext()
@@ -132,10 +139,15 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         }
     }
 
-    /// For a program that never calls `requestProgress(of:)`.
-    package func pollProgress() { polling = polling ?? ProgressPolling(self, on: channel.loop) }
+    /// Turns on `ProgressPolling` for the watches that follow. For a program that never calls `requestProgress(of:)`.
+    package func pollProgress() { pollsProgress = true }
 
-    func askStreamsForProgress() { for stream in streams where !stream.byID.isEmpty { stream.requestProgress() } }
+    private func startPolling(_ stream: Stream) {
+        guard pollsProgress, stream.polling == nil, let connection = stream.call.connection else { return }
+        stream.polling = ProgressPolling(on: connection, of: channel) { [weak stream] in
+            if let stream, !stream.byID.isEmpty { stream.requestProgress() }
+        }
+    }
 
     /// `requestProgress` for one watch.
     package func requestProgress(of watcher: Watcher) {
@@ -145,6 +157,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
 
     package func close() {
         isClosed = true
+        for watcher in watchers { watcher.rewindCheck.take()?.cancel() }
         watchers = []
         pending = []
         closeUnusedStreams()
@@ -152,6 +165,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
 
     private func remove(_ watcher: Watcher) {
         watcher.isOver = true
+        watcher.rewindCheck.take()?.cancel()
         watchers.removeAll { $0 === watcher }
         pending.removeAll { $0 === watcher }
         detach(watcher)
@@ -168,7 +182,10 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     private func closeUnusedStreams() {
         let unused: [Stream] = streams.filter { watchers.isEmpty || $0 !== current && $0.byID.isEmpty }
         streams.removeAll { stream in unused.contains { $0 === stream } }
-        for stream in unused { stream.call.cancel() }
+        for stream in unused {
+            stream.polling?.stop()
+            stream.call.cancel()
+        }
         guard watchers.isEmpty else { return }
         (current, tokensReplaced) = (nil, 0)
         channel.loop.cancel(timer)
@@ -235,11 +252,10 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         return true
     }
 
-    /// Members that refuse one token after the other are asked less often: each login costs them a password hash.
     private func createLater() {
         guard !isClosed, !pending.isEmpty else { return }
         channel.loop.cancel(timer)
-        timer = channel.loop.schedule(Clock.now + .milliseconds(tokensReplaced > 10 ? 1000 : 50), self)
+        timer = channel.loop.schedule(Clock.now + backoff.next(), self)
     }
 
     package func timerFired(_ tag: UInt64, now: Instant) { createNext() }
@@ -302,7 +318,10 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         watcher.id = response.watchID
         watcher.creation.revision = response.header?.revision ?? 0
         stream.byID[response.watchID] = watcher
-        if watcher.nextRevision == 0 { watcher.nextRevision = saturatingSum(watcher.creation.revision, 1) }
+        backoff.reset()
+        checkForRewind(watcher, memberRevision: watcher.creation.revision)
+        watcher.position.noteCreation(atRevision: watcher.creation.revision)
+        startPolling(stream)
         watcher.receiver.established()
         createNext()
     }
@@ -312,6 +331,11 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         guard !canMend(response.cancelReason, for: watcher) else {
             retire(stream, leave: [watcher])
             return replaceToken(stream.tokenNumber)
+        }
+        if response.isCompaction, watcher.position.skipCompacted(before: response.compactRevision) {
+            detach(watcher)
+            pending.append(watcher)
+            return createNext()
         }
         remove(watcher)
         watcher.receiver.received(response)
@@ -330,7 +354,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
             watcher.pieces = []
         }
         if response.events.isEmpty {
-            watcher.nextRevision = max(watcher.nextRevision, saturatingSum(response.header?.revision ?? 0, 1))
+            watcher.position.noteProgress(through: response.header?.revision ?? 0, isReported: watcher.reportsProgress)
         } else {
             // Drops events that were delivered before, should a member send them again. Progress notices do not count here: a Go member
             // may report progress beyond events that it still has to send (etcd #15220).
@@ -338,7 +362,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
             response.events.removeAll { ($0.kv?.modRevision ?? 0) < first }
             guard let last = response.events.last?.kv?.modRevision else { return }
             watcher.lastRevision = last
-            watcher.nextRevision = saturatingSum(last, 1)
+            watcher.position.noteEvents(through: last)
         }
         watcher.receiver.received(response)
     }
@@ -349,13 +373,13 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         stream.progress.answers += 1
         let revision: Int64 = response.header?.revision ?? 0
         // An answer counts only when the next one has come without an event in between (etcd #15220).
-        for watcher in stream.byID.values where polling != nil && watcher.pieces.isEmpty {
-            if let quiet = watcher.polledRevision { watcher.nextRevision = max(watcher.nextRevision, saturatingSum(quiet, 1)) }
+        for watcher in stream.byID.values where pollsProgress && watcher.pieces.isEmpty {
+            if let quiet = watcher.polledRevision { watcher.position.noteProgress(through: quiet, isReported: false) }
             watcher.polledRevision = revision
         }
         for watcher in watchers where watcher.lastProgressRequest >= stream.progress.answers && watcher.stream === stream && watcher.id != nil {
             let isNewer: Bool = stream.progress.answers > watcher.creation.progressRequests || revision > watcher.creation.revision
-            let isAwaited: Bool = polling == nil || watcher.awaitedProgress > 0
+            let isAwaited: Bool = !pollsProgress || watcher.awaitedProgress > 0
             guard isAwaited, isNewer || revision < watcher.nextRevision else { continue }
             watcher.awaitedProgress = max(0, watcher.awaitedProgress - 1)
             deliver(response, to: watcher)

@@ -138,13 +138,20 @@ package final class EventLoop {
     // MARK: Whose turn it is
 
     /// Stops the process if the loop runs and the calling thread does not have its turn. For all that belongs to a loop.
-    package func assertOwner() {
-        let owner = owner.load(ordering: .relaxed)
-        precondition(owner == Thread.currentID || owner == Self.notRunning, "a loop is used by a thread that does not have its turn")
+    package func assertOwner() { precondition(isOwnedByThisThread, "a loop is used by a thread that does not have its turn") }
+
+    /// Whether the calling thread may use the loop and all that belongs to it. Entry points `assert` it, which costs nothing in a release build.
+    @inline(__always)
+    package var isOwnedByThisThread: Bool {
+        let owner: UInt = owner.load(ordering: .relaxed)
+        return owner == Thread.currentID || owner == Self.notRunning
     }
 
     /// No other thread takes a turn of this loop. To be called before other threads know it.
-    package func keepTurns() { waker.helper = nil }
+    package func keepTurns() {
+        assert(isOwnedByThisThread)
+        waker.helper = nil
+    }
 
     private func enter(_ next: Phase) {
         phase.withLock { phase in
@@ -239,6 +246,7 @@ package final class EventLoop {
 
     /// To be called after each piece of such work.
     package func didLongWork(_ time: Interval) {
+        assert(isOwnedByThisThread)
         longWork = longWorkAt == now ? longWork + time : time
         longWorkAt = now
     }
@@ -372,6 +380,7 @@ package final class EventLoop {
     }
 
     private func deal(with ready: Int) {
+        assert(isOwnedByThisThread)
         let now = Clock.now
         unsafe uncheckedNow = now
         if !calledAgain.isEmpty { dispatchAgain() }
@@ -391,6 +400,7 @@ package final class EventLoop {
     }
 
     private func callTurnHandlers(_ now: Instant) {
+        assert(isOwnedByThisThread)
         callHandlers(of: .handOver, now)
         // What was posted so far is taken in this turn. In another thread's turn the loop's own may be asleep, and has to stay so in its waker's eyes.
         if !isHelped { waker.endSleep() }

@@ -15,7 +15,7 @@ public struct ClusterMember: Equatable, Sendable {
     public var isLearner: Bool { message.isLearner }
 }
 
-extension EtcdClient {
+extension BlockingClient {
     /// The members, in the order of their ids. With `serializable` the answering member returns its own list, which works without
     /// a quorum and may be out of date.
     public func members(serializable: Bool = false) throws(ClientError) -> [ClusterMember] {

@@ -11,7 +11,7 @@ import EtcdWire
 ///
 /// Nothing is connected before the first call. `close` ends all connections; a client that is released without it keeps them.
 /// Must not be used from two threads, nor from inside its own callbacks.
-public final class EtcdClient {
+public final class BlockingClient {
     /// Runs while calls wait.
     package let loop: EventLoop
     package let channel: Channel

@@ -39,7 +39,7 @@ public struct Alarm: Equatable, Sendable {
     public var isCorrupt: Bool { message.alarm == .corrupt }
 }
 
-extension EtcdClient {
+extension BlockingClient {
     /// The status of the member at `endpoint`. Works without a leader.
     public func status(of endpoint: Endpoint) throws(ClientError) -> MemberStatus {
         MemberStatus(message: try call(.status, Etcdserverpb.StatusRequest(), on: channel(to: endpoint)))

@@ -17,7 +17,7 @@ public struct WatchOptions: Sendable {
     /// All defaults.
     public init() {}
 
-    package func request(_ range: KeyRange) -> Etcdserverpb.WatchCreateRequest {
+    package func request(_ range: RawKeyRange) -> Etcdserverpb.WatchCreateRequest {
         .with {
             $0.key = range.key
             $0.rangeEnd = range.end
@@ -30,7 +30,7 @@ public struct WatchOptions: Sendable {
 }
 
 /// A change of a key.
-public struct WatchEvent: Sendable {
+public struct RawWatchEvent: Sendable {
     package let message: Mvccpb.Event
     /// The key was deleted; its value is empty then.
     public var isDelete: Bool { message.type == .delete }
@@ -48,12 +48,12 @@ public struct WatchResponse: Sendable {
     /// The cluster, the member that answered and the store's revision.
     public var header: ResponseHeader { ResponseHeader(message.header) }
     /// In the order of their revisions.
-    public var events: [WatchEvent] { message.events.map(WatchEvent.init) }
+    public var events: [RawWatchEvent] { message.events.map(RawWatchEvent.init) }
     /// Without events: all changes up to `header.revision` have been delivered.
     public var isProgress: Bool { message.events.isEmpty && !message.canceled }
 }
 
-/// Why the server ended a watch. `Watch.next` throws it as the `watchCanceled` of a `ClientError`.
+/// Why the server ended a watch. `BlockingWatch.next` throws it as the `watchCanceled` of a `ClientError`.
 public struct WatchCanceled: Error, Equatable, Sendable {
     package let message: Etcdserverpb.WatchResponse
 
@@ -63,21 +63,22 @@ public struct WatchCanceled: Error, Equatable, Sendable {
     public var compactRevision: Int64 { message.compactRevision }
     /// In the server's words.
     public var reason: String {
-        if compactRevision != 0 { return GRPCError.compacted.text }
+        if message.isCompaction { return GRPCError.compacted.text }
         return message.cancelReason.isEmpty ? GRPCError.futureRev.text : message.cancelReason
     }
 }
 
 /// A running watch. It survives broken connections and restarting members: every change is seen once, in order.
-public final class Watch: WatchReceiver {
-    private let client: EtcdClient
+public final class BlockingWatch: WatchReceiver {
+    private let client: BlockingClient
     private var watcher: WatchCall.Watcher?
     private var responses: [WatchResponse] = []
     private var failure: ClientError?
 
-    init(_ client: EtcdClient, _ request: Etcdserverpb.WatchCreateRequest) {
+    init(_ client: BlockingClient, _ request: Etcdserverpb.WatchCreateRequest, from position: WatchPosition? = nil) {
         self.client = client
-        watcher = client.watchStream.watch(request, self)
+        watcher = client.watchStream.watch(request, self, from: position)
+        watcher?.reportsProgress = position == nil
     }
 
     /// The next changes, waiting for them at most `seconds` (nil: for ever). Nil when there were none in that time. Throws when the
@@ -111,7 +112,12 @@ public final class Watch: WatchReceiver {
     package func failed(_ error: ClientError) { failure = error }
 }
 
-extension EtcdClient {
+extension BlockingClient {
     /// Watches keys. The first call of `next` connects if need be.
-    public func watch(_ range: KeyRange, _ options: WatchOptions = WatchOptions()) -> Watch { Watch(self, options.request(range)) }
+    public func watch(_ range: RawKeyRange, _ options: WatchOptions = WatchOptions()) -> BlockingWatch { BlockingWatch(self, options.request(range)) }
+
+    /// Watches the changes after a revision that the cluster is known to have reached. The caller must ignore progress notifications.
+    package func watch(_ range: RawKeyRange, _ options: WatchOptions, after revision: Int64) -> BlockingWatch {
+        BlockingWatch(self, options.request(range), from: WatchPosition(next: saturatingSum(revision, 1), reached: revision))
+    }
 }

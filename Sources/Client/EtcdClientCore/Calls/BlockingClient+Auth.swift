@@ -1,7 +1,7 @@
 import EtcdWire
 
 /// Authentication, users and roles.
-extension EtcdClient {
+extension BlockingClient {
     package func authEnable() throws(ClientError) -> Etcdserverpb.AuthEnableResponse { try call(.authEnable, Etcdserverpb.AuthEnableRequest()) }
 
     package func authDisable() throws(ClientError) -> Etcdserverpb.AuthDisableResponse {
@@ -78,7 +78,7 @@ extension EtcdClient {
     package func roleList() throws(ClientError) -> Etcdserverpb.AuthRoleListResponse { try call(.roleList, Etcdserverpb.AuthRoleListRequest()) }
 
     package func roleGrantPermission(
-        _ role: String, _ range: KeyRange, _ kind: Authpb.Permission.Kind
+        _ role: String, _ range: RawKeyRange, _ kind: Authpb.Permission.Kind
     ) throws(ClientError) -> Etcdserverpb.AuthRoleGrantPermissionResponse {
         let request = Etcdserverpb.AuthRoleGrantPermissionRequest.with {
             $0.name = role
@@ -91,7 +91,7 @@ extension EtcdClient {
         return try call(.roleGrantPermission, request)
     }
 
-    package func roleRevokePermission(_ role: String, _ range: KeyRange) throws(ClientError) -> Etcdserverpb.AuthRoleRevokePermissionResponse {
+    package func roleRevokePermission(_ role: String, _ range: RawKeyRange) throws(ClientError) -> Etcdserverpb.AuthRoleRevokePermissionResponse {
         let request = Etcdserverpb.AuthRoleRevokePermissionRequest.with {
             $0.role = role
             $0.key = range.key

@@ -18,7 +18,7 @@ public struct LeaseInformation: Sendable {
     public var keys: [[UInt8]] { message.keys }
 }
 
-extension EtcdClient {
+extension BlockingClient {
     /// Creates a lease and returns its id. It lives for so many seconds after it was created or last renewed. The server raises short
     /// times to its minimum of some seconds and refuses more than 9,000,000,000 (`outOfRange`, code 11). With id 0 the server chooses
     /// one; an id in use is refused (`failedPrecondition`, code 9).

@@ -16,7 +16,7 @@ public struct Comparison: Sendable {
     package let message: Etcdserverpb.Compare
 
     /// True when the relation holds for the attribute of every key in the range.
-    public init(_ range: KeyRange, _ relation: Relation, _ operand: Operand) {
+    public init(_ range: RawKeyRange, _ relation: Relation, _ operand: Operand) {
         message = .with {
             $0.key = range.key
             $0.rangeEnd = range.end
@@ -44,16 +44,16 @@ public struct Operation: Sendable {
 
     private init(_ request: Etcdserverpb.RequestOp.Request) { message = .with { $0.request = request } }
 
-    /// Like `EtcdClient.get`; it sees the changes of the steps before it.
-    public static func get(_ range: KeyRange, _ options: GetOptions = GetOptions()) -> Operation {
+    /// Like `BlockingClient.get`; it sees the changes of the steps before it.
+    public static func get(_ range: RawKeyRange, _ options: GetOptions = GetOptions()) -> Operation {
         Operation(.requestRange(options.request(range)))
     }
-    /// Like `EtcdClient.put`. No key may be put twice in a transaction.
+    /// Like `BlockingClient.put`. No key may be put twice in a transaction.
     public static func put(_ key: [UInt8], _ value: [UInt8], _ options: PutOptions = PutOptions()) -> Operation {
         Operation(.requestPut(options.request(key, value)))
     }
-    /// Like `EtcdClient.delete`. No key that is put may be deleted in the same transaction.
-    public static func delete(_ range: KeyRange, previous: Bool = false) -> Operation {
+    /// Like `BlockingClient.delete`. No key that is put may be deleted in the same transaction.
+    public static func delete(_ range: RawKeyRange, previous: Bool = false) -> Operation {
         Operation(
             .requestDeleteRange(
                 .with {
@@ -93,7 +93,7 @@ public struct TransactionResponse: Sendable {
     }
 }
 
-extension EtcdClient {
+extension BlockingClient {
     /// Carries out the steps of `success` when all comparisons hold, else those of `failure`: all at one revision, or none. Refused
     /// (`invalidArgument`, code 3) when a key is put twice or there are more steps than the server allows, which is 128 by default.
     /// Never sent twice.

@@ -81,17 +81,17 @@ public struct DeleteResponse: Sendable {
     public var previous: [KeyValue] { message.prevKvs.map(KeyValue.init) }
 }
 
-extension EtcdClient {
+extension BlockingClient {
     /// Reads keys. Compacted and future revisions, and options that contradict each other, are errors
     /// (`outOfRange`, code 11; `invalidArgument`, code 3). Repeated while servers are unavailable, until the time is up.
-    public func get(_ range: KeyRange, _ options: GetOptions = GetOptions()) throws(ClientError) -> GetResponse {
+    public func get(_ range: RawKeyRange, _ options: GetOptions = GetOptions()) throws(ClientError) -> GetResponse {
         GetResponse(message: try call(.range, options.request(range)))
     }
 
     /// Reads keys in pieces, so that neither side needs memory for all of them: `piece` gets some keys and returns whether to go on. All are as of
     /// one revision. Header, `more` and `count` come with the last piece. Servers know this call from 3.7 on (`unimplemented`, code 12); keys
     /// come in their own order, without bounds on their revisions. `timeout` counts until the first piece.
-    public func get(_ range: KeyRange, _ options: GetOptions, _ piece: @escaping (GetResponse) -> Bool) throws(ClientError) {
+    public func get(_ range: RawKeyRange, _ options: GetOptions, _ piece: @escaping (GetResponse) -> Bool) throws(ClientError) {
         try download(.rangeStream, options.request(range), startingBy: deadline) { (response: Etcdserverpb.RangeStreamResponse) in
             piece(GetResponse(message: response.rangeResponse ?? Etcdserverpb.RangeResponse()))
         }
@@ -109,7 +109,7 @@ extension EtcdClient {
 
     /// Deletes keys; with `previous` the answer contains them and their values. Like a put, it is never sent twice.
     @discardableResult
-    public func delete(_ range: KeyRange, previous: Bool = false) throws(ClientError) -> DeleteResponse {
+    public func delete(_ range: RawKeyRange, previous: Bool = false) throws(ClientError) -> DeleteResponse {
         let request = Etcdserverpb.DeleteRangeRequest.with {
             $0.key = range.key
             $0.rangeEnd = range.end
@@ -132,7 +132,7 @@ extension EtcdClient {
 }
 
 extension GetOptions {
-    package func request(_ range: KeyRange) -> Etcdserverpb.RangeRequest {
+    package func request(_ range: RawKeyRange) -> Etcdserverpb.RangeRequest {
         .with {
             $0.key = range.key
             $0.rangeEnd = range.end

@@ -11,7 +11,7 @@ import StoreV2
 /// New requests. Each is checked, and then answered at once, queued for a read barrier, or proposed.
 extension Replica {
     mutating func admit(_ batch: RequestBatch, into effects: inout Effects) {
-        defer { if meter.work.noted > 0 { meter.endReads(now: now) } }
+        defer { if meter.isMeasuring { meter.endReads(now: now) } }
         let responses = effects.responses[Int(batch.loop)]
         responses.deliveredBytes = batch.deliveredBytes
         responses.queuedBytes = batch.queuedBytes
@@ -146,7 +146,7 @@ extension Replica {
         do throws(StoreError) { try RequestValidation.check(put) } catch { throw CallError(error) }
         if !state.fits(Quota.cost(ofPut: put)) { try refuseForSpace(put, request, batch) }
         if quotas.concerns(message.subscripted(put.key)) { return try proposeWithinQuotas(put, request, batch) }
-        try propose(message, field: RequestField.put, request, batch)
+        try proposeWrite(message, field: RequestField.put, request, batch)
     }
 
     private mutating func admitDeleteRange(_ request: Request, _ batch: RequestBatch) throws(CallError) {
@@ -154,13 +154,13 @@ extension Replica {
         let delete: Etcdserverpb.DeleteRangeRequest.View
         do throws(WireError) { delete = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(delete) } catch { throw CallError(error) }
-        try propose(message, field: RequestField.deleteRange, request, batch)
+        try proposeWrite(message, field: RequestField.deleteRange, request, batch)
     }
 
     private mutating func admitCompact(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         let message = batch.block.span.subscripted(request.range)
-        do throws(WireError) { _ = try Etcdserverpb.CompactionRequest.View(decoding: message) } catch { throw .malformed(error) }
-        try propose(message, field: RequestField.compaction, request, batch)
+        let encoded: Bytes = try decoded(Etcdserverpb.CompactionRequest.self, message).encoded()
+        try propose(encoded.span, field: RequestField.compaction, request, batch)
     }
 
     /// More than one transaction with more keys does not begin in one turn.
@@ -203,7 +203,7 @@ extension Replica {
         }
         if try checkQuotaOrProposeClaim(request, batch) { return }
         if quotas.concerns(state.plan, in: message) { return try proposeWithinQuotas(txn: request, batch) }
-        try propose(message, field: RequestField.txn, request, batch)
+        try proposeWrite(message, field: RequestField.txn, request, batch)
     }
 
     /// Whether the transaction in `state.plan` may read as much as it would. One that only reads is measured before its answer is sent, so that
@@ -237,8 +237,8 @@ extension Replica {
 
     private mutating func admitLeaseRevoke(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         let message = batch.block.span.subscripted(request.range)
-        do throws(WireError) { _ = try Etcdserverpb.LeaseRevokeRequest(decoding: message) } catch { throw .malformed(error) }
-        try propose(message, field: RequestField.leaseRevoke, request, batch)
+        let encoded: Bytes = try decoded(Etcdserverpb.LeaseRevokeRequest.self, message).encoded()
+        try propose(encoded.span, field: RequestField.leaseRevoke, request, batch)
     }
 
     private mutating func admitAlarm(_ request: Request, _ batch: RequestBatch) throws(CallError) {

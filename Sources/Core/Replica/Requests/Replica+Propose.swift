@@ -35,7 +35,17 @@ extension Replica {
         raft.committed.rawValue - state.applied.rawValue > Self.applyLagMax && state.applied >= committedAtStart
     }
 
+    /// Proposes a client's put, deletion or transaction in its canonical encoding. Only a request with another encoding is copied for that.
+    mutating func proposeWrite(_ message: RawSpan, field: Int, _ request: Request, _ batch: RequestBatch) throws(CallError) {
+        let kind: RequestEncoding.Message = field == RequestField.put ? .put : field == RequestField.txn ? .txn : .deleteRange
+        if RequestEncoding.isCanonical(message, as: kind) { return try propose(message, field: field, request, batch) }
+        let canonical: Bytes
+        do throws(WireError) { canonical = try RequestEncoding.canonical(message, as: kind) } catch { throw .malformed(error) }
+        try propose(canonical.span, field: field, request, batch)
+    }
+
     /// Proposes a client's request. The client waits for the answer.
+    /// `message` must have its canonical encoding, because upstream etcd reads some other encodings differently (`RequestEncoding`).
     mutating func propose(_ message: RawSpan, field: Int, _ request: Request, _ batch: RequestBatch) throws(CallError) {
         try propose(message, field: field, request, from: batch.caller(of: request), in: batch.block, loop: batch.loop)
         countProposed(WaitingRequest(request, of: batch), bytes: message.byteCount)

@@ -37,6 +37,7 @@ extension Replica {
         if membership.learners.contains(where: { !$0.site.isEmpty }) { return .notPossible(", because the cluster has standbys") }
         if membership.downgradeTarget ?? Version(3, 5) < Version(3, 5) { return .notPossible(" until etcdctl downgrade cancel") }
         if let alarm = state.alarms.all().compactMap(\.name).first { return .notPossible(", because etcd takes no writes under the alarm \(alarm)") }
+        if wouldReplayAmbiguousEntry { return .notPossible(" yet, because etcd could misread a request that an earlier release has logged") }
         let percent: Int64 = quotaPercentAfterRollback
         let use: String = "etcd's database would take \(percent) % of --quota-backend-bytes"
         if percent >= 99 { return .notPossible(", because \(use)") }

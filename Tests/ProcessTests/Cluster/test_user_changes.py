@@ -153,6 +153,8 @@ def test_a_signed_token_outlives_a_restart_and_not_its_password(tmp_path):
         client = connect(stack, "member", [member.start()])
         client.call("Put", key=b"a", metadata=app)
         client.call("UserChangePassword", name="app", password="app", metadata=root)
+        client.call("Put", key=b"a", metadata=app)
+        client.call("UserChangePassword", name="app", password="another", metadata=root)
         with pytest.raises(grpc.RpcError, match="revision of auth store is old"):
             client.call("Put", key=b"a", metadata=app)
 

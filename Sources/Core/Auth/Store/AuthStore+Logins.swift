@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdWire
 
 /// How long a login holds: until its user is deleted or gets another password. Changes of other users, and of roles, do not end it.
 ///
@@ -17,7 +18,10 @@ extension AuthStore {
         mark != 0 && revision != .max && mark != passwordMark(of: name)
     }
 
-    /// Differs each time that a password is set, because its hash has a new salt. 0: there is no such user, or no password.
+    /// The hash of the user's password, also while authentication is disabled. Empty if there is no such user, or no password.
+    package func storedPassword(ofUser name: [UInt8]) -> [UInt8] { users.position(of: name).map { users[$0].row.password } ?? [] }
+
+    /// Differs each time that a password is changed, because its hash has a new salt. 0: there is no such user, or no password.
     package func passwordMark(of name: RawSpan) -> UInt64 { users.position(of: name).map { users[$0].passwordMark } ?? 0 }
 
     /// FNV-1a, cut to what a number in JSON holds. Clients see it. Without the hash's 128 bits of salt it cannot confirm a guessed password.

@@ -5,6 +5,8 @@ package struct PasswordWork: Sendable {
     package enum Task: Sendable {
         /// The hash under which the password is stored.
         case hash(password: [UInt8])
+        /// The same for a user who has the `stored` hash. The result is `unchanged` if that is a hash of this password already.
+        case change(password: [UInt8], stored: [UInt8])
         /// Whether this is the password that was stored as `hash`.
         case compare(password: [UInt8], hash: [UInt8])
         /// A signed token for the user, if the member gives out such tokens.
@@ -22,6 +24,7 @@ package struct PasswordWork: Sendable {
 
 package enum PasswordResult: Sendable {
     case hashed([UInt8])
+    case unchanged
     /// The password is right. `tokenPrefix`: random letters for the token, or nothing if the member signs its tokens.
     case matches(tokenPrefix: String)
     case differs

@@ -71,6 +71,9 @@ extension Replica {
             if job.request.request.method.served?.service == .sites, case .matches = result { return try serveSiteCall(job.request, into: &effects) }
             switch result {
             case .hashed(let hash): try propose(hash, for: job.request)
+            case .unchanged:
+                let header: Etcdserverpb.ResponseHeader = state.header(stamp)
+                responses.answer(job.request.request.ticket, Etcdserverpb.AuthUserChangePasswordResponse.with { $0.header = header })
             case .matches(let prefix): passwords.passed(job, prefix: prefix)
             case .signed(let token): answerLogin(job.request, token, responses)
             case .differs: throw .grpc(.authFailed)
@@ -93,12 +96,19 @@ extension Replica {
         passwords.start(.hash(password: Array(message.password.utf8)), for: job(waiting), into: &effects)
     }
 
+    /// Setting the password that a user already has changes nothing, so it gets no log entry. A new hash would invalidate the user's tokens and watches.
+    /// The stored hash is read behind a read barrier, because this member may not have applied the latest change.
     mutating func admitPasswordChange(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) throws(CallError) {
         let message = try decoded(Etcdserverpb.AuthUserChangePasswordRequest.self, batch.block.span.subscripted(request.range))
         let waiting = WaitingRequest(request, of: batch)
         // As in etcd, no login succeeds with an empty password that was set by a change.
         guard !message.password.isEmpty else { return try propose([], for: waiting) }
-        passwords.start(.hash(password: Array(message.password.utf8)), for: job(waiting), into: &effects)
+        guard batch.isAtBarrier else {
+            try checkMayPropose()
+            return postpone(request, batch)
+        }
+        let stored: [UInt8] = state.auth.storedPassword(ofUser: Array(message.name.utf8))
+        passwords.start(.change(password: Array(message.password.utf8), stored: stored), for: job(waiting), into: &effects)
     }
 
     /// Proposes the request with the hash in the place of the password.

@@ -70,8 +70,8 @@ extension Replica {
         _ type: Message.Type, field: Etcdserverpb.InternalRaftRequest.Body, _ request: Request, _ batch: RequestBatch
     ) throws(CallError) {
         let message = batch.block.span.subscripted(request.range)
-        _ = try decoded(type, message)
-        try propose(message, field: Int(field.rawValue), request, batch)
+        let encoded: Bytes = try decoded(type, message).encoded()
+        try propose(encoded.span, field: Int(field.rawValue), request, batch)
     }
 
     /// Decoding makes this character of whatever is not UTF-8, so that different names would become one.

@@ -19,6 +19,10 @@ struct WatchLogins {
 
     /// Nil: the stream has watches, and has proved no user.
     private var logins: [WatchStreamID: Login?] = [:]
+    /// The streams whose clients create their watches again when the stream ends.
+    private var resuming: Set<WatchStreamID> = []
+    /// The streams on which a change of users has cancelled a watch.
+    private var revoked: Set<WatchStreamID> = []
     /// The state of the users against which all watches have been checked.
     private var checked: (isEnabled: Bool, revision: UInt64) = (false, 0)
 
@@ -50,7 +54,19 @@ struct WatchLogins {
         return Login(name: name, revision: auth.revision, passwordMark: mark)
     }
 
-    mutating func forget(_ stream: WatchStreamID) { logins.removeValue(forKey: stream) }
+    mutating func noteResuming(_ stream: WatchStreamID) { resuming.insert(stream) }
+
+    func resumes(_ stream: WatchStreamID) -> Bool { resuming.contains(stream) }
+
+    mutating func noteRevocation(on stream: WatchStreamID) { revoked.insert(stream) }
+
+    func hasRevocation(on stream: WatchStreamID) -> Bool { revoked.contains(stream) }
+
+    mutating func forget(_ stream: WatchStreamID) {
+        logins.removeValue(forKey: stream)
+        resuming.remove(stream)
+        revoked.remove(stream)
+    }
 
     /// Nil if the stream has proved no user. Throws if its login has ended.
     func user(of stream: WatchStreamID, _ auth: AuthStore) throws(CallError) -> AuthenticatedUser? {

@@ -62,7 +62,7 @@ package struct WatchCheck: Sendable {
     }
 
     private mutating func cancelled(_ response: Etcdserverpb.WatchResponse, _ model: borrowing Model, _ now: Instant) throws(Violation) -> End {
-        guard response.compactRevision > 0 else { return .cancelled(response.cancelReason) }
+        guard response.isCompaction else { return .cancelled(response.cancelReason) }
         // The previous values of the events at a compaction's revision are gone, so a watch that wants them goes on behind it.
         let lost: Int64 = request.prevKv && replacesValue(at: response.compactRevision - 1, model) ? 1 : 0
         guard response.compactRevision - lost <= model.compactRevision else {

@@ -37,7 +37,7 @@ extension Witness {
             let revision = response.header?.revision ?? 0
             guard revision > 0, revision <= model.revision else { return }
             if isFirst, response.cancelReason.hasSuffix(GRPCError.invalidAuthToken.rawValue) { return try checkToken(user, slot, at: now) }
-            let isRefused = response.canceled && response.compactRevision == 0
+            let isRefused = response.canceled && !response.isCompaction
             let isExplained = users.contains(positions(at: revision)) {
                 let rights = isFirst || isRefused ? $0.rights(of: user) : $0.rights(ofStream: user)
                 return (rights.refusal(reading: request.key, request.rangeEnd) != nil) == isRefused
@@ -55,7 +55,7 @@ extension Witness {
     package func judgeWatching(
         _ request: Etcdserverpb.WatchCreateRequest, by user: ClientIdentity, _ slot: Int, _ response: Etcdserverpb.WatchResponse, at now: Instant
     ) {
-        let isRevoked = response.canceled && response.compactRevision == 0
+        let isRevoked = response.canceled && !response.isCompaction
         guard let revision = isRevoked ? response.header?.revision : response.events.last?.kv?.modRevision, revision > 0, revision <= model.revision
         else { return }
         let possible = positions(at: revision)

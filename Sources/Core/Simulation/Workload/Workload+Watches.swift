@@ -97,7 +97,7 @@ extension Workload {
             } else {
                 witness.judgeWatching(request, by: user, answer.slot, response, at: now)
             }
-            if response.canceled, response.compactRevision == 0 {
+            if response.canceled, !response.isCompaction {
                 streams[place].watches = []
                 return close(place, answer.slot, now)
             }

@@ -303,6 +303,13 @@ groups:
           summary: "the disk of the write-ahead log of {{ $labels.instance }} is nearly full"
           action: Free space before the member exits, but delete no file of the write-ahead log. See docs/recover/recovery.md#no-space.
 
+      - alert: etcdSplitBrain
+        expr: etcd_swift_split_brain{job=~".*etcd.*"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} and one of its peers serve different histories of the cluster"
+          action: Both sides accept writes. Run `etcdctl doctor`, and stop one side. See docs/recover/histories.md#split-brain.
+
       - alert: etcdMembersOfOtherOrigin
         expr: etcd_swift_members_of_other_origin{job=~".*etcd.*"} > 0
         for: 1m
@@ -335,7 +342,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another history of its cluster goes on"
-          action: Keep its data, and see docs/recover/recovery.md#a-member-is-fenced.
+          action: Keep its data, and see docs/recover/histories.md#a-member-is-fenced.
 
       - alert: etcdMemberShutOut
         expr: etcd_swift_shut_out{job=~".*etcd.*"} == 1

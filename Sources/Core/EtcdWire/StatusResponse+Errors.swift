@@ -3,6 +3,8 @@ extension Etcdserverpb.StatusResponse {
     package static let diskStalled = "etcdserver: this member's disk does not answer; ask another member"
     /// Among the `errors` of one of our members.
     package static let diskNearlyFull = "etcdserver: this member's disk is nearly full"
+    /// The beginning of an entry in the `errors` of one of our members. A description of the other side follows.
+    package static let splitBrain: String = "etcdserver: split brain: "
     /// The answer of one of our members to all calls after another site has taken over. The call had no effect.
     package static let shutOut: String = "etcdserver: this member is shut out, because another site has taken over; see etcdctl site rejoin"
     /// The same after any other history has prevailed.

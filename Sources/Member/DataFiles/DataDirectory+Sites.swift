@@ -37,7 +37,8 @@ extension DataDirectory {
     package func write(_ memory: Sitepb.Memory) throws(FileError) {
         let content: Bytes = memory.encoded()
         try Files.replace(siteMemoryFile, with: Bytes(Self.sealed(content.span.array)))
-        guard !memory.fencedBecause.isEmpty, log != member + "/wal" else { return try Files.removeTree(fenceFile) }
+        let isFenced: Bool = !memory.fencedBecause.isEmpty || memory.supersededAt != 0
+        guard isFenced, log != member + "/wal" else { return try Files.removeTree(fenceFile) }
         try Files.replace(fenceFile, with: Bytes(Self.sealed(content.span.array)))
     }
 

@@ -22,6 +22,9 @@ package struct DataDirectory: Sendable {
     /// that returns under its old name without its data.
     package let incarnation: UInt64
 
+    /// No member has opened the directory before. It was empty, or another program has written it.
+    package private(set) var isFirstUse: Bool = false
+
     /// The name of a file that was here before the member. It is left alone, as etcd does, but the wrong directory may have been named.
     package private(set) var otherFile: String?
 
@@ -35,6 +38,9 @@ package struct DataDirectory: Sendable {
 
     /// The layout that this program writes and reads; stored in `member/layout`, which etcd ignores.
     package static let layout = 1
+
+    /// This file is in the folder `member` while `--keep-bbolt` is on, also if the checkpoint is lost.
+    package static let keepBboltName: String = "keep-bbolt"
 
     /// The directory in which a restore works. No member starts while it is there.
     package static let restoring = "member.restoring"
@@ -63,10 +69,12 @@ package struct DataDirectory: Sendable {
         }
         let lock = try takeLock(member + "/layout")
         let dedicated = trimmed(log ?? "")
+        let isFirstUse: Bool = Files.stamp(member + "/incarnation") == nil
         var opened = DataDirectory(
             path: path, log: dedicated.isEmpty ? member + "/wal" : dedicated, incarnation: try takeIncarnation(member + "/incarnation"),
             lock: lock)
         opened.otherFile = otherFile
+        opened.isFirstUse = isFirstUse
         try opened.checkContent()
         try inDirectory { () throws(FileError) in
             try opened.snapshots.removeLeftovers()
@@ -138,7 +146,7 @@ package struct DataDirectory: Sendable {
     }
 
     /// A directory without this number (from an earlier release or another implementation) gets one.
-    private static func takeIncarnation(_ path: String) throws(DataDirectoryError) -> UInt64 {
+    package static func takeIncarnation(_ path: String) throws(DataDirectoryError) -> UInt64 {
         let exists = try inDirectory { () throws(FileError) in try Files.kind(path) != nil }
         if exists {
             let text = try inDirectory { () throws(FileError) in String(decoding: try Files.read(path).array, as: UTF8.self) }

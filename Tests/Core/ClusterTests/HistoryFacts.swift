@@ -23,6 +23,9 @@ extension MemberHistory {
         return changed
     }
 
+    var starting: MemberHistory { with { $0.isNewcomer = true } }
+    var forcing: MemberHistory { starting.with { $0.isForcing = true } }
+
     func forced(atSecond second: Int = 1000) -> MemberHistory {
         var forced = MemberHistory.member(id.rawValue, of: [id.rawValue])
         forced.directory = directory

@@ -4,9 +4,9 @@ import Simulation
 import Testing
 
 @Suite struct HistoryModelTests {
-    @Test(arguments: [MemberHistory.Program.current, .upstream])
-    func `no order of four steps undoes a recovery, lets a mistake win, or leaves two histories`(others: MemberHistory.Program) {
-        let result = HistoryModel(name: "small", others: others, stepsMax: 4).explore(statesMax: 100_000)
+    @Test(arguments: [(MemberHistory.Program.current, false), (.current, true), (.upstream, false)])
+    func `no order of three steps stops a cluster in service, undoes a recovery, or hides split brain`(others: MemberHistory.Program, writers: Bool) {
+        let result = HistoryModel(name: "small", others: others, stepsMax: 3, hasWriters: writers).explore(statesMax: 100_000)
         guard case .exhausted = result.end else {
             Issue.record("\(result.end)")
             return

@@ -1,4 +1,4 @@
-"""Two histories of one cluster meet: one goes on, and the other is fenced and keeps its data."""
+"""Two histories of one cluster meet: a newcomer is fenced and keeps its data, and a cluster in service keeps serving."""
 
 import shutil
 import subprocess
@@ -42,6 +42,13 @@ def wait_fenced(*members) -> None:
         until(lambda member=member: "is fenced" in str(member.answer("Range", key=b"k", serializable=True, timeout=2)), member.log)
         assert [http(member.endpoint + path)[0] for path in ("/health", "/readyz", "/livez")] == [503, 503, 200]
         assert member.metric('etcd_swift_status{status="fenced"}') == 1
+
+
+def wait_split_brain(*members) -> None:
+    for member in members:
+        until(lambda member=member: member.metric("etcd_swift_split_brain") == 1, member.log)
+        until(lambda member=member: "etcdserver: split brain" in str(member.call("Status").errors), member.log)
+        until(lambda member=member: member.put(b"during split brain"), member.log)
 
 
 @pytest.mark.parametrize("way", ["wiped", "restored", "forced"])
@@ -124,7 +131,7 @@ def test_a_copy_from_when_a_member_was_the_only_voter_yields_to_the_majority(clu
     assert others[0].get(b"k") == b"new"
 
 
-def test_a_removed_member_that_began_anew_yields_when_its_address_is_added_again(grown):
+def test_a_removed_member_that_began_anew_reports_split_brain_when_its_address_is_added_again(grown):
     first, *others = grown.members
     former = first.id
     first.kill()
@@ -133,12 +140,11 @@ def test_a_removed_member_that_began_anew_yields_when_its_address_is_added_again
     first.start()
     until(lambda: first.put(b"own"), first.log)
     until(lambda: others[0].call("MemberAdd", peerURLs=[first.peer_url], isLearner=True), grown.tails)
-    wait_fenced(first)
+    wait_split_brain(first, *others)
     assert others[0].get(b"k") == b"v"
 
 
-@pytest.mark.parametrize("has_written", [False, True])
-def test_an_empty_member_passes_its_fence_on_to_the_voters_that_it_has_added(grown, has_written):
+def test_an_empty_start_that_has_grown_and_the_old_majority_both_report_split_brain(grown):
     first, *old = grown.members
     for member in grown.members:
         member.kill()
@@ -146,18 +152,15 @@ def test_an_empty_member_passes_its_fence_on_to_the_voters_that_it_has_added(gro
     try:
         first.forget()
         first.start()
-        assert not has_written or until(lambda: first.put(b"own"), first.log)
+        until(lambda: first.put(b"own"), first.log)
         new = grow(grown)
     finally:
         grown.members += old
     new[1].kill()
     for member in old:
         member.spawn()
-    wait_fenced(first, new[0])
-    first.kill()
-    first.spawn()
-    new[1].spawn()
-    wait_fenced(new[1])
+    wait_split_brain(first, *old)
+    assert until(lambda: new[0].get(b"own") is not None, new[0].log)
     grown.wait_health(old)
     assert old[0].get(b"k") == b"v"
 
@@ -248,15 +251,16 @@ def test_the_term_does_not_fall_when_a_member_is_forced_that_has_missed_election
     assert until(lambda: survivor.put(b"k"), survivor.log).header.raft_term > term
 
 
-def test_a_forced_member_yields_to_a_majority_of_official_members(clusters):
+def test_a_member_that_is_forced_beside_a_majority_of_official_members_stays_their_member(clusters):
     cluster = clusters("ours", "3.5.16", "3.5.16")
     first, *others = cluster.members
     first.put(b"k", b"v")
     first.kill()
-    first.flags.append(FORCE)
-    first.spawn()
-    wait_fenced(first)
     cluster.wait_health(others)
+    first.flags.append(FORCE)
+    first.start()
+    assert "--force-new-cluster is ignored" in first.log()
+    cluster.check_serving()
 
 
 def test_a_member_that_was_removed_before_the_forced_start_makes_no_majority(three):
@@ -291,7 +295,8 @@ def test_a_member_that_begins_anew_at_the_import_from_etcd_yields(clusters, way)
         first.forget()
     else:
         first.flags.append(FORCE)
-    for member in cluster.members:
+    first.start()
+    for member in others:
         member.spawn()
     wait_fenced(first)
     cluster.wait_health(others)
@@ -326,5 +331,5 @@ def test_a_forced_member_yields_to_a_new_majority_that_has_taken_writes(three):
     others[0].put(b"own")
     first.flags.append(FORCE)
     first.spawn()
-    wait_fenced(first)
+    assert first.wait_exit() == 1 and "left from the earlier one" in first.log()
     others[1].put(b"after")

@@ -113,6 +113,19 @@ def test_a_site_that_is_forced_after_its_takeover_still_prevails(pair):
     assert until(lambda: new.get(b"k"), new.log) == b"west"
 
 
+def test_a_member_of_the_old_site_that_is_forced_does_not_stop_the_new_site(pair):
+    sites, old, new = pair
+    old.kill()
+    sites.take_over([new], "west")
+    new.put(b"k", b"west")
+    new.freeze()
+    old.flags.append("--force-new-cluster")
+    old.start().put(b"k", b"east")
+    new.resume()
+    until(lambda: "serves nothing" in old.log(), old.log)
+    assert until(lambda: new.get(b"k"), new.log) == b"west"
+
+
 def test_etcdctl_leaves_a_standby_that_is_cut_off_for_a_member_that_has_a_leader(pair):
     sites, old, new = pair
     sites.cut()

@@ -1,15 +1,16 @@
-"""A restore or a forced start that has acknowledged a write is the cluster. Before that write, and for an accident, the running majority is."""
+"""A restore or a forced start that has acknowledged a write fences the members that have missed it, until it is undone."""
 
 import json
 import re
 import shutil
 import subprocess
+import time
 
 import pytest
 
 from etcdtest import ctl, paths, utl
 from etcdtest.pair import http
-from etcdtest.waiting import PATIENCE, until
+from etcdtest.waiting import PATIENCE, throughout, until
 from test_bad_disk import contents
 from test_histories import FORCE, grow, restore, wait_fenced
 
@@ -149,7 +150,7 @@ def test_images_of_removed_members_exit_and_the_last_voter_goes_on(clusters, tmp
     assert first.get(b"k") == b"new"
 
 
-def test_an_image_of_a_forced_member_yields_to_the_cluster_that_was_restored_from_it(clusters, tmp_path):
+def test_an_image_of_a_forced_member_does_not_stop_the_cluster_that_was_restored_from_it(clusters, tmp_path):
     cluster = clusters("ours", flags=LENIENT)
     [first] = cluster.members
     first.stop()
@@ -163,7 +164,8 @@ def test_an_image_of_a_forced_member_yields_to_the_cluster_that_was_restored_fro
     first.start().put(b"k", b"new")
     others = grow(cluster)
     boot(first, image)
-    wait_fenced(first)
+    # If the others reach it only after it has entered service, they could be a copy of it.
+    until(lambda: "serves no clients" in first.log() or "split brain" in first.log(), first.log)
     assert until(lambda: others[0].get(b"k"), cluster.tails) == b"new"
 
 
@@ -183,11 +185,52 @@ def test_images_of_both_followers_do_not_outvote_their_leader(clusters, tmp_path
     assert until(lambda: others[0].get(b"k"), cluster.tails) == b"new"
 
 
-def test_the_manual_has_the_rows_of_the_code():
-    source = (paths.ROOT / "Sources/Core/Cluster/History/Situation.swift").read_text()
-    words = dict(re.findall(r'case (\w+) = "(.*)"', source))
-    rules = re.findall(r"case \.(\w+): \(caller: \.(\w+), answerer: \.(\w+)\)", source)
-    manual = (paths.ROOT / "docs/recover/histories.md").read_text()
-    rows = re.findall(r"^\| ([a-z ]+) \| [A-Z].*? \| ([a-z, ]+) \| ([a-z, ]+) \|$", manual, re.M)
-    assert len(rows) > 10
-    assert rows == [tuple(words[name] for name in rule) for rule in rules]
+def recover_while_the_others_are_down(clusters, tmp_path):
+    """Returns the cluster, whose last two members are fenced, and the original directory of its first member."""
+    # The members replay their writes while they are fenced.
+    cluster = clusters("ours", flags=[*LENIENT, "--backend-batch-interval=1h"])
+    first, old = cluster.members[0], grow(cluster)
+    snapshot = utl.save(first, tmp_path / "snapshot")
+    for member in cluster.members * 2:
+        member.put(b"k", b"original")
+    kill(cluster.members)
+    original = shutil.copytree(first.data, tmp_path / "original")
+    restore(first, snapshot)
+    first.start().put(b"k", b"restored")
+    spawn(old)
+    wait_fenced(*old)
+    return cluster, original
+
+
+def test_a_fence_outlasts_a_stop_of_the_recovery_and_ends_when_the_original_directory_is_back(clusters, tmp_path):
+    cluster, original = recover_while_the_others_are_down(clusters, tmp_path)
+    first, *old = cluster.members
+    first.kill()
+    throughout(7, lambda: all(member.metric('etcd_swift_status{status="fenced"}') == 1 for member in old), cluster.tails, pause=0.5)
+    boot(first, original)
+    cluster.check_serving()
+    assert [member.get(b"k") for member in cluster.members] == [b"original"] * 3
+    cluster.same_hash()
+
+
+@pytest.mark.bounded(900)
+def test_fenced_members_serve_again_by_the_advice_when_the_recovery_is_given_up(clusters, tmp_path):
+    until(lambda: time.monotonic() > 600, "a stored fence expires only on a machine that has been up for ten minutes", deadline=600)
+    cluster, _ = recover_while_the_others_are_down(clusters, tmp_path)
+    first, *old = cluster.members
+    first.kill()
+    assert "stop the recovered members for good, and restart the fenced ones" in old[0].log()
+    assert "restart the fenced members" in until(lambda: findings(old), "the finding")[0]["cure"]
+    kill(old)
+    spawn(old)
+    assert until(lambda: old[0].get(b"k"), cluster.tails) == b"original"
+    until(lambda: old[0].put(b"k", b"later"), cluster.tails)
+    assert [until(lambda member=member: member.get(b"k"), cluster.tails) for member in old] == [b"later"] * 2
+
+
+def test_the_design_notes_have_the_rules_of_the_code():
+    source = (paths.ROOT / "Sources/Core/Cluster/History/HistoryRule.swift").read_text()
+    rules = re.findall(r'^    case \w+ = "(.*)"', source, re.M)
+    notes = (paths.ROOT / "docs/develop/design.md").read_text()
+    assert len(rules) > 10
+    assert re.findall(r"^\| ([a-z ]+) \| (?:forced start|newcomer|any member) \|", notes, re.M) == rules

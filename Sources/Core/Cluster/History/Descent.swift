@@ -54,6 +54,9 @@ extension Sitepb.Memory {
         return Descent.with { $0.origin = id }
     }
 
+    /// The member is fenced, for another reason than a site takeover.
+    package var isFenced: Bool { !fencedBecause.isEmpty || supersededAt != 0 }
+
     /// The members that a forced start has removed, and that are not told so while it may be a mistake. Upstream members would exit.
     package func provisionallyRemoved(_ origin: Origin?) -> Set<MemberID> {
         let mayBeMistake: Bool = descent(of: origin).isProvisional || !fencedBecause.isEmpty

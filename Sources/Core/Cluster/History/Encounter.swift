@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdWire
 
-/// What one side of a dial has seen of the other. The transport reports it as it is, and `Situation` says what it means.
+/// What one side of a dial has seen of the other. The transport reports it as it is, and `HistoryRule` says what it means.
 package struct Encounter: Sendable, Equatable {
     package enum Answer: Sendable, Equatable {
         case accepted
@@ -20,6 +20,8 @@ package struct Encounter: Sendable, Equatable {
     package var expected: UInt64?
     /// Nil if the peer has dialled this member.
     package var answer: Answer?
+    /// The address that was dialled, or the peer URL that the caller advertises. It is used only in messages.
+    package var address: String?
 
     package init(with peer: MemberHistory, target: MemberID, expected: UInt64? = nil, answer: Answer?) {
         self.peer = peer
@@ -28,12 +30,13 @@ package struct Encounter: Sendable, Equatable {
         self.answer = answer
     }
 
-    package func situation(of own: MemberHistory) -> Situation { Situation(dial(own)) }
+    /// Whether the rules can learn nothing from this encounter.
+    package func isRoutine(for own: MemberHistory) -> Bool { !own.isForcing && !dial(own).showsOtherHistory }
 
-    /// What the member with these facts has to do.
-    package func rule(for own: MemberHistory) -> Situation.Rule {
-        let rules: Situation.Rules = situation(of: own).rules
-        return answer == nil ? rules.answerer : rules.caller
+    /// Why the two members must not exchange Raft messages even if their origins and data directories match.
+    package func obstacle(for own: MemberHistory) -> String? {
+        if own.isForcing || peer.isForcing { return "one of the two members is checking whether it may force a new cluster" }
+        return dial(own).hasOldImage ? "one of the two members runs on an old copy of its data directory" : nil
     }
 
     /// Whether the peer knows of a takeover that this member lacks. `TakeoverNews` needs its full state.
@@ -41,29 +44,17 @@ package struct Encounter: Sendable, Equatable {
         dial(own).isAcrossTakeover && peer.lineage.relation(to: own.lineage) == .supersedes
     }
 
-    /// Whether the peer has to be asked for its members: its headers lack them, and they may change the situation.
+    /// Whether the peer has to be asked for its members: its headers lack them, and they may change the verdict.
     package func needsMembers(for own: MemberHistory) -> Bool {
-        let mayBeStranger: Bool = answer == nil && own.isOnlyVoter && !own.hasRemoved(peer.id)
+        let mayBeStranger: Bool = answer == nil && (own.isOnlyVoter || own.isForcing) && !own.hasRemoved(peer.id)
         switch peer.program {
         case .current: return false
-        case .earlier: return mayBeStranger || dial(own).isApart
+        case .earlier: return mayBeStranger || dial(own).showsOtherHistory
         case .upstream: return mayBeStranger
         }
     }
 
-    /// A caller of an earlier release does not draw that conclusion from the answer, and has to be sent its fence.
-    package func needsFence(from own: MemberHistory) -> Bool {
-        guard peer.program == .earlier, answer == nil else { return false }
-        var dial: Dial = dial(own)
-        // It may be out of reach. That it expects a directory here shows that it counts this member.
-        if peer.voters.isEmpty, expected != nil {
-            dial.caller.voters = [peer.id, target]
-            dial.caller.view = .settled
-        }
-        return own.isLater(than: peer) && Situation(dial) == .recovery
-    }
-
-    private func dial(_ own: MemberHistory) -> Dial {
+    func dial(_ own: MemberHistory) -> Dial {
         if let answer { return Dial(caller: own, answerer: peer, target: target, expected: expected, answer: answer) }
         let ownAnswer: Answer = own.hasRemoved(peer.id) ? .removed(spare: nil) : .refused
         return Dial(caller: peer, answerer: own, target: target, expected: expected, answer: ownAnswer)

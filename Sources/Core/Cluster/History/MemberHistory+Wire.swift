@@ -19,6 +19,12 @@ extension MemberHistory {
         report.fenced = isFenced
         report.onlyVoter = isOnlyVoter
         report.hasSites = hasSites
+        report.newcomer = isNewcomer
+        report.forcing = isForcing
+        report.revision = revision
+        report.lastWriteSeconds = lastWriteSeconds
+        report.lastTerm = lastTerm.rawValue
+        report.lastIndex = lastIndex.rawValue
         if let removed, removed.count <= Self.removedToldMax {
             report.removed = removed.map(\.rawValue)
             report.listsRemoved = true
@@ -38,20 +44,13 @@ extension MemberHistory {
         isFenced = report.fenced
         isOnlyVoter = report.onlyVoter
         hasSites = report.hasSites
+        isNewcomer = report.newcomer
+        isForcing = report.forcing
+        revision = report.revision
+        lastWriteSeconds = report.lastWriteSeconds
+        lastTerm = Term(report.lastTerm)
+        lastIndex = LogIndex(report.lastIndex)
         removed = report.listsRemoved ? Self.ids(report.removed) : nil
-    }
-
-    /// The state of a member of an earlier release.
-    package mutating func take(_ state: Sitepb.MemberState) {
-        take(state.listed.map(ClusterMember.init))
-        leader = state.leader == 0 ? nil : MemberID(state.leader)
-        shutOut = Self.ids(state.takeovers.last(where: \.confirmed)?.shutOut ?? [])
-        isBlank = state.blank
-        isFenced = state.fenced || state.shutOut
-        let followsLeader: Bool = leader != nil && state.appliedTerm == state.term
-        let hasAppliedAll: Bool = state.appliedIndex == state.lastIndex
-        if view == .settled, !followsLeader, !hasAppliedAll { view = .changing }
-        if state.lacksData { view = .unknown }
     }
 
     /// The member list of an upstream member.
@@ -68,7 +67,7 @@ extension MemberHistory {
         view = .changing
     }
 
-    private static func ids(_ numbers: [UInt64]) -> Set<MemberID> { Set(numbers.map { MemberID($0) }) }
+    static func ids(_ numbers: [UInt64]) -> Set<MemberID> { Set(numbers.map { MemberID($0) }) }
 }
 
 extension ClusterMember {

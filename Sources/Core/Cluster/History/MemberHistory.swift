@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdWire
 
-/// The facts about one member from which `Situation` decides. A member tells them in the headers of every dial and every answer.
+/// The facts about one member from which `HistoryRule` decides. A member tells them in the headers of every dial and every answer.
 package struct MemberHistory: Sendable, Equatable {
     package enum Program: Sendable {
         case current
@@ -47,6 +47,17 @@ package struct MemberHistory: Sendable, Equatable {
     /// It holds nothing that a client has written.
     package var isBlank: Bool = false
     package var isFenced: Bool = false
+    /// The member is starting, has lost its quorum, or belongs to a recovery that has acknowledged no write. An ordinary election does not set this.
+    package var isNewcomer: Bool = false
+    /// The member is checking whether its `--force-new-cluster` may take effect.
+    package var isForcing: Bool = false
+    /// The revision of the member's store. It is reported only during split brain, and is 0 otherwise.
+    package var revision: Int64 = 0
+    /// The Unix time at which this process last applied a write while in service. It is reported only while the member has no leader or is a newcomer.
+    package var lastWriteSeconds: Int64 = 0
+    /// The end of the member's log. It is reported only with `isForcing`.
+    package var lastTerm: Term = .zero
+    package var lastIndex: LogIndex = .zero
 
     package init(_ id: MemberID, _ program: Program = .current) {
         self.id = id
@@ -65,6 +76,10 @@ package struct MemberHistory: Sendable, Equatable {
     package var isProvisional: Bool { descent.isProvisional }
     /// Its history can take writes.
     var hasQuorum: Bool { leader != nil || isOnlyVoter }
+    /// The member has a quorum and has begun to serve clients.
+    var isInService: Bool { leader != nil && !isNewcomer }
+    /// Identifies a restored or forced history.
+    package var fingerprint: UInt64 { (origin?.id ?? 0) ^ descent.number }
 
     package func lists(_ member: MemberID) -> Bool { voters.contains(member) || learners.contains(member) }
 
@@ -79,13 +94,14 @@ package struct MemberHistory: Sendable, Equatable {
 
     func isMajority(_ members: Set<MemberID>) -> Bool { voters.intersection(members).count * 2 > voters.count }
 
+    /// Whether this member's site has taken over from the other member's site, and the other member's history lacks that takeover.
+    func hasTakenOver(from other: MemberHistory) -> Bool { lineage.takeoverRevision > other.lineage.takeoverRevision && shutOut.contains(other.id) }
+
     /// Whether its history is known to have come after the other's, provided that they differ.
     func isLater(than other: MemberHistory) -> Bool {
         guard isRecovery else { return false }
         guard other.isRecovery else { return true }
         if descent.ancestors.contains(where: { $0.origin == other.origin?.id && $0.number == other.descent.number }) { return true }
-        // Earlier releases have recorded nothing but the time.
-        if other.descent.generation == 0 { return origin?.rewoundAt ?? 0 > other.origin?.rewoundAt ?? 0 }
-        return false
+        return isLaterByClock(than: other)
     }
 }

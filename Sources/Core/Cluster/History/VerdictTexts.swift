@@ -22,6 +22,9 @@ package struct VerdictTexts {
         case .peerHasData(let peer):
             "this member \(own.isBlank ? "is empty" : "began anew") and serves no clients, because \(place(of: peer)) has the cluster's data. "
                 + "To keep that data, stop this member, and replace it. To go on without that data, stop that member"
+        case .recoveryAnswers(let peer):
+            "this member serves no clients, because a restored or forced cluster answers at the address of \(place(of: peer)). To keep that "
+                + "cluster, stop this member, and replace it. To keep this member's data, stop the process at that address"
         case .leftOver(let peer):
             "member \(peer.hex) has another data directory than before, and works in a cluster without this member: that cluster was founded anew, and "
                 + "this data directory is left from the earlier one. To join the new cluster, move the directory away, and add this member as a new "
@@ -38,15 +41,28 @@ package struct VerdictTexts {
             + "member, says \(place(of: peer))"
     }
 
-    package func superseded(at peer: MemberID, sharedRevision: Int64) -> String {
-        let loss: String = sharedRevision == 0 ? "" : ", without the writes that this member has after revision \(sharedRevision)"
-        return "the cluster was restored or forced at the address of \(place(of: peer)), and goes on there" + loss
+    package func takenOver(by peer: MemberID) -> String { "another site has taken over, and was then forced at \(place(of: peer))" }
+
+    /// Describes the other side of a split brain. Nil if there is none.
+    package func splitBrain(_ evidence: Evidence) -> String? {
+        guard let encounter = evidence.splitBrain.first else { return nil }
+        let peer: MemberHistory = encounter.peer
+        var facts: [String] = ["\(peer.voters.count) \(peer.voters.count == 1 ? "voter" : "voters")"]
+        if peer.revision > 0 { facts.append("revision \(peer.revision)") }
+        let shared: Int64 = max(peer.descent.revision(sharedWith: own), own.descent.revision(sharedWith: peer))
+        if shared > 0 { facts.append("same data up to revision \(shared)") }
+        let address: String = encounter.address.map { " at \($0.prefix(200))" } ?? ""
+        let kind: String = peer.isLater(than: own) ? "a restored or forced" : "another"
+        return "member \(peer.id.hex)\(address) serves \(kind) history of this cluster (\(facts.joined(separator: ", ")))"
     }
 
     /// What a member that goes on has to report.
-    package func complaints(_ disputes: Disputes) -> [String] {
-        var lines: [String] = disputes.refusals(of: own).map(doubt)
-        let strangers: [MemberID: Origin] = disputes.strangers(to: own)
+    package func complaints(_ evidence: Evidence) -> [String] {
+        if let split = splitBrain(evidence) {
+            return ["split brain: \(split). Both sides accept writes. Run etcdctl doctor, and see docs/recover/histories.md, \"Split brain\""]
+        }
+        var lines: [String] = evidence.rejections.map(doubt)
+        let strangers: [MemberID: Origin] = evidence.otherOrigins
         if !strangers.isEmpty { lines.append("\(difference(strangers)). They are refused. \(Self.restoreAlike)") }
         return lines
     }

@@ -4,7 +4,7 @@ import Storage
 /// The data with which a cluster began: none, or that of a snapshot.
 ///
 /// Raft takes members with the same log to have the same data. But a restore gives every member the same first entries, whatever its snapshot holds, and
-/// so does an empty start with the same flags. So members compare their origins before they take each other's messages (`Disputes`).
+/// so does an empty start with the same flags. So members compare their origins before they take each other's messages (`HistoryRule`).
 package struct Origin: Equatable, Sendable {
     /// Of the last change of a key; 0 if there was none.
     package let revision: Int64

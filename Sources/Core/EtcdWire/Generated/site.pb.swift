@@ -107,8 +107,10 @@ extension Sitepb {
         package var fencedBecause: String = ""
         package var forcedAt: [String] = []
         package var forcedOut: [UInt64] = []
-        package var fencedWith: [UInt64] = []
         package var descent: Sitepb.Descent?
+        package var supersededAt: UInt64 = 0
+        package var rivals: [UInt64] = []
+        package var forceWasRefused: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -124,8 +126,10 @@ extension Sitepb {
                 case 8: self.fencedBecause = try cursor.string(span, tag)
                 case 9: self.forcedAt.append(try cursor.string(span, tag))
                 case 10: try cursor.uint64s(span, tag, into: &self.forcedOut)
-                case 11: try cursor.uint64s(span, tag, into: &self.fencedWith)
                 case 12: try cursor.message(span, tag, into: &self.descent)
+                case 13: self.supersededAt = try cursor.uint64(span, tag)
+                case 14: try cursor.uint64s(span, tag, into: &self.rivals)
+                case 15: self.forceWasRefused = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -142,8 +146,10 @@ extension Sitepb {
             size &+= FieldSize.of(0x42, string: self.fencedBecause)
             for value in self.forcedAt { size &+= FieldSize.of(0x4a, always: value) }
             size &+= FieldSize.of(0x52, packed: self.forcedOut)
-            size &+= FieldSize.of(0x5a, packed: self.fencedWith)
             size &+= FieldSize.of(0x62, message: self.descent)
+            size &+= FieldSize.of(0x68, uint64: self.supersededAt)
+            size &+= FieldSize.of(0x72, packed: self.rivals)
+            size &+= FieldSize.of(0x78, bool: self.forceWasRefused)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -157,10 +163,12 @@ extension Sitepb {
             buffer.field(0x42, string: self.fencedBecause)
             for value in self.forcedAt { buffer.field(0x4a, always: value) }
             buffer.field(0x52, packed: self.forcedOut)
-            buffer.field(0x5a, packed: self.fencedWith)
             buffer.field(0x62, message: self.descent)
+            buffer.field(0x68, uint64: self.supersededAt)
+            buffer.field(0x72, packed: self.rivals)
+            buffer.field(0x78, bool: self.forceWasRefused)
         }
-        package static let schema = MessageSchema("takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,fenced_with|fencedWith,descent", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string), MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed), MessageSchema.Field(11, .uint64, .packed), MessageSchema.Field(12, .message(Sitepb.Descent.self), .explicit)])
+        package static let schema = MessageSchema("takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,descent,superseded_at|supersededAt,rivals,force_was_refused|forceWasRefused", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string), MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed), MessageSchema.Field(12, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(13, .uint64), MessageSchema.Field(14, .uint64, .packed), MessageSchema.Field(15, .bool)])
     }
 }
 
@@ -171,6 +179,9 @@ extension Sitepb {
         package var generation: UInt64 = 0
         package var ancestors: [Sitepb.Ancestor] = []
         package var provisionalTerm: UInt64 = 0
+        package var forcedOnCopy: Bool = false
+        package var forcedAfterShutOut: Bool = false
+        package var forcedAfterRefusal: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -181,6 +192,9 @@ extension Sitepb {
                 case 3: self.generation = try cursor.uint64(span, tag)
                 case 4: try cursor.message(span, tag, appendingTo: &self.ancestors)
                 case 5: self.provisionalTerm = try cursor.uint64(span, tag)
+                case 6: self.forcedOnCopy = try cursor.bool(span, tag)
+                case 7: self.forcedAfterShutOut = try cursor.bool(span, tag)
+                case 8: self.forcedAfterRefusal = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -192,6 +206,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x18, uint64: self.generation)
             for value in self.ancestors { size &+= FieldSize.of(0x22, always: value) }
             size &+= FieldSize.of(0x28, uint64: self.provisionalTerm)
+            size &+= FieldSize.of(0x30, bool: self.forcedOnCopy)
+            size &+= FieldSize.of(0x38, bool: self.forcedAfterShutOut)
+            size &+= FieldSize.of(0x40, bool: self.forcedAfterRefusal)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -200,8 +217,11 @@ extension Sitepb {
             buffer.field(0x18, uint64: self.generation)
             for value in self.ancestors { buffer.field(0x22, always: value) }
             buffer.field(0x28, uint64: self.provisionalTerm)
+            buffer.field(0x30, bool: self.forcedOnCopy)
+            buffer.field(0x38, bool: self.forcedAfterShutOut)
+            buffer.field(0x40, bool: self.forcedAfterRefusal)
         }
-        package static let schema = MessageSchema("origin,number,generation,ancestors,provisional_term|provisionalTerm", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .message(Sitepb.Ancestor.self), .repeated), MessageSchema.Field(5, .uint64)])
+        package static let schema = MessageSchema("origin,number,generation,ancestors,provisional_term|provisionalTerm,forced_on_copy|forcedOnCopy,forced_after_shut_out|forcedAfterShutOut,forced_after_refusal|forcedAfterRefusal", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .message(Sitepb.Ancestor.self), .repeated), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .bool), MessageSchema.Field(7, .bool), MessageSchema.Field(8, .bool)])
     }
 }
 
@@ -253,6 +273,12 @@ extension Sitepb {
         package var hasSites: Bool = false
         package var removed: [UInt64] = []
         package var listsRemoved: Bool = false
+        package var newcomer: Bool = false
+        package var forcing: Bool = false
+        package var revision: Int64 = 0
+        package var lastWriteSeconds: Int64 = 0
+        package var lastTerm: UInt64 = 0
+        package var lastIndex: UInt64 = 0
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -271,6 +297,12 @@ extension Sitepb {
                 case 11: self.hasSites = try cursor.bool(span, tag)
                 case 12: try cursor.uint64s(span, tag, into: &self.removed)
                 case 13: self.listsRemoved = try cursor.bool(span, tag)
+                case 14: self.newcomer = try cursor.bool(span, tag)
+                case 15: self.forcing = try cursor.bool(span, tag)
+                case 16: self.revision = try cursor.int64(span, tag)
+                case 17: self.lastWriteSeconds = try cursor.int64(span, tag)
+                case 18: self.lastTerm = try cursor.uint64(span, tag)
+                case 19: self.lastIndex = try cursor.uint64(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -290,6 +322,12 @@ extension Sitepb {
             size &+= FieldSize.of(0x58, bool: self.hasSites)
             size &+= FieldSize.of(0x62, packed: self.removed)
             size &+= FieldSize.of(0x68, bool: self.listsRemoved)
+            size &+= FieldSize.of(0x70, bool: self.newcomer)
+            size &+= FieldSize.of(0x78, bool: self.forcing)
+            size &+= FieldSize.of(0x80, int64: self.revision)
+            size &+= FieldSize.of(0x88, int64: self.lastWriteSeconds)
+            size &+= FieldSize.of(0x90, uint64: self.lastTerm)
+            size &+= FieldSize.of(0x98, uint64: self.lastIndex)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -306,8 +344,14 @@ extension Sitepb {
             buffer.field(0x58, bool: self.hasSites)
             buffer.field(0x62, packed: self.removed)
             buffer.field(0x68, bool: self.listsRemoved)
+            buffer.field(0x70, bool: self.newcomer)
+            buffer.field(0x78, bool: self.forcing)
+            buffer.field(0x80, int64: self.revision)
+            buffer.field(0x88, int64: self.lastWriteSeconds)
+            buffer.field(0x90, uint64: self.lastTerm)
+            buffer.field(0x98, uint64: self.lastIndex)
         }
-        package static let schema = MessageSchema("descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites,removed,lists_removed|listsRemoved", [MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed), MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool), MessageSchema.Field(12, .uint64, .packed), MessageSchema.Field(13, .bool)])
+        package static let schema = MessageSchema("descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites,removed,lists_removed|listsRemoved,newcomer,forcing,revision,last_write_seconds|lastWriteSeconds,last_term|lastTerm,last_index|lastIndex", [MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed), MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool), MessageSchema.Field(12, .uint64, .packed), MessageSchema.Field(13, .bool), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .bool), MessageSchema.Field(16, .int64), MessageSchema.Field(17, .int64), MessageSchema.Field(18, .uint64), MessageSchema.Field(19, .uint64)])
     }
 }
 

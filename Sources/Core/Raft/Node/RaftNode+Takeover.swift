@@ -101,10 +101,15 @@ extension RaftNode {
         return true
     }
 
-    /// This member takes no part any more. All its entries count as committed: it may have acknowledged the last ones before its log said so.
-    package mutating func withdraw() {
+    /// This member stops taking part until `mayNotLead` is cleared. Its log and its commit index stay as they are.
+    package mutating func suspend() {
         (mayNotLead, succession) = (true, nil)
         becomeFollower(term: term, leader: .zero)
+    }
+
+    /// This member takes no part any more. All its entries count as committed: it may have acknowledged the last ones before its log said so.
+    package mutating func withdraw() {
+        suspend()
         #if PLANTED_BUGS
             if PlantedBug.isActive(.lastWritesNotSaved) { return }
         #endif

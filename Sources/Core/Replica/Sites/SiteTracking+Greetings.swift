@@ -51,10 +51,6 @@ extension SiteTracking {
     mutating func take(_ note: SiteNote, from peer: MemberID, isConfirmed: Bool, own: Sitepb.MemberState, now: Instant, into effects: inout Effects) {
         guard status != .fenced else { return }
         switch note {
-        case .fence:
-            guard isConfirmed, !isShutOut else { return }
-            let reason: String = "it has joined member \(peer.hex), which began anew and has yielded to the majority of its cluster"
-            fence(because: reason, sharedRevision: 0, now: now, into: &effects)
         case .order(let given): if isConfirmed, isOfOwnSite(peer) { order = (given, now + configuration.electionTimeout) }
         case .greeting(let theirs):
             guard theirs.id == peer.rawValue else { return }
@@ -110,24 +106,50 @@ extension SiteTracking {
         greet(Set(membership.members.keys), own, into: &effects)
     }
 
-    mutating func fence(because reason: String, with others: [MemberID] = [], sharedRevision: Int64, now: Instant, into effects: inout Effects) {
+    mutating func fence(because reason: String, sharedRevision: Int64, now: Instant, into effects: inout Effects) {
         remember(into: &effects) { memory in
             memory.fencedBecause = reason
-            memory.fencedWith = others.map(\.rawValue)
             memory.sharedRevision = sharedRevision
         }
         remind(now: now, into: &effects)
     }
 
+    /// Sets the fence that `liftFence` ends.
+    mutating func fence(supersededAt member: MemberID, sharedRevision: Int64, now: Instant, into effects: inout Effects) {
+        guard memory.supersededAt == 0 else { return }
+        remember(into: &effects) { memory in
+            memory.supersededAt = member.rawValue
+            memory.sharedRevision = sharedRevision
+        }
+        nextReminder = now
+        remind(now: now, into: &effects)
+    }
+
+    mutating func liftFence(into effects: inout Effects) {
+        guard memory.supersededAt != 0 else { return }
+        // The fence has set this, and `remember` sets it again if sites need it.
+        isInUse = !configuration.site.isEmpty || configuration.neverLeads
+        remember(into: &effects) { memory in
+            memory.supersededAt = 0
+            memory.sharedRevision = 0
+        }
+        effects.warnings.append("this member is no longer fenced: the restored or forced member is gone, or this member's own cluster is in service")
+    }
+
     mutating func remind(now: Instant, into effects: inout Effects) {
-        if status == .fenced { for peer in memory.fencedWith { send(.fence, to: MemberID(peer), into: &effects) } }
         guard status?.isFenced == true, nextReminder <= now else { return }
         nextReminder = now + .seconds(60)
-        if let peer = configuration.forceRefusedBy, !isShutOut, memory.fencedBecause.isEmpty {
+        guard isFencedForGood else {
+            let member = MemberID(memory.supersededAt)
+            let address: String = membership[member].map { " at " + $0.peerURLs.joined(separator: ",") } ?? ""
+            let loss: String = memory.sharedRevision == 0 ? "" : ", without the writes that this member has after revision \(memory.sharedRevision)"
             return effects.errors.append(
-                "this member is fenced and serves nothing: a majority of its cluster runs and counts it as a member, says member \(peer.hex). "
-                    + "Nothing was changed. To go on with the others, start it without --force-new-cluster. To go on with this member's data, stop "
-                    + "all others, and start it again. See docs/recover/recovery.md, \"A member is fenced\""
+                "this member is fenced and serves nothing: the cluster was restored or forced at the address of member \(member.hex)\(address)\(loss). "
+                    + "Its data is kept. To keep the recovered cluster, add this member to it again with etcdctl member add, "
+                    + "and an empty --data-dir and --wal-dir. "
+                    + "To undo the recovery, stop the recovered members for good, and restart the fenced ones: they resume after 15 seconds, "
+                    + "or when their machine has been up for 10 minutes if that is later. "
+                    + "See docs/recover/histories.md, \"A member is fenced\""
             )
         }
         guard isShutOut else {
@@ -135,7 +157,7 @@ extension SiteTracking {
                 "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To go on with the others, replace this member: "
                     + "etcdctl member remove, etcdctl member add, and a start with an empty --data-dir and --wal-dir, and --initial-cluster-state=existing. "
                     + "To go on with this member's data, stop all others, and start it with --force-new-cluster. "
-                    + "See docs/recover/recovery.md, \"A member is fenced\""
+                    + "See docs/recover/histories.md, \"A member is fenced\""
             )
         }
         let cause: String = known.last.map { "site \($0.site) has taken over" } ?? "its takeover was interrupted, and the cluster went on without it"
@@ -149,28 +171,21 @@ extension SiteTracking {
 enum SiteNote {
     case greeting(Sitepb.MemberState)
     case order(Sitepb.Order)
-    /// The sender's history has yielded to one that does not know the receiver.
-    case fence
 }
 
 /// A note travels as the context of a ballot of term 1. No election has that term, so that any other program ignores it.
 extension Message {
-    private static let fenceContext: Bytes = Bytes("fence")
-
     fileprivate init(_ note: SiteNote, from: MemberID, to: MemberID) {
         switch note {
         case .greeting(let state): self.init(.voteResponse, from: from, to: to, term: Term(1), reject: true, context: state.encoded())
         case .order(let order): self.init(.preVoteResponse, from: from, to: to, term: Term(1), reject: true, context: order.encoded())
-        case .fence: self.init(.voteResponse, from: from, to: to, term: Term(1), reject: true, context: Self.fenceContext)
         }
     }
-
-    package static func fence(from: MemberID, to: MemberID) -> Message { Message(SiteNote.fence, from: from, to: to) }
 
     var siteNote: SiteNote? {
         guard term == Term(1) else { return nil }
         if kind == .preVoteResponse, !context.isEmpty { return (try? Sitepb.Order(decoding: context.span)).map(SiteNote.order) }
-        return context == Self.fenceContext ? .fence : greeting.map(SiteNote.greeting)
+        return greeting.map(SiteNote.greeting)
     }
 
     package var greeting: Sitepb.MemberState? {

@@ -7,7 +7,7 @@ import Raft
 /// What a member knows of takeovers, whom it trusts because of them, and what it has under way about sites. Owned by the replica's thread.
 struct SiteTracking {
     /// False in a cluster without sites, for which nothing else here is looked at.
-    private(set) var isInUse: Bool
+    var isInUse: Bool
     let configuration: Configuration
     /// What this member has learnt from others. It is on the disk.
     var memory: Sitepb.Memory
@@ -61,8 +61,9 @@ struct SiteTracking {
 
     var nextDeadline: Instant { min(sendsAt, surveys.nextDeadline) }
     /// Nil unless a takeover, or another history, keeps the member from serving and from leading.
-    var status: ServiceStatus? { isShutOut || !hasFence ? phase.status : .fenced }
-    private var hasFence: Bool { !memory.fencedBecause.isEmpty || configuration.forceRefusedBy != nil }
+    var status: ServiceStatus? { isShutOut || !memory.isFenced ? phase.status : .fenced }
+    /// The member will never take part in its former cluster with this data again.
+    var isFencedForGood: Bool { isShutOut || !memory.fencedBecause.isEmpty }
     var isShutOut: Bool { phase.status == .shutOut }
     var isBehind: Bool { status == .rejoining }
     private var lacksLast: Bool { memory.takeovers.last.map { !applied.contains(where: $0.isSame) } == true }

@@ -14,6 +14,15 @@ struct HistoryWatch {
     /// A leader has shown that this member lacks entries that it had acknowledged. Until then it starts no election, so that old images do not
     /// outvote the member that has them.
     var abstainsUntil: Instant?
+    /// The member has begun to serve clients with a quorum, and has not lost that quorum since.
+    var isInService: Bool = false
+    /// The member has been fenced by a recovery that has answered since the process started.
+    var hasMetRecovery: Bool = false
+    /// See `MemberHistory.lastWriteSeconds`.
+    private(set) var lastWriteSeconds: Int64 = 0
+    private var lastSample: (revision: Int64, seconds: Int64) = (0, 0)
+    /// Describes the other side while this member is in split brain.
+    private(set) var splitBrain: String?
     private(set) var isDiverged: Bool = false
     /// A peer says that this member must not go on.
     private(set) var isRefused: Bool = false
@@ -27,22 +36,32 @@ struct HistoryWatch {
 
     var isProvisional: Bool { provisionalTerm != .zero }
 
-    mutating func weigh(_ own: Disputes.Own, _ texts: VerdictTexts, now: Instant, into effects: inout Effects) -> Verdict {
-        let verdict: Verdict = disputes.verdict(own)
+    /// To be called with every tick. A write is dated to the tick before it, so that it never seems later than it was.
+    mutating func sample(revision: Int64, unixSeconds: Int64) {
+        if isInService, revision > lastSample.revision { lastWriteSeconds = lastSample.seconds }
+        lastSample = (revision, unixSeconds)
+    }
+
+    mutating func weigh(_ evidence: Evidence, _ texts: VerdictTexts, now: Instant, into effects: inout Effects) -> Verdict {
+        let verdict: Verdict = HistoryRule.decide(evidence)
         let reason: String? = if case .wait(let reason) = verdict { texts.text(reason) } else { nil }
-        let opponents: Int = disputes.opponents(of: own.history).count
+        let opponents: Int = evidence.opponentCount
+        let split: String? = verdict == .goOn ? texts.splitBrain(evidence) : nil
         // Where a claim is true, the other peers soon repeat it.
         if opponents > peers { nextLine = min(nextLine, now + .milliseconds(500)) }
         let beginsToWait: Bool = reason != nil && !isDiverged
-        if beginsToWait || nextLine <= now {
-            effects.errors += reason.map { [$0] } ?? texts.complaints(disputes)
+        let beginsSplit: Bool = split != nil && splitBrain == nil
+        if beginsToWait || beginsSplit || nextLine <= now {
+            if let reason { effects.errors.append(reason) }
+            if verdict == .goOn { effects.errors += texts.complaints(evidence) }
             nextLine = now + .seconds(30)
         }
-        if opponents == 0 { nextLine = .distantFuture }
+        if opponents == 0, reason == nil, split == nil { nextLine = .distantFuture }
         peers = opponents
+        splitBrain = split
         isDiverged = reason != nil
-        isRefused = !disputes.refusals(of: own.history).isEmpty
-        isOpen = opponents > 0 || !disputes.isAtRest
+        isRefused = !evidence.rejections.isEmpty
+        isOpen = opponents > 0 || !disputes.isAtRest(now: now)
         return verdict
     }
 }

@@ -6,7 +6,7 @@ import MVCC
 import Raft
 import StoreV2
 
-/// Gives `Disputes` the facts about this member, and carries its verdict out.
+/// Gives `HistoryRule` the facts about this member, and carries its verdict out.
 extension Replica {
     private var descent: Descent { sites.memory.descent(of: configuration.origin) }
 
@@ -37,6 +37,9 @@ extension Replica {
         own.leader = raft.leader == .zero ? nil : raft.leader
         own.isBlank = isBlank
         own.isFenced = sites.status?.isFenced == true
+        own.isNewcomer = !history.isInService
+        if own.isNewcomer || own.leader == nil { own.lastWriteSeconds = history.lastWriteSeconds }
+        if history.splitBrain != nil { own.revision = state.store.currentRevision }
         let isInPast: Bool = lacksData || sites.isBehind || state.applied < committedAtStart
         guard !isInPast, own.hasSeenStart(of: own.id) else { return own }
         own.view = raft.holdsConfigurationChange ? .changing : .settled
@@ -44,25 +47,34 @@ extension Replica {
         return own
     }
 
-    private var ownStanding: Disputes.Own {
-        var own = Disputes.Own(ownHistory, isCurrent ? .current : isLeaderless ? .lost : .awaited)
+    var historyEvidence: Evidence { history.disputes.evidence(for: ownStanding, now: now) }
+
+    private var ownStanding: Standing {
+        var own = Standing(ownHistory)
+        own.isLeaderless = isLeaderless
+        own.revision = state.store.currentRevision
+        own.rivals = sites.memory.rivals
+        // A stored fence expires if the recovery does not answer after a restart. Otherwise stopping a mistaken recovery would not undo it.
+        // The monotonic clock counts from the boot of the machine.
+        let mayFollowPowerCut: Bool = now.nanoseconds < Disputes.machineBootTime.nanoseconds
+        let fenceHolds: Bool = history.hasMetRecovery || uptime < Disputes.bootTime || mayFollowPowerCut
+        if sites.memory.supersededAt != 0, fenceHolds { own.supersededAt = MemberID(sites.memory.supersededAt) }
         let last: LogPosition = raft.lastKept
         // The first leader has term 2.
         own.hasHadLeader = last.term != Term(1) || raft.isLeader || leaderWatch.heardAt != nil
         // An entry that is not applied yet may be a write that another member has acknowledged.
-        let hasAppliedAll: Bool = state.applied == last.index && own.contact != .awaited
+        let hasAppliedAll: Bool = state.applied == last.index && (isCurrent || isLeaderless)
         own.hasNothingToLose = last.term <= Term(1) || own.history.isBlank && hasAppliedAll
         return own
     }
 
     mutating func meet(_ encounter: Encounter, into effects: inout Effects) {
-        guard !status.isFenced else { return }
+        guard !sites.isFencedForGood else { return }
         // A site of an earlier release does not say in its refusal that it has taken over.
-        if case .removed = encounter.answer, sites.isInUse {
+        if case .removed = encounter.answer, sites.isInUse, !status.isFenced {
             monitors.calls.ask(encounter.target, .peerState, for: .state(survey: 0), into: &effects)
         }
-        let own: Disputes.Own = ownStanding
-        history.disputes.note(encounter, own, now: now)
+        history.disputes.note(encounter, own: ownHistory, now: now)
         history.isOpen = true
         weighDisputes(into: &effects)
     }
@@ -74,28 +86,61 @@ extension Replica {
             raft.mayNotLead = now < end || sites.status != nil
             if end <= now { history.abstainsUntil = nil }
         }
-        // A fenced member stays, because its data may have yet to be exported.
-        guard history.isOpen, !status.isFenced, leadership.stopsAt != .distantFuture else { return }
+        history.sample(revision: state.store.currentRevision, unixSeconds: monitors.unixSeconds(now))
+        if isLeaderless { history.isInService = false }
+        // A member that is fenced for good keeps running, because its data may have yet to be exported.
+        let hasQuestion: Bool = (history.isOpen || status.isFenced) && !sites.isFencedForGood
+        if hasQuestion, leadership.stopsAt != .distantFuture { applyHistoryRules(into: &effects) }
+        reviewService()
+    }
+
+    /// Runs after the rules, so that a member is checked as a newcomer before it enters service.
+    private mutating func reviewService() {
+        // A single voter may serve before every peer has had the time to dial it.
+        let mayYetBeDialled: Bool = raft.isOnlyVoter && uptime < configuration.listeningTime
+        if history.isDiverged || status.isFenced || history.isProvisional {
+            history.isInService = false
+        } else if isCurrent, !mayYetBeDialled {
+            history.isInService = true
+            history.disputes.noteService()
+        }
+    }
+
+    private mutating func applyHistoryRules(into effects: inout Effects) {
         history.disputes.age(removed: state.membership.removed, term: raft.term, now: now)
-        var own: Disputes.Own = ownStanding
-        own.history.descent = history.disputes.descent(of: own.history)
-        keep(own.history.descent, into: &effects)
-        let texts = VerdictTexts(own.history, among: knownMembers)
-        switch history.weigh(own, texts, now: now, into: &effects) {
-        case .goOn, .wait: break
+        keep(historyEvidence.descent, into: &effects)
+        let evidence: Evidence = historyEvidence
+        let texts = VerdictTexts(ownHistory, among: knownMembers)
+        switch history.weigh(evidence, texts, now: now, into: &effects) {
+        case .goOn, .wait:
+            sites.liftFence(into: &effects)
+            rememberRivals(evidence.splitBrain, into: &effects)
+        case .stayFenced, .ignoreForce: break
         case .exit(let reason): effects.fatal = texts.text(reason)
         case .removed(let peer, let spare):
             if let spare { effects.errors.append("\(Advice.replacedBySpare). The spare is member \(spare.hex)") }
             effects.errors.append("the member has been permanently removed from the cluster, says member \(peer.hex)")
+            answerOwnRemovals(into: &effects)
             leadership.stopsAt = .distantFuture
             effects.stopped = true
-        case .yielded(let peer, let others):
+        case .yielded(let peer):
             let shared: Int64 = history.isProvisional ? state.store.currentRevision : 0
-            sites.fence(because: texts.yielded(to: peer), with: others, sharedRevision: shared, now: now, into: &effects)
+            sites.fence(because: texts.yielded(to: peer), sharedRevision: shared, now: now, into: &effects)
+        case .takenOver(let peer, let shared):
+            sites.fence(because: texts.takenOver(by: peer), sharedRevision: shared, now: now, into: &effects)
         case .superseded(let peer, let shared):
-            sites.fence(because: texts.superseded(at: peer, sharedRevision: shared), sharedRevision: shared, now: now, into: &effects)
+            history.hasMetRecovery = true
+            sites.fence(supersededAt: peer, sharedRevision: shared, now: now, into: &effects)
         }
         reviewStatus(into: &effects)
+    }
+
+    private mutating func rememberRivals(_ encounters: [Encounter], into effects: inout Effects) {
+        let rivalsMax: Int = 16
+        let stored: [UInt64] = sites.memory.rivals
+        let current: [UInt64] = Set(encounters.filter(\.peer.isRecovery).map(\.peer.fingerprint)).ordered()
+        let rivals = [UInt64]((current + stored.filter { !current.contains($0) }).prefix(rivalsMax))
+        if rivals != stored { sites.remember(into: &effects) { $0.rivals = rivals } }
     }
 
     // MARK: A provisional recovery

@@ -20,7 +20,7 @@ extension Replica {
         while let client = proposals.takeExpired(now: .distantFuture) {
             if client.ticket != 0 { effects.responses[Int(client.loop)].fail(client.ticket, client.method, .timeout) }
         }
-        raft.withdraw()
+        if sites.isFencedForGood { raft.withdraw() } else { raft.suspend() }
     }
 
     /// The state is not one of the past, through which the member goes after a start.

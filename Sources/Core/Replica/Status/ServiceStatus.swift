@@ -44,10 +44,10 @@ package enum ServiceStatus: String, Sendable, CaseIterable {
 
     package func mayBecome(_ next: ServiceStatus) -> Bool {
         switch self {
-        case .starting, .rebuilding, .rejoining: true
+        case .starting, .rebuilding, .rejoining, .fenced: true
         case .contested, .diverged: next != .rebuilding
         case .serving: next != .rebuilding && next != .starting
-        case .shutOut, .fenced: false
+        case .shutOut: false
         }
     }
 

@@ -3,7 +3,7 @@ import EtcdBase
 import EtcdWire
 import Exploration
 
-/// Explores `Situation` and `Disputes` in every order of an operator's steps. They get the facts that the transport would give them, and the checks
+/// Explores `HistoryRule` in every order of an operator's steps. The rules get the facts that the transport would give them, and the checks
 /// know what has really happened.
 package struct HistoryModel: ExplorableModel, ExplorableScenario {
     package enum Step {
@@ -19,28 +19,42 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         case add(Int)
         /// Dials in this direction fail. Only one link is cut at a time.
         case cut(from: Int, to: Int)
+        case isolateFirst
+        /// An address or a host name moves to another machine.
+        case moveAddress(of: Int, to: Int)
         case mend
+        case makeSecondCluster(fromSnapshot: Bool)
+        /// From now on, `--force-new-cluster` is set at every start of every member.
+        case shareForceFlag
+        /// Stops all machines. The following steps start them in any order.
+        case powerCut
+        /// Puts the first machine's previous data directory back.
+        case undo
     }
 
     package let name: String
     private let others: MemberHistory.Program
     private let stepsMax: Int
-    private static let machines: Int = 4
+    /// A client at every member writes as soon as it can.
+    private let hasWriters: Bool
+    private static let machines: Int = 5
     private static let historiesMax: Int = 3
 
     package static let all: [HistoryModel] = [
-        HistoryModel(name: "histories", others: .current, stepsMax: 9),
-        HistoryModel(name: "histories-with-upstream", others: .upstream, stepsMax: 9),
+        HistoryModel(name: "histories", others: .current, stepsMax: 5),
+        HistoryModel(name: "histories-with-writers", others: .current, stepsMax: 5, hasWriters: true),
+        HistoryModel(name: "histories-with-upstream", others: .upstream, stepsMax: 5),
     ]
 
-    package init(name: String, others: MemberHistory.Program, stepsMax: Int) {
+    package init(name: String, others: MemberHistory.Program, stepsMax: Int, hasWriters: Bool = false) {
         self.name = name
         self.others = others
         self.stepsMax = stepsMax
+        self.hasWriters = hasWriters
     }
 
     package var bounds: [String] {
-        ["3 voters and a spare machine; \(stepsMax) steps, of which 2 wipe, restore, force or boot an image; one link cut in one direction"]
+        ["3 voters and 2 spare machines; \(stepsMax) steps, of which 2 wipe, restore, force, copy or boot an image; one moved address"]
     }
 
     package var initialState: ModelMachines { ModelMachines(machines: Self.machines, others: others) }
@@ -51,7 +65,11 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         guard state.stepsTaken < stepsMax else { return [] }
         var steps: [Step] = (0..<Self.machines).map(Step.startOrStop)
         steps += [.startOrStopOthers, .write(at: 0), .write(at: 1), .add(1), .add(3), .cut(from: 0, to: 1), .cut(from: 1, to: 0), .mend]
-        if state.histories.count < Self.historiesMax { steps += [.force(0), .force(1), .wipeFirst, .restoreFirst, .bootImage] }
+        steps += [.isolateFirst, .shareForceFlag, .powerCut, .undo]
+        if state.disks[4] != nil { steps += [.moveAddress(of: 0, to: 3), .moveAddress(of: 3, to: 0), .moveAddress(of: 4, to: 1)] }
+        guard state.histories.count < Self.historiesMax else { return steps }
+        steps += [.force(0), .force(1), .wipeFirst, .restoreFirst, .bootImage]
+        if state.disks[3] == nil { steps += [.makeSecondCluster(fromSnapshot: true), .makeSecondCluster(fromSnapshot: false)] }
         return steps
     }
 
@@ -60,14 +78,14 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         switch step {
         case .startOrStop(let address):
             guard state.disks[address] != nil else { return nil }
-            next.running.formSymmetricDifference([address])
-        case .startOrStopOthers: next.running.formSymmetricDifference([1, 2])
+            startOrStop(address, &next)
+        case .startOrStopOthers: for address in 1...2 { startOrStop(address, &next) }
         case .write(let address):
             guard serves(address, state) else { return nil }
             next.write(at: address)
         case .force(let address):
             guard state.disks[address]?.facts.program == .current else { return nil }
-            next.force(address)
+            next.start(address, withForceFlag: true)
         case .wipeFirst: next.wipeFirst()
         case .restoreFirst: next.restoreFirst()
         case .bootImage: next.bootImage()
@@ -77,54 +95,65 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
             guard state.quorum(of: 0).count == state.disks[0]?.facts.voters.count, serves(0, state) else { return nil }
             next.add(address, through: 0)
         case .cut(let from, let to): next.cut = ModelMachines.Link(from: from, to: to)
-        case .mend: next.cut = nil
+        case .isolateFirst: next.isFirstIsolated = true
+        case .moveAddress(let from, let to): next.movedAddress = ModelMachines.Link(from: from, to: to)
+        case .mend:
+            next.cut = nil
+            next.movedAddress = nil
+            next.isFirstIsolated = false
+        case .makeSecondCluster(let fromSnapshot): next.makeSecondCluster(fromSnapshot: fromSnapshot)
+        case .shareForceFlag: next.isFlagShared = true
+        case .powerCut: for address in state.running { next.stop(address) }
+        case .undo:
+            guard let original = state.original else { return nil }
+            next.boot(0, from: original)
         }
         next.stepsTaken += 1
-        settle(&next)
+        let serving: [Int] = settle(&next)
+        if hasWriters {
+            for address in serving { next.write(at: address) }
+            settle(&next)
+        }
         return next
     }
 
-    private func serves(_ address: Int, _ state: ModelMachines) -> Bool { !state.quorum(of: address).isEmpty && state.verdicts()[address] == nil }
-
-    private func settle(_ state: inout ModelMachines) {
-        while state.violation == nil {
-            let verdicts: [Int: Verdict] = state.verdicts()
-            let final: [Int: Verdict] = verdicts.filter { if case .wait = $0.value { false } else { true } }
-            state.violation = verdicts.keys.ordered().compactMap { objection(toStopping: $0, in: state) }.first
-            guard !final.isEmpty else {
-                state.violation = state.violation ?? split(in: state, waiting: Set(verdicts.keys))
-                return
-            }
-            for (address, verdict) in final { state.obey(verdict, at: address) }
-        }
+    private func startOrStop(_ address: Int, _ state: inout ModelMachines) {
+        if state.running.contains(address) { state.stop(address) } else { state.start(address, withForceFlag: state.isFlagShared) }
     }
 
-    // MARK: The checks
+    private func serves(_ address: Int, _ state: ModelMachines) -> Bool { !state.quorum(of: address).isEmpty && state.verdicts()[address] == .goOn }
 
-    /// The founded history and a recovery with a write give way only to another recovery with a write, which is not one of their ancestors.
-    private func objection(toStopping address: Int, in state: ModelMachines) -> String? {
-        guard let own = state.disks[address]?.history, !state.quorum(of: address).isEmpty else { return nil }
-        let history: ModelMachines.History = state.histories[own]
-        guard history.hasWritten, history.beginning == .founded || history.beginning == .recovery else { return nil }
-        // A forced start of an empty member has recovered nothing.
-        guard state.disks[address]?.facts.isBlank == false else { return nil }
-        let hasSuccessor: Bool = state.histories[(own + 1)...].contains { $0.beginning == .recovery && $0.hasWritten }
-        return hasSuccessor ? nil : "machine \(address) is stopped, although no later recovery has acknowledged a write"
+    /// Lets the members react until nothing changes. Returns the machines that serve.
+    @discardableResult
+    private func settle(_ state: inout ModelMachines) -> [Int] {
+        for _ in 0..<20 where state.violation == nil {
+            let verdicts: [(key: Int, value: Verdict)] = state.verdicts().ordered { $0.key < $1.key }
+            state.violation = verdicts.filter { $0.value != .goOn }.compactMap { state.objection(toStopping: $0.key) }.first
+            let changes: [Bool] = verdicts.map { state.obey($0.value, at: $0.key) }
+            guard !changes.contains(true) else { continue }
+            let serving: [Int] = verdicts.filter { $0.value == .goOn && !state.quorum(of: $0.key).isEmpty }.map(\.key)
+            let entering: [Int] = serving.filter { !state.inService.contains($0) && state.disks[$0]?.facts.isProvisional == false }
+            state.violation = state.violation ?? entering.compactMap(state.objection(toServing:)).first
+            state.inService.formUnion(entering)
+            guard entering.isEmpty else { continue }
+            let reporting: Set<Int> = reportSplitBrain(&state)
+            state.violation = state.violation ?? state.objectionToUndo ?? state.objection(toReportsBy: reporting)
+            return serving
+        }
+        state.violation = state.violation ?? "the members never come to rest"
+        return []
     }
 
-    /// No history serves beside another one at the address of one of its members.
-    private func split(in state: ModelMachines, waiting: Set<Int>) -> String? {
-        guard state.cut == nil else { return nil }
-        for (link, _) in state.dials {
-            guard let caller = state.disks[link.from], let answerer = state.disks[link.to], caller.history != answerer.history else { continue }
-            let bothServe: Bool = [link.from, link.to].allSatisfy { !state.quorum(of: $0).isEmpty && !waiting.contains($0) }
-            // Only a removal stops an upstream member, and only a single voter can tell that it is of another history.
-            let other: ModelMachines.History = state.histories[answerer.history]
-            let goesOn: Bool = other.beginning == .recovery && other.hasWritten || answerer.facts.voters.count > 1
-            let isBeyondReach: Bool = caller.facts.program == .upstream && goesOn
-            if bothServe, !isBeyondReach { return "machine \(link.from) dials machine \(link.to), and both serve different histories" }
+    /// Returns the machines that report split brain. They remember the other side.
+    private func reportSplitBrain(_ state: inout ModelMachines) -> Set<Int> {
+        let all: [MemberHistory?] = state.disks.indices.map(state.facts)
+        var reporting: Set<Int> = []
+        for address in state.inService {
+            guard let others = state.evidence(at: address, among: all)?.splitBrain, !others.isEmpty, let disk = state.disks[address] else { continue }
+            reporting.insert(address)
+            state.disks[address]?.rivals = Set(disk.rivals + others.filter(\.peer.isRecovery).map(\.peer.fingerprint)).ordered()
         }
-        return nil
+        return reporting
     }
 
     package func violation(in state: ModelMachines) -> String? { state.violation }
@@ -132,13 +161,15 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
     /// The search is breadth first, so a state is first reached with the most steps left.
     package func fingerprint(of state: ModelMachines) -> UInt64 {
         var hasher = StateHasher()
-        hasher.add(state.running.map { UInt64($0) }.ordered())
-        hasher.add(state.cut.map { [UInt64($0.from), UInt64($0.to)] } ?? [])
-        for history in state.histories { hasher.add(flags: [history.hasWritten, history.beginning == .recovery, history.beginning == .image]) }
-        for case let disk? in state.disks {
+        for machines in [state.running, state.inService] { hasher.add(machines.map { UInt64($0) }.ordered()) }
+        for link in [state.cut, state.movedAddress] { hasher.add(link.map { [UInt64($0.from), UInt64($0.to)] } ?? []) }
+        hasher.add(flags: [state.isFirstIsolated, state.isFlagShared, state.violation != nil])
+        hasher.add(state.histories.map(\.beginning.rawValue))
+        for case let disk? in state.disks + [state.original] {
             let facts: MemberHistory = disk.facts
             hasher.add([UInt64(disk.history), facts.id.rawValue, facts.directory ?? 0])
-            hasher.add(flags: [facts.isBlank, facts.isFenced])
+            hasher.add(flags: [facts.isBlank, facts.isFenced, disk.hadForceFlag])
+            hasher.add([disk.supersededAt?.rawValue ?? 0] + disk.rivals)
             hasher.add(facts.descent.encoded())
             for ids in [facts.voters, facts.removed ?? [], disk.forcedOut] { hasher.add(ids.map(\.rawValue).ordered()) }
             hasher.add(disk.addresses.values.map { UInt64($0) }.ordered())

@@ -4,54 +4,88 @@ import EtcdWire
 
 /// In place of the transport: every running member dials the addresses of its members, and both sides get what the headers would tell them.
 extension ModelMachines {
-    var dials: [(link: Link, target: MemberID)] {
-        running.ordered().flatMap { (from: Int) -> [(link: Link, target: MemberID)] in
-            let members: [(key: MemberID, value: Int)] = (disks[from]?.addresses ?? [:]).ordered { $0.key < $1.key }
-            let all: [(link: Link, target: MemberID)] = members.map { (Link(from: from, to: $0.value), $0.key) }
-            return all.filter { $0.link.to != from && running.contains($0.link.to) && $0.link != cut }
-        }
-    }
+    typealias ModelDial = (link: Link, target: MemberID)
 
-    /// Lets the members dial for longer than any rule waits. All decide at the same moment, so that two which would stop each other do.
-    func verdicts() -> [Int: Verdict] {
-        let all: [MemberHistory?] = disks.indices.map(facts)
-        var disputes: [Int: Disputes] = [:]
-        var verdicts: [Int: Verdict] = [:]
-        func standing(_ facts: MemberHistory) -> Disputes.Own { Disputes.Own(facts, facts.leader == nil ? .lost : .current) }
-        func tell(_ address: Int, _ own: MemberHistory, _ encounter: Encounter) {
-            for seconds: Int64 in [0, 4] {
-                let now: Instant = Instant(nanoseconds: 0) + .seconds(seconds)
-                disputes[address, default: Disputes(patience: .seconds(3))].note(encounter, standing(own), now: now)
+    var dials: [ModelDial] {
+        var dials: [ModelDial] = []
+        for from in running.ordered() {
+            for (target, address) in (disks[from]?.addresses ?? [:]).ordered(by: { $0.key < $1.key }) where address != from {
+                let link = Link(from: from, to: movedAddress.flatMap { $0.from == address ? $0.to : nil } ?? address)
+                if link.to != from, running.contains(link.to), link != cut, areConnected(from, link.to) { dials.append((link, target)) }
             }
         }
-        for (link, target) in dials {
+        return dials
+    }
+
+    /// What the member knows after all have dialled for longer than any rule waits. `all` has the facts of each running member.
+    func evidence(at address: Int, among all: [MemberHistory?]) -> Evidence? {
+        guard let own = all[address], let disk = disks[address] else { return nil }
+        var disputes = Disputes(patience: .seconds(3))
+        let end: Instant = Instant(nanoseconds: 0) + .seconds(4)
+        for (link, target) in dials where link.from == address || link.to == address {
             guard let caller = all[link.from], let answerer = all[link.to] else { continue }
             let expected: UInt64? = caller.program == .upstream ? nil : disks[link.from]?.knownDirectories[target]
-            let answer: Encounter.Answer = answerer.removed?.contains(caller.id) == true ? .removed(spare: nil) : .refused
-            if answerer.program != .upstream {
-                tell(link.to, answerer, Encounter(with: caller.asTold, target: target, expected: expected, answer: nil))
-            }
-            if caller.program != .upstream {
-                tell(link.from, caller, Encounter(with: answerer.asTold, target: target, expected: expected, answer: answer))
-            } else if answer != .refused {
-                verdicts[link.from] = .removed(by: answerer.id, spare: nil)
-            }
+            let fits: Bool = disks[link.from]?.history == disks[link.to]?.history && answerer.id == target
+            let answer: Encounter.Answer = answerer.removed?.contains(caller.id) == true ? .removed(spare: nil) : fits ? .accepted : .refused
+            let isCaller: Bool = link.from == address
+            var peer: MemberHistory = (isCaller ? answerer : caller).asTold
+            // An upstream member shows that it leads only by the heartbeats that it sends.
+            if isCaller, peer.program == .upstream { peer.leader = nil }
+            let encounter = Encounter(
+                with: peer, target: target, expected: expected, answer: isCaller ? answer : nil)
+            for now in [Instant(nanoseconds: 0), end] { disputes.note(encounter, own: own, now: now) }
         }
-        for (address, known) in disputes {
-            if let own = all[address], !own.isFenced { verdicts[address] = known.verdict(standing(own)) }
-        }
-        return verdicts.filter { $0.value != .goOn }
+        var standing = Standing(own)
+        standing.isLeaderless = own.leader == nil
+        standing.rivals = disk.rivals
+        standing.supersededAt = disk.supersededAt
+        standing.isFlagLeftOver = disk.hadForceFlag
+        return disputes.evidence(for: standing, now: end)
     }
 
-    mutating func obey(_ verdict: Verdict, at address: Int) {
-        switch verdict {
-        case .goOn, .wait: break
-        case .exit, .removed: running.remove(address)
-        case .superseded: disks[address]?.facts.isFenced = true
-        case .yielded(_, let others):
-            let addresses: [Int] = others.compactMap { disks[address]?.addresses[$0] }
-            for member in addresses + [address] where disks[member]?.history == disks[address]?.history { disks[member]?.facts.isFenced = true }
+    /// All members decide at the same moment, so that two which would stop each other do.
+    func verdicts() -> [Int: Verdict] {
+        let all: [MemberHistory?] = disks.indices.map(facts)
+        var verdicts: [Int: Verdict] = [:]
+        for address in running {
+            guard let own = all[address], !own.isFenced || disks[address]?.supersededAt != nil else { continue }
+            if own.program == .upstream {
+                let remover: ModelDial? = dials.first { $0.link.from == address && all[$0.link.to]?.removed?.contains(own.id) == true }
+                verdicts[address] = remover.map { .removed(by: $0.target, spare: nil) } ?? .goOn
+            } else {
+                verdicts[address] = evidence(at: address, among: all).map { HistoryRule.decide($0) }
+            }
         }
+        return verdicts
+    }
+
+    func verdictOnForcing(_ address: Int) -> Verdict? {
+        var others: ModelMachines = self
+        others.stop(address)
+        var all: [MemberHistory?] = disks.indices.map(others.facts)
+        all[address] = disks[address]?.facts
+        all[address]?.isForcing = true
+        return evidence(at: address, among: all).map { HistoryRule.decide($0) }
+    }
+
+    /// Returns whether the member's state has changed.
+    mutating func obey(_ verdict: Verdict, at address: Int) -> Bool {
+        guard var disk = disks[address] else { return false }
+        let before: [Bool] = [disk.facts.isFenced, inService.contains(address), running.contains(address)]
+        switch verdict {
+        case .goOn, .wait:
+            disk.supersededAt = nil
+            disk.facts.isFenced = false
+        case .stayFenced, .ignoreForce: break
+        case .exit, .removed: stop(address)
+        case .superseded(let member, _):
+            disk.supersededAt = disk.supersededAt ?? member
+            disk.facts.isFenced = true
+        case .yielded, .takenOver: disk.facts.isFenced = true
+        }
+        disks[address] = disk
+        if verdict != .goOn || quorum(of: address).isEmpty { inService.remove(address) }
+        return before != [disk.facts.isFenced, inService.contains(address), running.contains(address)]
     }
 }
 

@@ -7,20 +7,24 @@ import EtcdWire
 /// Raft is left out: the running members of a history have a leader if they are a majority, and a change reaches all of them at once.
 package struct ModelMachines {
     struct Disk {
-        /// All that the member knows, and so all that `Situation` gets.
+        /// All that the member knows, and so all that `HistoryRule` gets.
         var facts: MemberHistory
         var addresses: [MemberID: Int]
         var knownDirectories: [MemberID: UInt64] = [:]
         var forcedOut: Set<MemberID> = []
+        var supersededAt: MemberID?
+        var rivals: [UInt64] = []
+        var hadForceFlag: Bool = false
         /// Which history it really belongs to. Only the checks and the stand-in for Raft look at it.
         var history: Int
     }
 
-    enum Beginning { case founded, emptyStart, image, recovery }
+    enum Beginning: UInt64 { case founded, emptyStart, image, restored, forced, copy }
 
     struct History {
         let beginning: Beginning
-        var hasWritten: Bool = false
+
+        var isRecovery: Bool { beginning == .restored || beginning == .forced }
     }
 
     struct Link: Hashable {
@@ -32,10 +36,19 @@ package struct ModelMachines {
     var disks: [Disk?]
     var running: Set<Int>
     /// In the order in which they began.
-    var histories: [History] = [History(beginning: .founded, hasWritten: true)]
+    var histories: [History] = [History(beginning: .founded)]
     /// Of the first machine, from when it was the only voter.
     var image: Disk?
+    /// The first machine's disk from before the last step that replaced it.
+    var original: Disk?
+    /// The machines whose members have a quorum and have begun to serve.
+    var inService: Set<Int> = []
     var cut: Link?
+    var isFirstIsolated: Bool = false
+    /// Dials of the address `from` reach the machine `to`.
+    var movedAddress: Link?
+    /// `--force-new-cluster` is in the settings of all machines.
+    var isFlagShared: Bool = false
     var stepsTaken: Int = 0
     var violation: String?
     private var lastNumber: UInt64 = 1
@@ -51,6 +64,7 @@ package struct ModelMachines {
         disks[0]?.facts.isBlank = false
         image = disks[0]
         for address in 1...2 { add(address, through: 0, program: others) }
+        inService = running
     }
 
     private mutating func draw() -> UInt64 {
@@ -75,6 +89,8 @@ package struct ModelMachines {
         return histories.count - 1
     }
 
+    func areConnected(_ one: Int, _ other: Int) -> Bool { !isFirstIsolated || (one == 0) == (other == 0) }
+
     // MARK: In place of Raft
 
     /// The running members that form a quorum with this one, ascending. Empty if there is none.
@@ -82,7 +98,7 @@ package struct ModelMachines {
         guard let disk = disks[address], running.contains(address), !disk.facts.isFenced else { return [] }
         let members: [Int] = running.ordered().filter { other in
             guard let theirs = disks[other], theirs.history == disk.history, !theirs.facts.isFenced else { return false }
-            return disk.facts.lists(theirs.facts.id) && theirs.facts.lists(disk.facts.id)
+            return areConnected(address, other) && disk.facts.lists(theirs.facts.id) && theirs.facts.lists(disk.facts.id)
         }
         return members.count * 2 > disk.facts.voters.count ? members : []
     }
@@ -92,6 +108,7 @@ package struct ModelMachines {
         guard running.contains(address), var facts = disks[address]?.facts else { return nil }
         facts.leader = quorum(of: address).first.flatMap { disks[$0]?.facts.id }
         facts.isOnlyVoter = facts.voters == [facts.id]
+        facts.isNewcomer = !inService.contains(address)
         facts.lineage = Lineage(facts.origin)
         return facts
     }
@@ -104,7 +121,6 @@ package struct ModelMachines {
             disk.forcedOut = []
             change(&disk)
             disks[member] = disk
-            histories[disk.history].hasWritten = true
         }
     }
 
@@ -122,46 +138,74 @@ package struct ModelMachines {
         disk.knownDirectories[disk.facts.id] = disk.facts.directory
         disk.facts.id = id
         disk.facts.program = program
+        disk.hadForceFlag = false
         disk.facts.directory = directory
         disks[address] = disk
         running.insert(address)
     }
 
-    mutating func wipeFirst() {
-        let history: Int = begin(.emptyStart)
-        disks[0] = newDisk(origin: Origin(text: "0 0 0"), history: history)
-        running.insert(0)
+    mutating func stop(_ address: Int) {
+        running.remove(address)
+        inService.remove(address)
+    }
+
+    mutating func start(_ address: Int, withForceFlag: Bool) {
+        stop(address)
+        running.insert(address)
+        guard let disk = disks[address], disk.facts.program == .current else { return }
+        if withForceFlag, verdictOnForcing(address) == .goOn {
+            violation = violation ?? objection(toForcing: address)
+            boot(address, from: forced(disk, at: address, .forced))
+        }
+        disks[address]?.hadForceFlag = withForceFlag
+    }
+
+    mutating func boot(_ address: Int, from disk: Disk?) {
+        if address == 0 { original = disks[0] }
+        stop(address)
+        disks[address] = disk
+        running.insert(address)
+    }
+
+    mutating func wipeFirst() { boot(0, from: newDisk(origin: Origin(text: "0 0 0"), history: begin(.emptyStart))) }
+
+    mutating func restoreFirst() { boot(0, from: restored(.restored)) }
+
+    mutating func bootImage() {
+        var disk: Disk? = image
+        disk?.history = begin(.image)
+        boot(0, from: disk)
+    }
+
+    /// Makes a second cluster on the machines 3 and 4, from a snapshot or from a copy of the first disk, and writes to it.
+    mutating func makeSecondCluster(fromSnapshot: Bool) {
+        guard let first = disks[0] else { return }
+        var disk: Disk = fromSnapshot ? restored(.copy) : forced(first, at: 3, .copy)
+        disk.addresses = [disk.facts.id: 3]
+        boot(3, from: disk)
+        write(at: 3)
+        add(4, through: 3)
     }
 
     /// Always the same snapshot, and by a clock that stands still.
-    mutating func restoreFirst() {
+    private mutating func restored(_ beginning: Beginning) -> Disk {
         guard let origin = Origin(text: "5 5 1") else { preconditionFailure("the text is an origin") }
-        let history: Int = begin(.recovery)
-        var disk: Disk = newDisk(origin: origin, history: history)
+        var disk: Disk = newDisk(origin: origin, history: begin(beginning))
         disk.facts.descent = Descent().child
         disk.facts.descent.begin(origin, number: draw(), after: Term(1))
-        disks[0] = disk
-        running.insert(0)
+        return disk
     }
 
-    mutating func bootImage() {
-        let history: Int = begin(.image)
-        disks[0] = image
-        disks[0]?.history = history
-        running.insert(0)
-    }
-
-    mutating func force(_ address: Int) {
-        guard var disk = disks[address], let origin = Origin(text: "9 \(draw()) 1") else { return }
-        disk.history = begin(.recovery)
+    private mutating func forced(_ former: Disk, at address: Int, _ beginning: Beginning) -> Disk {
+        guard let origin = Origin(text: "9 \(draw()) 1") else { preconditionFailure("the text is an origin") }
+        var disk = Disk(facts: former.facts, addresses: [former.facts.id: address], history: begin(beginning))
         disk.facts.origin = origin
-        disk.facts.descent = disk.facts.descent.child
+        disk.facts.descent = former.facts.descent.child
         disk.facts.descent.begin(origin, number: draw(), after: Term(1))
+        disk.facts.descent.forcedOnCopy = beginning == .copy
         disk.facts.isFenced = false
-        disk.forcedOut.formUnion(disk.facts.voters.subtracting([disk.facts.id]))
-        disk.facts.voters = [disk.facts.id]
-        disk.addresses = [disk.facts.id: address]
-        disks[address] = disk
-        running.insert(address)
+        disk.facts.voters = [former.facts.id]
+        disk.forcedOut = former.forcedOut.union(former.facts.voters.subtracting([former.facts.id]))
+        return disk
     }
 }

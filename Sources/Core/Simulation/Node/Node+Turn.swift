@@ -260,6 +260,7 @@ extension Node {
             let result: PasswordResult =
                 switch work.task {
                 case .hash(let password): .hashed(password)
+                case .change(let password, let stored): password == stored ? .unchanged : .hashed(password)
                 case .compare(let password, let hash): password == hash ? .matches(tokenPrefix: "token\(work.id)of\(slot)in\(epoch)") : .differs
                 case .sign: .failed("no simulated machine signs tokens")
                 }

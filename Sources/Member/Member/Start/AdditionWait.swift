@@ -10,6 +10,9 @@ import Service
 
 /// Holds a member back until the cluster lists it (`--join-when-added`), so that it can be started together with the founders.
 ///
+/// Without `--initial-cluster-state`, all members can have the same settings. An empty member of `--initial-cluster` then bootstraps the cluster,
+/// unless a running cluster has removed it or added it again. A member with data starts immediately.
+///
 /// It does not open its data directory meanwhile: for a restore it is no member, and data of an earlier cluster reaches nobody. It answers only
 /// scrapers, who would otherwise report a member that is down. Start-up thread.
 struct AdditionWait {
@@ -29,6 +32,9 @@ struct AdditionWait {
     /// Returns the settings with which the member starts.
     func run() throws(StartError) -> EtcdConfiguration {
         guard flags.joinsWhenAdded, !flags.forceNewCluster else { return flags }
+        guard flags.initialClusterState == .existing || !flags.hasLog else { return flags }
+        // The start reports that the name is not in the list.
+        guard !hasMistypedName else { return flags }
         do {
             let loop: EventLoop = try EventLoop()
             let signals: Signals = try FounderSearch.endOnSignal(loop, logger)
@@ -42,23 +48,37 @@ struct AdditionWait {
         } catch { throw StartError("\(error)") }
     }
 
+    /// The list of the members that bootstrap the cluster has this member's address, but not its name.
+    private var hasMistypedName: Bool {
+        let isAddressListed: Bool = flags.initialCluster.flatMap(\.peerURLs).contains(where: flags.advertisePeerURLs.contains)
+        let isNameListed: Bool = flags.initialCluster.contains { $0.name == flags.name }
+        return flags.initialClusterState == .new && isAddressListed && !isNameListed
+    }
+
     private func wait(_ client: PooledHTTPClient, _ loop: EventLoop) -> EtcdConfiguration {
         let patientUntil: Instant = Clock.now + Self.silenceMax
         var wasUnlisted: Bool = false
-        if !flags.hasLog { logger.info("this member waits until it is added to the cluster, and then joins by itself") }
+        let initialID: MemberID? = flags.initialClusterState == .new ? try? InitialCluster(flags).me.id : nil
+        if !flags.hasLog, initialID == nil { logger.info(Self.waitingText) }
         while true {
             switch ask(client, loop) {
-            case .listed(let members): return joining(members)
+            case .listed(let members):
+                let isInitialMember: Bool = members.contains { $0.id == initialID }
+                return isInitialMember ? flags : joining(members)
             case .unlisted:
                 if flags.hasLog, !wasUnlisted { logger.warn(Self.leftoverText) }
+                if initialID != nil, !wasUnlisted { logger.info(Self.waitingText) }
                 wasUnlisted = true
             case .noAnswer:
+                if initialID != nil, !wasUnlisted { return flags }
                 let mayBeLast: Bool = flags.hasLog && !wasUnlisted
                 if mayBeLast, patientUntil <= Clock.now { return flags }
             }
             loop.pause(wasUnlisted ? .seconds(1) : .milliseconds(250))
         }
     }
+
+    private static let waitingText: String = "this member waits until it is added to the cluster, and then joins by itself"
 
     private static let leftoverText: String =
         "the cluster does not list this member, which keeps its data and waits: it was removed, or the data is of an earlier cluster. "
@@ -92,6 +112,7 @@ struct AdditionWait {
     private func joining(_ members: [ClusterMember]) -> EtcdConfiguration {
         guard !flags.hasLog else { return flags }
         var joining: EtcdConfiguration = flags
+        joining.initialClusterState = .existing
         joining.initialCluster = members.filter { !isOwn($0) }.map { member in
             EtcdConfiguration.Member(name: member.id.hex, peerURLs: member.peerURLs.compactMap { try? TransportURL($0) })
         }

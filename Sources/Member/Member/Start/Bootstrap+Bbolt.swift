@@ -12,6 +12,14 @@ extension Bootstrap {
     /// In `keepBboltFile`: `--max-cluster-version` is set.
     private static var heldByFlag: String { "until the version is released\n" }
 
+    /// Start scripts that were written for etcd look for `member/snap/db` to tell whether a member has data. So the compat image turns `--keep-bbolt` on
+    /// for a new or restored directory. The setting is stored immediately, in case this start fails.
+    func applyImageDefaultForBbolt(_ directory: DataDirectory, hasLog: Bool) throws(FileError) {
+        let isNew: Bool = !hasLog || directory.isFirstUse
+        guard flags.isInCompatImage, flags.keepsBbolt == nil, isNew, Files.stamp(directory.keepBboltFile) == nil else { return }
+        try Files.replace(directory.keepBboltFile, with: Bytes())
+    }
+
     /// Without the flag, `--keep-bbolt` stays as it was, and an import turns it on.
     func decidingOnBbolt(_ directory: DataDirectory, isFirstImport: Bool = false) -> Bootstrap {
         // Whoever has held the version for a migration finishes that by removing the setting.
@@ -103,8 +111,7 @@ extension Bootstrap {
 }
 
 extension DataDirectory {
-    /// Is there while `--keep-bbolt` is on, also if the checkpoint is lost.
-    fileprivate var keepBboltFile: String { member + "/keep-bbolt" }
+    fileprivate var keepBboltFile: String { "\(member)/\(Self.keepBboltName)" }
     /// The `incarnation` of the directory whose checkpoint `db` is.
     var checkpointMark: UInt64? { (try? BoltReader(unverified: goDatabase))?.checkpointMark }
 }

@@ -19,7 +19,7 @@ extension Bootstrap {
         // A copy at another address is forced for the first time.
         let wasForcedLast: Bool = memory.forcedAt == flags.advertisePeerURLs.map(\.text)
         guard flags.forceNewCluster else {
-            if wasForcedLast { try forgetFlag(memory, directory) }
+            if wasForcedLast { try noteFlag(wasRefused: false, memory, directory) }
             return self
         }
         // The start reports a log that cannot be read.
@@ -27,27 +27,38 @@ extension Bootstrap {
         let check = ForceCheck(found, memory, origin: try storedOrigin(directory), flags, directory)
         logger.info("before it forces a new cluster, this member checks whether a majority of the present one runs")
         var start: Bootstrap = self
-        if wasForcedLast, try check.findsCluster(probe, within: max(.seconds(3), flags.electionTimeout.scaled(by: 5))) {
-            logger.warn(
-                "--force-new-cluster is ignored, because it has had its effect at an earlier start, and the cluster has a majority. Remove it: it "
-                    + "takes effect again at a start that finds no majority")
-            start.flags.forceNewCluster = false
-        } else if let peer = try check.hearsMajority(probe, patience: replicaConfiguration.patience) {
-            start.flags.forceNewCluster = false
-            start.replicaConfiguration.forceRefusedBy = peer
-        } else {
+        guard let obstacle = try check.obstacle(probe, isFlagLeftOver: wasForcedLast, patience: replicaConfiguration.patience) else {
             start.replicaConfiguration.listeningTime = .zero
+            start.forcesCopy = check.isAtOtherAddress || SyncedEnd.isCopy(in: walDirectory)
+            return start
         }
+        logger.warn(
+            "--force-new-cluster is ignored, because \(Self.text(obstacle)). Nothing was changed, and this member starts as an ordinary member. "
+                + "Next time, start it without --force-new-cluster: the setting takes effect again at a start that finds no majority")
+        if !wasForcedLast { try noteFlag(wasRefused: true, memory, directory) }
+        start.flags.forceNewCluster = false
         return start
+    }
+
+    private static func text(_ obstacle: Verdict.ForceObstacle) -> String {
+        switch obstacle {
+        case .peerWasRecovered(let peer): "member \(peer.hex) has already been forced or restored, and is running"
+        case .peerHasFlag(let peer): "member \(peer.hex) is starting with the same setting"
+        case .flagIsLeftOver: "it was also set at the previous start, and the cluster has a majority"
+        case .dataIsStale: "it was refused before, and this member has been fenced since. One start without the setting enables it again"
+        case .majorityRuns(let peer): "a majority of the cluster is running, including member \(peer.hex)"
+        }
     }
 
     private func inspectLog(_ walDirectory: String, _ directory: DataDirectory) throws -> FoundLog {
         FoundLog(try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: .inspection, acceptsLoss: true) { _ in })
     }
 
-    private func forgetFlag(_ memory: Sitepb.Memory, _ directory: DataDirectory) throws(FileError) {
+    /// Records that the flag was refused, or that it is no longer set.
+    private func noteFlag(wasRefused: Bool, _ memory: Sitepb.Memory, _ directory: DataDirectory) throws(FileError) {
         var memory: Sitepb.Memory = memory
-        memory.forcedAt = []
+        memory.forcedAt = wasRefused ? flags.advertisePeerURLs.map(\.text) : []
+        memory.forceWasRefused = wasRefused
         // On a full disk the next start tries again.
         do throws(FileError) { try directory.write(memory) } catch { guard error.isDiskFull else { throw error } }
     }
@@ -66,6 +77,9 @@ extension Bootstrap {
         }
         var descent: Descent = memory.descent(of: former).child
         descent.begin(origin, number: Entropy.number(), after: max(found.state.term, found.entries.last?.term ?? .zero))
+        descent.forcedOnCopy = forcesCopy
+        descent.forcedAfterShutOut = memory.shutOut
+        descent.forcedAfterRefusal = memory.forceWasRefused
         memory.forcedOut = memory.provisionallyRemoved(former).union(found.members.map(\.id)).map(\.rawValue).ordered()
         memory.descent = descent
         try directory.write(memory)

@@ -62,7 +62,7 @@ extension Bootstrap {
             try Files.syncDirectory(directory.snap)
             return try resume(directory, walDirectory, now: now)
         }
-        guard !isMeantToBeForced, !isAlone else {
+        guard !flags.forceNewCluster, !isAlone else {
             if try salvage(for: found, directory) { return try resume(directory, walDirectory, now: now) }
             if directory.checkpointMark != nil, try LostDatabaseFiles.putAside(directory.database) != nil {
                 logger.warn("the database is lost, and is made again from the log and the bbolt checkpoint", fields)
@@ -118,8 +118,6 @@ extension Bootstrap {
         return true
     }
 
-    private var isMeantToBeForced: Bool { flags.forceNewCluster || replicaConfiguration.forceRefusedBy != nil }
-
     private func bytes(in directory: String) throws(FileError) -> Int64 {
         try Files.list(directory).reduce(0) { $0 + (Files.stamp("\(directory)/\($1)")?.bytes ?? 0) }
     }
@@ -140,7 +138,7 @@ extension Bootstrap {
 
     private func adviceWithoutOthers(_ lost: LostDatabase, _ found: FoundLog, _ directory: DataDirectory, _ walDirectory: String) -> String {
         let others =
-            isMeantToBeForced
+            flags.forceNewCluster
             ? "--force-new-cluster makes a cluster of this member's own data. Name the data directory of another member, start this one without the "
                 + "flag while others run, or restore a backup"
             : "no other member has a copy. Restore a backup"

@@ -35,6 +35,8 @@ struct Bootstrap<Peers: RemotePeers> {
     /// Without it, a forced start is questioned only after it has taken effect.
     var probe: StartProbe?
     var pod: PodLink?
+    /// `--force-new-cluster` takes effect on a copy of a member's data directory.
+    var forcesCopy: Bool = false
 
     func run(now: Instant) throws(StartError) -> Bootstrapped {
         do throws(StartError) { return try open(now: now) } catch { throw RecoveryAdvice(flags: flags).completing(error) }
@@ -55,10 +57,12 @@ struct Bootstrap<Peers: RemotePeers> {
         do {
             let memory: Sitepb.Memory = try siteMemory(directory)
             if memory.rejoinSeconds != 0 { return try rejoin(memory, directory, walDirectory, now: now) }
-            if try WALReader.exists(walDirectory) {
+            let hasLog: Bool = try WALReader.exists(walDirectory)
+            try applyImageDefaultForBbolt(directory, hasLog: hasLog)
+            if hasLog {
                 return try questioningForce(memory, directory, walDirectory).restart(directory, walDirectory, now: now)
             }
-            return try begin(directory, walDirectory, now: now)
+            return try decidingOnBbolt(directory).begin(directory, walDirectory, now: now)
         } catch let error as StartError {
             throw error
         } catch let error as DiscoveryError {
@@ -240,6 +244,8 @@ struct Bootstrap<Peers: RemotePeers> {
         var origin = checked
         try directory.snapshots.remove(recovered.unconfirmed)
         var wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
+        let hasReceivedNothing: Bool = found.entries.isEmpty && found.base.index == .zero
+        if hasReceivedNothing, !flags.forceNewCluster { found.remotes = try listedMembers(of: found.clusterID) }
         if flags.forceNewCluster {
             let database = try Backend(engine)
             try found.checkCovers(databaseAt: database.appliedIndex, .init(database: directory.snap, log: walDirectory))
@@ -252,6 +258,19 @@ struct Bootstrap<Peers: RemotePeers> {
                 "commit-index": .uint(found.state.commit.rawValue), "entries": .int(Int64(found.entries.count)),
             ])
         return try assemble(directory, walDirectory, found, wal, engine, origin, now: now)
+    }
+
+    /// Asks for the members again, because the log of a member that has only begun to join names none. Without them it would dial nobody, and
+    /// never learn that it is rejected, as it is after the loss of its data. If nobody answers, the leader may still dial this member.
+    private func listedMembers(of clusterID: ClusterID) throws(StartError) -> [ClusterMember] {
+        let urls: [String] = flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs).map(\.text)
+        do throws(StartError) {
+            let cluster: RemoteCluster = try RemoteCluster.fetch(from: urls, through: peers, timeout: .seconds(1), logger: nil)
+            return cluster.id == clusterID ? cluster.members : []
+        } catch {
+            guard flags.joinsWhenAdded else { return [] }
+            throw StartError("this member has received no data yet, and cannot join: \(error.description)")
+        }
     }
 
     // MARK: Both
@@ -310,10 +329,7 @@ struct Bootstrap<Peers: RemotePeers> {
     ) throws -> Bootstrapped {
         var configuration = replicaConfiguration
         configuration.origin = origin
-        let isLocal: Bool = (flags.advertisePeerURLs + flags.listenPeerURLs).allSatisfy {
-            $0.isUnix || $0.host == "localhost" || SocketAddress(numericHost: $0.host, port: 0)?.isLoopback == true
-        }
-        configuration.mayBeClaimed = !isLocal
+        configuration.mayBeClaimed = !(flags.advertisePeerURLs + flags.listenPeerURLs).allSatisfy(\.isLocal)
         configuration.directory = directory.incarnation
         // A member that joins goes through the members of the past.
         if !found.remotes.isEmpty { configuration.statedMembership = nil }

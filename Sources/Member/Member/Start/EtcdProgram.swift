@@ -109,7 +109,7 @@ package enum EtcdProgram {
                 logger.warn("discovery cluster is full, falling back to proxy", ["reason": .string(error.description)])
                 return serve(as: proxy, flags, error.peerURLs, logger)
             }
-            logger.error("the member cannot start", ["error": .string(error.description)])
+            logger.error("the member cannot start", ["error": .string(RecoveryAdvice(flags: flags).addingComposeCommand(to: error.description))])
             return 1
         }
     }

@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
@@ -30,6 +31,14 @@ struct RecoveryAdvice {
         return StartError(
             error.description + (error.description.hasSuffix(".") ? "" : ".")
                 + " Without other members and without a backup, go on from this member's database and what is left of its log: \(restore(source))")
+    }
+
+    /// In a cluster of our Compose files, adds the command that replaces this member to a refusal that advises a replacement.
+    func addingComposeCommand(to refusal: String) -> String {
+        let phrases: [String] = [Advice.replaceMember, "--initial-cluster-state=existing, the --initial-cluster that was printed"]
+        let advisesReplacement: Bool = phrases.contains { Array(refusal.utf8).contains(Array($0.utf8)) }
+        guard advisesReplacement, let admin = ComposeEnvironment()?.adminCommand else { return refusal }
+        return "\(refusal). With Compose, one command replaces the member: \(admin) restore-member \(Self.word(flags.name))"
     }
 
     private func log(_ flag: String) -> String {

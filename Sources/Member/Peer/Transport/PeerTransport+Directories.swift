@@ -5,21 +5,15 @@ import EtcdPlatform
 import EtcdWire
 
 /// What members say about their data directories when they connect. Three things keep a member out: it began with other data (`Origin`), it has lost what
-/// it had (`Incarnations`), or it runs on an old image (`Situation`).
+/// it had (`Incarnations`), or it runs on an old image (`Dial`).
 extension PeerTransport {
-    static var oldImage: String { "one of the two members runs on an old copy of its data directory" }
-
     /// False: the request was answered with an error.
     func isSameDirectory(_ stream: StreamHandle, _ request: HTTPRequest, _ headers: [(String, String)]) -> Bool {
         guard let from = sender(of: request) else { return true }
         let encounter: Encounter = meet(request, from: from)
-        if request.path.hasPrefix(StreamKind.message.endpoint + "/"), encounter.needsFence(from: identity.history) {
-            sendFence(stream, encounter)
-            return false
-        }
         guard !removed.contains(from) else { return true }
-        guard !encounter.situation(of: identity.history).hasOldImage else {
-            refuse(stream, 412, Self.oldImage, headers + [clusterHeader])
+        if let obstacle = encounter.obstacle(for: identity.history) {
+            refuse(stream, 412, obstacle, headers + [clusterHeader])
             return false
         }
         if let reason = Origin.conflict(PeerHeaders.origin { request.header($0) }, with: identity.origin) {

@@ -19,7 +19,7 @@ struct PeerDetails {
     var nextQuestion: Instant = .init(nanoseconds: .min)
 }
 
-/// Gathers the facts of each dial, and reports them. `Situation` decides what they mean.
+/// Gathers the facts of each dial, and reports them. `HistoryRule` decides what they mean.
 extension PeerTransport {
     /// A peer has dialled this member.
     func meet(_ request: HTTPRequest, from id: MemberID) -> Encounter {
@@ -30,10 +30,12 @@ extension PeerTransport {
         if encounter.needsMembers(for: identity.history), isHeartbeat(request) {
             updateDetails(of: peer) { $0.leadsUntil = loop.now + limits.redialDelayMax }
         }
-        askIfNeeded(encounter, at: PeerHeaders.urls(request.header("x-peerurls") ?? ""))
+        let urls: [TransportURL] = PeerHeaders.urls(request.header("x-peerurls") ?? "")
+        encounter.address = urls.first?.text
+        askIfNeeded(encounter, at: urls)
         encounter.peer = withDetails(peer)
         // Behind a link that works in one direction, each message is a request.
-        let isRoutine: Bool = request.method == "POST" && encounter.situation(of: identity.history) == .sameHistory
+        let isRoutine: Bool = request.method == "POST" && encounter.isRoutine(for: identity.history)
         if !isRoutine { delegate.met(encounter) }
         return encounter
     }
@@ -49,19 +51,11 @@ extension PeerTransport {
         let isAccepted: Bool = response.status == 200 && objection == nil
         let answer: Encounter.Answer = isAccepted ? .accepted : PeerHeaders.refusal(in: response, text: text)
         var encounter = Encounter(with: peer, target: id, expected: expected, answer: answer)
+        encounter.address = link.urlsInOrder.first?.text
         if !isAccepted { askIfNeeded(encounter, at: link.urlsInOrder) }
         encounter.peer = withDetails(peer)
         delegate.met(encounter)
-        return objection ?? (encounter.situation(of: identity.history).hasOldImage ? Self.oldImage : nil)
-    }
-
-    /// Answers the dial of a member of an earlier release with a stream whose only message fences it. Our headers would make it refuse the stream.
-    func sendFence(_ stream: StreamHandle, _ encounter: Encounter) {
-        let message: Bytes = RaftpbCodec.encode(Message.fence(from: encounter.target, to: encounter.peer.id))
-        var body = ByteBuffer()
-        body.append(littleEndian: UInt64(message.count).byteSwapped)
-        body.append(message.span)
-        server?.respond(stream, status: 200, headers: [("X-Server-Version", identity.serverVersion), clusterHeader], body: Bytes(body.freeze()))
+        return objection ?? encounter.obstacle(for: identity.history)
     }
 
     // MARK: Details

@@ -42,6 +42,7 @@ extension PeerTransport {
     /// Answers a request of a peer. A status that is not 200 goes with its text; one that has no text of its own in etcd (500 to a
     /// promotion) is given etcd's JSON.
     package func answer(_ token: UInt64, _ answer: PeerAnswer) {
+        assert(loop.isOwnedByThisThread)
         let stream = StreamHandle(rawValue: token)
         guard let route = requests.removeValue(forKey: stream) else { return streamedCalls.answer(token, answer) }
         switch answer {
@@ -60,7 +61,10 @@ extension PeerTransport {
     // MARK: Our questions
 
     /// Asks a member; the delegate's `answered` gets the answer.
-    package func call(_ call: PeerCall) { if !streamedCalls.ask(call) { callOverHTTP(call) } }
+    package func call(_ call: PeerCall) {
+        assert(loop.isOwnedByThisThread)
+        if !streamedCalls.ask(call) { callOverHTTP(call) }
+    }
 
     func callOverHTTP(_ call: PeerCall) {
         let queue = peers[call.to]?.calls[call.question] ?? PeerCallQueue(self)

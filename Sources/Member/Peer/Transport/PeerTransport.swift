@@ -135,6 +135,7 @@ package final class PeerTransport: TimerHandler {
 
     /// Connects to these members and disconnects all others. Requests of removed members are refused.
     package func update(_ list: PeerList) {
+        assert(loop.isOwnedByThisThread)
         guard server != nil else { return }
         removed = list.removed
         isJoining = list.isJoining
@@ -168,7 +169,10 @@ package final class PeerTransport: TimerHandler {
     }
 
     /// This member has its data from a leader with that origin.
-    package func adopt(_ origin: Origin) { identity.origin = origin }
+    package func adopt(_ origin: Origin) {
+        assert(loop.isOwnedByThisThread)
+        identity.origin = origin
+    }
 
     /// Since when messages have reached a member without a break; nil when they do not.
     package func activeSince(_ id: MemberID) -> Instant? { peers[id]?.activeSince }
@@ -177,6 +181,7 @@ package final class PeerTransport: TimerHandler {
 
     /// Sends a message, or drops it and reports `unreachable`. Not for messages of kind snapshot.
     package func send(_ message: Message) {
+        assert(loop.isOwnedByThisThread)
         guard let link = peerList.first(where: { $0.id == message.to }) ?? remotes[message.to] else {
             return logger.debug(
                 "ignored message send request; unknown remote peer target",
@@ -188,6 +193,7 @@ package final class PeerTransport: TimerHandler {
 
     /// Sends a snapshot message and its database.
     package func send(_ snapshot: SendSnapshotEffect, _ database: any DatabaseSource) {
+        assert(loop.isOwnedByThisThread)
         guard let link = peers[snapshot.to] ?? remotes[snapshot.to], link.snapshotSender == nil, let url = link.urlsInOrder.first else {
             logger.warn(
                 "failed to send database snapshot",
@@ -297,6 +303,7 @@ package final class PeerTransport: TimerHandler {
 
     /// Ends everything at once; the delegate is not called any more.
     package func close() {
+        assert(loop.isOwnedByThisThread)
         guard let server else { return }
         self.server = nil
         for peer in peers.values { peer.stop() }

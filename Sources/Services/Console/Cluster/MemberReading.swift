@@ -52,6 +52,7 @@ struct MemberReading {
         status.errors = metrics.alarms.map { "memberID:\($0.member) alarm:\($0.kind)" }
         if metrics[.diskStalled] == 1 { status.errors.append("its disk does not answer") }
         if metrics[.diskNearlyFull] == 1 { status.errors.append("its disk is nearly full") }
+        if metrics[.splitBrain] == 1 { status.errors.append(Etcdserverpb.StatusResponse.splitBrain + "a peer serves another history") }
         sync = Mean(sum: metrics[.syncSeconds], count: metrics[.syncs], after: earlier?.sync)
         connectedPeers = metrics.members(.activePeers, "Remote")
         roundTrips = connectedPeers.compactMap { peer in

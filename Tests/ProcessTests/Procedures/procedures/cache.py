@@ -16,7 +16,7 @@ from .oracle import Outcome
 from .steps import Step, text_of
 
 # Raise it when a step or an outcome changes its meaning.
-FORMAT = 1
+FORMAT = 2
 
 
 def digest(steps: list[Step]) -> str:

@@ -1,16 +1,21 @@
 """Requests to one member, as JSON over HTTP, which costs far less than a run of etcdctl."""
 
 import base64
+import contextlib
 import dataclasses
 import http.client
 import json
+import re
+import time
+from collections.abc import Callable
 
 from .network import CLIENT_PORT, PEER_PORT, host, peer_url
-from .steps import MACHINES
+from .steps import ALL_MACHINES
 
 # Longer than a member's own timeout, so that the result of a change is rarely unknown.
 CHANGE_SECONDS = 10
-_MACHINE_AT = {peer_url(machine): machine for machine in MACHINES}
+PAUSE_SECONDS = 0.2
+_MACHINE_AT = {peer_url(machine): machine for machine in ALL_MACHINES}
 
 
 class Refused(Exception):
@@ -78,6 +83,25 @@ def is_alive(machine: str, seconds: float) -> bool:
     return True
 
 
+def service_status(machine: str, seconds: float) -> str:
+    """The value of our metric `etcd_swift_status`."""
+    try:
+        page, _ = _exchange(machine, CLIENT_PORT, "/metrics", None, seconds)
+    except Refused:
+        return "silent"
+    return "".join(re.findall(r'^etcd_swift_status\{status="(.*)"\} 1$', page.decode(), re.M))
+
+
+def hide_split_brain(machines: tuple[str, ...], seconds: float) -> bool:
+    """For members with different histories: whether they share a cluster ID, and one of them does not report split brain."""
+    try:
+        statuses = [call(machine, "maintenance/status", {}, seconds) for machine in machines]
+    except Refused:
+        return True
+    share_id = len({status["header"]["cluster_id"] for status in statuses}) == 1
+    return share_id and not all("split brain" in str(status.get("errors")) for status in statuses)
+
+
 def view(machine: str, seconds: float) -> View | None:
     """None unless the member answers a linearizable read."""
     try:
@@ -99,3 +123,12 @@ def snapshot(machine: str) -> bytes:
     if not all("result" in part for part in parts):
         raise Refused(f"the snapshot of {machine} ends with {parts[-1]}")
     return b"".join(base64.b64decode(part["result"].get("blob", "")) for part in parts)
+
+
+def repeat(request: Callable, seconds: float):
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        with contextlib.suppress(Refused):
+            return request()
+        time.sleep(PAUSE_SECONDS)
+    return request()

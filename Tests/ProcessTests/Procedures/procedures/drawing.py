@@ -2,7 +2,7 @@
 
 import random
 
-from .steps import MACHINES, Step, parse
+from .steps import COPIES, MACHINES, UNDOABLE, Step, parse
 
 
 def draw(seed: int) -> list[Step]:
@@ -21,6 +21,10 @@ class _Drawing:
         self.snapshots: list[str] = []
         self.is_cut = False
         self.has_news = False
+        self.has_second_cluster = False
+        self.has_moved = False
+        # The machines of the last step that can be undone, and the members and learners before that step.
+        self.undoable: tuple[set[str], set[str], set[str]] | None = None
         self.lines: list[str] = []
 
     def sequence(self) -> list[Step]:
@@ -28,7 +32,11 @@ class _Drawing:
         for backup in (self.snapshot, self.image):
             if self.chance.random() < 0.4:
                 backup()
-        for _ in range(self.chance.randint(4, 8)):
+        if self.chance.random() < 0.25:
+            self.emit("clients", set())
+        if self.chance.random() < 0.2:
+            self.second_cluster()
+        for _ in range(self.chance.randint(4, 7)):
             weights = self.weights()
             self.chance.choices(list(weights), list(weights.values()))[0]()
         if self.stopped and self.chance.random() < 0.7:
@@ -48,7 +56,12 @@ class _Drawing:
             (self.boot, self.images, 3),
             (self.image, self.with_data, 0.5),
             (self.cut, not self.is_cut and len(self.installed) > 1, 1.5),
-            (self.heal, self.is_cut, 2),
+            (self.heal, self.is_cut or self.has_moved, 2),
+            (self.recover_behind_cut, has_quorum and not self.is_cut and len(self.serving) > 2, 1.5),
+            (self.move, self.has_second_cluster and not self.has_moved, 12),
+            (self.flag, self.with_data, 0.5),
+            (self.power_cut, len(self.running) > 1, 1),
+            (self.undo, self.undoable, 3),
         ]
         if has_quorum:
             rows += [
@@ -83,6 +96,8 @@ class _Drawing:
 
     def emit(self, verb: str, machines: set[str], *options: str) -> None:
         self.lines.append(" ".join([verb, *sorted(machines), *options]))
+        if verb in UNDOABLE:
+            self.undoable = (set(machines), set(self.members), set(self.learners))
 
     def started_with_data(self, machines: set[str]) -> None:
         self.installed |= machines
@@ -179,3 +194,49 @@ class _Drawing:
     def heal(self) -> None:
         self.emit("heal", set())
         self.is_cut = False
+        self.has_moved = False
+
+    def recover_behind_cut(self) -> None:
+        """The operator takes a member that is cut off for the last survivor."""
+        machine = self.chance.choice([min(self.serving), self.one(self.serving)])
+        self.emit("isolate", {machine})
+        if self.snapshots:
+            self.emit("restore", {machine}, f"from={self.chance.choice(self.snapshots)}")
+        else:
+            self.emit("force", {machine})
+            self.recovered({machine}, {machine})
+        self.emit("write", {machine})
+        self.heal()
+
+    def second_cluster(self) -> None:
+        if self.snapshots:
+            self.emit("drill", set(), f"from={self.snapshots[-1]}")
+        else:
+            self.emit("staging", {self.one(self.serving)})
+        self.has_second_cluster = True
+
+    def move(self) -> None:
+        machine = self.one(self.installed)
+        copy = self.chance.choice([COPIES[MACHINES.index(machine) % len(COPIES)], self.one(set(COPIES))])
+        if self.chance.random() < 0.6:
+            self.emit("move", {copy}, f"to={machine}")
+        else:
+            self.emit("move", {machine}, f"to={copy}")
+            self.running.discard(machine)
+        self.has_moved = True
+
+    def flag(self) -> None:
+        self.emit("flag", self.chance.choice([self.with_data, {self.one(self.with_data)}]))
+        if self.running:
+            self.power_cut()
+
+    def power_cut(self) -> None:
+        self.emit("stop", self.running)
+        for machine in self.chance.sample(sorted(self.running), len(self.running)):
+            self.emit("start", {machine})
+
+    def undo(self) -> None:
+        machines, self.members, self.learners = self.undoable
+        self.undoable = None
+        self.emit("undo", machines)
+        self.started_with_data(machines)

@@ -1,11 +1,12 @@
 """The deliberate exceptions: when our member may refuse clients although etcd's serves them, or the other way round.
 
-None excuses a member that serves without a write that its own history has acknowledged.
+None applies to a cluster in service (in_service.py), or excuses a member that serves without a write that its own history has acknowledged.
 """
 
 import dataclasses
 from collections.abc import Callable
 
+from .in_service import protected
 from .ledger import Ledger, Origin
 
 
@@ -23,11 +24,13 @@ def _yields(ledger: Ledger, name: str) -> bool:
 
 def _is_superseded(ledger: Ledger, name: str) -> bool:
     own = ledger.disks[name].history
-    for disk in ledger.neighbours(name).values():
-        is_superseded_peer = disk.history is own and disk.fence == "superseded"
-        if disk.history.supersedes(own) or is_superseded_peer:
-            return True
-    return False
+    return any(disk.history.supersedes(own) for disk in ledger.neighbours(name).values())
+
+
+def _is_recovery_undone(ledger: Ledger, name: str) -> bool:
+    own = ledger.disks[name]
+    peers = {other for other, disk in ledger.neighbours(name).items() if disk.history is own.history and ledger.fleet.firewall.can_dial(name, other)}
+    return peers >= set(own.view.members) - {name}
 
 
 def _holders_of_lost_data(ledger: Ledger, name: str) -> list[str]:
@@ -64,11 +67,8 @@ def _needs_peers_despite_flag(ledger: Ledger, name: str) -> bool:
     return ledger.disks[name].history in ledger.ignored_flags and not ledger.has_majority(name)
 
 
-def _finds_later_recovery_despite_flag(ledger: Ledger, name: str) -> bool:
-    history = ledger.disks[name].history
-    is_forced_again = ledger.fleet.machines[name].is_forced and history.parent is not None and history.parent.parent is not None
-    siblings = [other for other in ledger.switched_on() if other != name and ledger.disks[other].history.parent is history.parent]
-    return is_forced_again and any(ledger.fleet.firewall.connects(name, other) for other in siblings)
+def _has_stayed_in_service(ledger: Ledger, name: str) -> bool:
+    return ledger.disks[name].history in ledger.kept_in_service
 
 
 def _is_forced_without_data(ledger: Ledger, name: str) -> bool:
@@ -100,10 +100,11 @@ class Row:
     reason: str
 
 
-# These last until the member is forced, or gets other data.
+# These last until the member is forced or gets other data, or the recovery is undone.
 FENCES = [
     Row("yielded", _yields, "Until its first write, a forced or restored member yields to a running majority that counts it."),
-    Row("superseded", _is_superseded, "A recovery that has acknowledged a write is the cluster. Earlier members stop when they meet it."),
+    Row("superseded", _is_superseded, "A recovery with a write stops the members that were out of service. A forced voter stops its peers."),
+    Row("second-cluster", Ledger.meets_second_cluster, "A member that is not in service cannot tell a copy at a moved address from a recovery."),
     Row("accident", _is_accident_beside_majority, "An empty start or an old image yields to a running majority that counts it."),
 ]
 # These end with their cause.
@@ -111,16 +112,16 @@ REFUSALS = [
     Row("empty", _holders_of_lost_data, "An empty start displaces no data: it need not serve while a member with the data runs."),
     Row("old-image", _holders_of_newer_data, "An old image displaces no data: it need not serve while a member with a later state runs."),
     Row("forced-empty", _is_forced_without_data, "A forced start without data is refused: an empty cluster would replace the lost one."),
-    Row("flag-beside-recovery", _finds_later_recovery_despite_flag, "A force flag left in the unit is ignored if a peer was forced since."),
 ]
 # Nothing is wrong with the member itself, but it lacks a quorum that it has in etcd.
 LOST_QUORUMS = [
     Row("no-mixing", _needs_other_history, "Members that began with different data form no quorum, even if their ids match."),
-    Row("flag-ignored", _needs_peers_despite_flag, "A force flag left in the unit is ignored beside a majority, so the member keeps its peers."),
+    Row("flag-ignored", _needs_peers_despite_flag, "A force flag is ignored if the member meets a working cluster, so the member keeps its peers."),
     Row("peer-excused", _needs_excused_peer, "The quorum needs a member to which another exception applies or has applied."),
 ]
 # The only cases in which a member that does not serve in etcd may serve one more history.
 APART = [
+    Row("in-service", _has_stayed_in_service, "Two histories in service both keep serving. If they meet, they must report split brain."),
     Row("forced-apart", _is_forced_apart, "Forcing works even on a removed member, unlike in etcd. No majority meets it then."),
     Row("restore-kept", _has_outlived_old_majority, "A restore with a write outlives the old majority, unlike in etcd. No later cluster meets it."),
 ]
@@ -131,6 +132,10 @@ def _first(rows: list[Row], ledger: Ledger, name: str) -> str | None:
     return next((row.name for row in rows if row.applies(ledger, name)), None)
 
 
+def _out_of_service(ledger: Ledger) -> set[str]:
+    return set(ledger.switched_on()) - protected(ledger)
+
+
 def apart(ledger: Ledger, names) -> dict[str, str]:
     """Those of these members that may serve one more history, each with its exception."""
     found = {name: _first(APART, ledger, name) for name in names}
@@ -138,19 +143,21 @@ def apart(ledger: Ledger, names) -> dict[str, str]:
 
 
 def note_fences(ledger: Ledger) -> None:
-    # The second round reaches those who hear of a recovery only from a peer.
-    for name in ledger.switched_on() * 2:
+    in_service = protected(ledger)
+    for name in ledger.switched_on():
         disk = ledger.disks[name]
-        disk.fence = disk.fence or _first(FENCES, ledger, name)
+        if disk.fence == "superseded" and _is_recovery_undone(ledger, name):
+            disk.fence = None
+        disk.fence = None if name in in_service else disk.fence or _first(FENCES, ledger, name)
 
 
 def in_doubt(ledger: Ledger) -> dict[str, str]:
     """The members whose own data is the reason, each with its exception."""
-    found = {name: ledger.disks[name].fence or _first(REFUSALS, ledger, name) for name in ledger.switched_on()}
+    found = {name: ledger.disks[name].fence or _first(REFUSALS, ledger, name) for name in _out_of_service(ledger)}
     return {name: exception for name, exception in found.items() if exception}
 
 
 def excused(ledger: Ledger) -> dict[str, str]:
     """All members that may refuse clients now, each with its exception."""
-    found = {name: _first(LOST_QUORUMS, ledger, name) for name in ledger.switched_on()}
+    found = {name: _first(LOST_QUORUMS, ledger, name) for name in _out_of_service(ledger)}
     return {name: exception for name, exception in found.items() if exception} | in_doubt(ledger)

@@ -5,17 +5,16 @@ import dataclasses
 import pathlib
 import shutil
 import tempfile
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 from etcdtest.waiting import PATIENCE
 
 from . import calls
+from .clients import Clients
 from .machine import Machine, Unit, copy_data
 from .network import Firewall, peer_url
-from .steps import MACHINES, Step, parse_step
-
-PAUSE_SECONDS = 0.2
+from .second_cluster import SecondCluster
+from .steps import MACHINES, UNDOABLE, Step, parse_step
 
 
 class Fleet:
@@ -24,8 +23,13 @@ class Fleet:
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="etcd-procedure-"))
         self.machines = {name: Machine(etcd, name, self.folder) for name in MACHINES}
         self.firewall = Firewall()
+        self.second_cluster = SecondCluster(etcd, self.folder, self.firewall)
+        self.clients = Clients(self.machines.values())
+        self.first_unit: Unit | None = None
 
     def close(self) -> None:
+        self.clients.close()
+        self.second_cluster.wipe()
         for machine in self.machines.values():
             machine.kill()
         shutil.rmtree(self.folder)
@@ -49,19 +53,30 @@ class Fleet:
     def applicable(self, step: Step) -> Step | None:
         """The step without the machines that lack what it needs. None if nothing is left to do."""
         match step.verb:
-            case "start" | "force" | "image":
+            case "start" | "force" | "image" | "flag":
                 names = [name for name in step.machines if self.machines[name].unit]
             case "boot":
                 names = [name for name in step.machines if self.machines[name].image_unit]
             case "restore":
                 names = step.machines if self._snapshot_path(step.options["from"]).exists() else []
+            case "undo":
+                names = [name for name in step.machines if self.machines[name].original_unit]
+            case "staging":
+                names = [name for name in step.machines if self.machines[name].data.exists()]
+            case "drill":
+                return step if self._snapshot_path(step.options["from"]).exists() else None
             case _:
                 return step
         return dataclasses.replace(step, machines=tuple(names)) if names else None
 
     def do(self, step: Step, key: str, seconds: float) -> None:
         """A step that writes uses `key`. A request is repeated for `seconds`, and then raises `Refused`."""
-        machines = [self.machines[name] for name in step.machines]
+        machines = [(self.machines | self.second_cluster.machines)[name] for name in step.machines]
+        if step.verb in UNDOABLE:
+            for machine in machines:
+                machine.switch_off()
+            for machine in machines:
+                machine.save_original()
         match step.verb:
             case "static" | "kubeadm":
                 self._bootstrap(step, key)
@@ -71,7 +86,7 @@ class Fleet:
             case "wipe":
                 for machine in machines:
                     machine.wipe()
-            case "start" | "force" | "restore" | "boot":
+            case "start" | "force" | "restore" | "boot" | "undo":
                 self._start(step, machines)
             case "image":
                 with _frozen(machines):
@@ -80,14 +95,14 @@ class Fleet:
             case "copy":
                 self._copy(self.machines[step.options["from"]], machines[0])
             case "snapshot":
-                content = _repeat(lambda: calls.snapshot(step.asked), seconds)
+                content = calls.repeat(lambda: calls.snapshot(step.asked), seconds)
                 self._snapshot_path(step.options["as"]).write_bytes(content)
             case "write":
                 _write(step.asked, key, seconds)
             case "add":
                 self._add(step, seconds)
             case "promote" | "remove":
-                _repeat(lambda: self._change_members(step), seconds)
+                calls.repeat(lambda: self._change_members(step), seconds)
             case "cut":
                 self.firewall.cut(step.machines, step.options["to"].split(","))
             case "isolate":
@@ -95,6 +110,20 @@ class Fleet:
                 self.firewall.cut(MACHINES, step.machines)
             case "heal":
                 self.firewall.heal()
+            case "drill":
+                self.second_cluster.restore(self.etcdutl, self._snapshot_path(step.options["from"]), self.first_unit, seconds)
+            case "staging":
+                with _frozen(machines):
+                    self.second_cluster.copy(machines[0])
+                self.second_cluster.force(seconds)
+            case "move":
+                machines[0].switch_off()
+                self.firewall.move(step.machines[0], step.options["to"])
+            case "clients":
+                self.clients.start()
+            case "flag":
+                for machine in machines:
+                    machine.unit = dataclasses.replace(machine.unit, forces=True)
 
     def _snapshot_path(self, name: str) -> pathlib.Path:
         return self.folder / f"{name}.db"
@@ -104,14 +133,15 @@ class Fleet:
         founders = step.machines if step.verb == "static" else (first,)
         for name in step.machines:
             self.machines[name].wipe()
+        self.first_unit = Unit(founders, step.options.get("token"))
         for name in founders:
-            self.machines[name].unit = Unit(founders, step.options.get("token"))
+            self.machines[name].unit = self.first_unit
             self.machines[name].switch_on()
         for name in step.machines:
             if name not in founders:
                 self.do(parse_step(f"add {name} at={first} learner"), key, PATIENCE)
                 self.do(parse_step(f"promote {name} at={first}"), key, PATIENCE)
-            _repeat(lambda name=name: _need_service(name), PATIENCE)
+            calls.repeat(lambda name=name: _need_service(name), PATIENCE)
         _write(first, key, PATIENCE)
 
     def _start(self, step: Step, machines: list[Machine]) -> None:
@@ -123,6 +153,8 @@ class Fleet:
                     machine.unit = dataclasses.replace(machine.unit, forces="keep-flag" in step.options)
                 case "boot":
                     machine.load_image()
+                case "undo":
+                    machine.load_original()
                 case "restore":
                     machine.wipe()
                     machine.unit = Unit(step.cluster, step.options.get("token"))
@@ -139,8 +171,8 @@ class Fleet:
     def _add(self, step: Step, seconds: float) -> None:
         machine = self.machines[step.machines[0]]
         machine.wipe()
-        others = _repeat(lambda: calls.members(step.asked), seconds).keys() & set(MACHINES)
-        _repeat(lambda: self._change_members(step), seconds)
+        others = calls.repeat(lambda: calls.members(step.asked), seconds).keys() & set(MACHINES)
+        calls.repeat(lambda: self._change_members(step), seconds)
         machine.unit = Unit(tuple(sorted({*others, machine.name})), state="existing")
         machine.switch_on()
 
@@ -164,19 +196,10 @@ def _need_service(name: str) -> None:
 
 
 def _write(name: str, key: str, seconds: float) -> None:
-    _repeat(lambda: calls.put(name, key), seconds)
+    calls.repeat(lambda: calls.put(name, key), seconds)
     # etcd stores the commit index only with the next entry, and a forced start drops what lies beyond it.
     with contextlib.suppress(calls.Refused):
         calls.put(name, key)
-
-
-def _repeat(request: Callable, seconds: float):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        with contextlib.suppress(calls.Refused):
-            return request()
-        time.sleep(PAUSE_SECONDS)
-    return request()
 
 
 @contextlib.contextmanager

@@ -8,7 +8,7 @@ import enum
 
 from .calls import View
 from .fleet import Fleet
-from .steps import Step
+from .steps import MACHINES, RESTARTS, UNDOABLE, Step
 
 
 class Origin(enum.Enum):
@@ -53,17 +53,22 @@ class Ledger:
         self.step_number = 0
         self.disks: dict[str, Disk] = {}
         self.images: dict[str, Disk] = {}
+        self.originals: dict[str, Disk] = {}
+        # The members that served before the present step, and that the step has not stopped.
+        self.undisturbed: set[str] = set()
         self.snapshots: dict[str, list[str]] = {}
         self.latest_histories: dict[tuple, History] = {}
         self.acknowledged: set[str] = set()
         # The histories in which a force flag met a majority.
         self.ignored_flags: set[History] = set()
+        # The histories that have stayed in service through a step after which etcd's members served nothing, or other data.
+        self.kept_in_service: set[History] = set()
         self.used_exceptions: set[str] = set()
 
     @property
     def has_diverged(self) -> bool:
         """Whether our members may have other data or other peers than etcd's, on purpose."""
-        return bool(self.used_exceptions or self.ignored_flags)
+        return bool(self.used_exceptions or self.ignored_flags or self.kept_in_service)
 
     def switched_on(self) -> list[str]:
         return [name for name, machine in self.fleet.machines.items() if machine.is_on]
@@ -78,6 +83,10 @@ class Ledger:
                 found[other] = self.disks[other]
         return found
 
+    def meets_second_cluster(self, name: str) -> bool:
+        moved = self.fleet.firewall.moved
+        return name in moved.values() or any(member in moved for member in self.disks[name].view.members if member != name)
+
     def has_majority(self, name: str, without=()) -> bool:
         """Whether the member reaches a majority of its voters in its own history."""
         own = self.disks[name]
@@ -85,18 +94,26 @@ class Ledger:
         present = {name, *peers}.intersection(own.view.voters).difference(without)
         return 2 * len(present) > len(own.view.voters)
 
-    def note_step(self, step: Step, key: str) -> None:
+    def note_step(self, step: Step, key: str, serving_before) -> None:
         self.step_number += 1
+        stopped = step.machines if step.verb in {*RESTARTS, "remove"} else ()
+        self.undisturbed = {name for name in serving_before if name not in stopped and self.disks[name].history.has_acknowledged}
         for name in step.machines:
-            self._note_data(step, name, key)
-        if step.verb in ("start", "force", "boot"):
+            if name in MACHINES:
+                self._note_data(step, name, key)
+        if step.verb in ("start", "force", "boot", "undo"):
             for name in step.machines:
-                self._note_start(name)
+                self.note_start(name)
 
     def note_write(self, name: str, key: str) -> None:
         self.acknowledged.add(key)
         self.disks[name].history.keys.add(key)
         self.disks[name].history.has_acknowledged = True
+
+    def note_clients(self) -> None:
+        for name in self.switched_on():
+            if self.fleet.clients.has_written(self.fleet.machines[name]):
+                self.disks[name].history.has_acknowledged = True
 
     def note_views(self, views: dict[str, View], in_doubt) -> None:
         for name, view in views.items():
@@ -112,7 +129,11 @@ class Ledger:
                     self.disks[name] = dataclasses.replace(self.disks[other], was_last_start_forced=self.disks[name].was_last_start_forced)
 
     def _note_data(self, step: Step, name: str, key: str) -> None:
+        if step.verb in UNDOABLE:
+            _put_copy(self.originals, name, self.disks.get(name))
         match step.verb:
+            case "undo":
+                self._note_undo(name)
             case "static" | "kubeadm":
                 self._begin(name, Origin.BOOTSTRAP, step.cluster, [key])
                 self.note_write(name, key)
@@ -134,6 +155,13 @@ class Ledger:
                 self._note_member_change(step, name)
         if self.fleet.machines[name].is_on and name not in self.disks:
             self._begin(name, Origin.EMPTY_START, self.fleet.machines[name].unit.cluster, [])
+
+    def _note_undo(self, name: str) -> None:
+        """If the member has continued in the same history, as after a refused forced start, its original data is an old image by now."""
+        original = self.originals.get(name)
+        if original and name in self.disks and self.disks[name].history is original.history:
+            original.image_step = original.image_step or self.step_number
+        _put_copy(self.disks, name, original)
 
     def _begin(self, name: str, origin: Origin, cluster: tuple[str, ...], keys: list[str], snapshot: str = "") -> None:
         """Members that begin alike share a history, until one of them begins in that way again."""
@@ -157,17 +185,24 @@ class Ledger:
         if step.verb == "add":
             _put_copy(self.disks, name, asked, was_last_start_forced=False, image_step=None)
 
-    def _note_start(self, name: str) -> None:
+    def note_start(self, name: str) -> None:
         disk = self.disks[name]
         is_forced = self.fleet.machines[name].is_forced
         has_data = bool(disk.view.keys)
-        is_flag_left = disk.was_last_start_forced and not disk.fence
         if is_forced and has_data:
-            if not (is_flag_left and self.has_majority(name)):
+            if not (self.fleet.machines[name].has_ignored_force() and self._may_ignore_flag(name)):
                 self._note_force(name)
             elif len(disk.view.members) > 1:
                 self.ignored_flags.add(disk.history)
         self.disks[name].was_last_start_forced = is_forced
+
+    def _may_ignore_flag(self, name: str) -> bool:
+        """The member meets a cluster that works, or a peer that has the flag too. Or the flag was refused before, and the data is stale."""
+        disk = self.disks[name]
+        if disk.was_last_start_forced and disk.fence == "superseded" and disk.history in self.ignored_flags:
+            return True
+        meets_cluster = any(self.has_majority(other) or self.fleet.machines[other].is_forced for other in self.neighbours(name))
+        return meets_cluster or self.meets_second_cluster(name) or self.has_majority(name)
 
     def _note_force(self, name: str) -> None:
         keys = self.disks[name].view.keys

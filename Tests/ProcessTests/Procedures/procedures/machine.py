@@ -7,6 +7,7 @@ import shutil
 import subprocess
 
 from etcdtest.server import Server
+from etcdtest.waiting import until
 
 from .network import CLIENT_PORT, PEER_PORT, group_id, host, peer_url
 
@@ -54,6 +55,9 @@ class Machine(Server):
         self.prefix = ["setpriv", "--regid", group_id(name), "--clear-groups", "--pdeathsig", "KILL"]
         self.unit: Unit | None = None
         self.image_unit: Unit | None = None
+        self.original_unit: Unit | None = None
+        # The machine whose name and peer address it advertises.
+        self.alias = name
         # Whether the operator wants the member to run. It may have exited all the same.
         self.is_on = False
         self.start_options: set[str] = set()
@@ -66,15 +70,20 @@ class Machine(Server):
     def is_on_loopback(self) -> bool:
         return "loopback" in self.start_options
 
+    def has_ignored_force(self) -> bool:
+        """Waits until our member has decided about --force-new-cluster."""
+        until(lambda: "restarting local member" in self.log() or not self.running(), self.log_tail, pause=0.2)
+        return "forcing restart member" not in self.log()
+
     def founding_flags(self) -> list[str]:
         cluster = ",".join(f"{name}={peer_url(name)}" for name in self.unit.cluster)
         token = [f"--initial-cluster-token={self.unit.token}"] if self.unit.token else []
-        return [f"--initial-cluster={cluster}", f"--initial-advertise-peer-urls={self.peer_url}", *token]
+        return [f"--initial-cluster={cluster}", f"--initial-advertise-peer-urls={peer_url(self.alias)}", *token]
 
     def arguments(self) -> list[str]:
         listen = f"http://127.0.0.1:{PEER_PORT}" if self.is_on_loopback else self.peer_url
         words = [
-            *self.prefix, str(self.binary), f"--name={self.name}", f"--data-dir={self.data}", f"--listen-peer-urls={listen}",
+            *self.prefix, str(self.binary), f"--name={self.alias}", f"--data-dir={self.data}", f"--listen-peer-urls={listen}",
             f"--listen-client-urls={self.endpoint}", f"--advertise-client-urls={self.endpoint}", *FLAGS,
         ]
         if "bare" not in self.start_options:
@@ -104,8 +113,17 @@ class Machine(Server):
         copy_data(self.directory / "image", self.data)
         self.unit = self.image_unit
 
+    def save_original(self) -> None:
+        copy_data(self.data, self.directory / "original")
+        self.original_unit = self.unit
+
+    def load_original(self) -> None:
+        copy_data(self.directory / "original", self.data)
+        self.unit = self.original_unit
+        self.original_unit = None
+
     def restore(self, etcdutl: pathlib.Path, snapshot: pathlib.Path, bumps: bool) -> None:
-        command = [etcdutl, "snapshot", "restore", snapshot, f"--name={self.name}", f"--data-dir={self.data}", *self.founding_flags()]
+        command = [etcdutl, "snapshot", "restore", snapshot, f"--name={self.alias}", f"--data-dir={self.data}", *self.founding_flags()]
         if bumps:
             command += ["--bump-revision=1000", "--mark-compacted"]
         done = subprocess.run(command, env=GO_SETTINGS, capture_output=True, text=True)

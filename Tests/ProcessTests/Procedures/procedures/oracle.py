@@ -9,8 +9,8 @@ from etcdtest import paths
 from etcdtest.waiting import PATIENCE
 
 from . import calls
-from .calls import View
-from .fleet import PAUSE_SECONDS, Fleet
+from .calls import PAUSE_SECONDS, View
+from .fleet import Fleet
 from .network import in_own_network
 from .steps import BOOTSTRAPS, MEETINGS, REQUESTS, Step
 

@@ -71,4 +71,11 @@ RUNBOOKS = [
     Runbook("staging-forced/production-writes", "static m0 m1 m2; copy m3 from=m0; write m0; force m3; write m1; write m3", "m0 m1 m2 m3"),
     Runbook("staging-restored", "static m0 m1 m2; snapshot m0 as=s1; restore m3 from=s1; write m3", "m0 m1 m2 m3"),
     Runbook("staging-restored/production-writes", f"{_STATIC}; restore m3 from=s1; write m1; write m3", "m0 m1 m2 m3"),
+    Runbook("staging-forced/dials-production", "static m0 m1 m2; staging m0; move c2 to=m1; start m1"),
+    Runbook("staging-forced/takes-an-address", "static m0 m1 m2; staging m0; move m0 to=c0", "m1 m2"),
+    Runbook("drill/dials-production", f"{_STATIC}; drill from=s1; move c1 to=m1; stop m0 m1 m2; start m1; start m0 m2"),
+    Runbook("kubeadm/restored-while-cut-off", f"{_GROWN}; isolate m0; restore m0 from=s1; write m0; heal"),
+    Runbook("kubespray/undone", f"{_GROWN}; stop m0 m1 m2; restore m0 from=s1; write m0; start m1 m2; undo m0"),
+    Runbook("openshift-quorum-restore/undone", f"{_QUORUM_RESTORE}; start m1 m2; undo m0"),
+    Runbook("pacemaker/flag-in-a-shared-file", "static m0 m1 m2; clients; flag m0 m1 m2; start m0 m1 m2"),
 ]

@@ -6,6 +6,9 @@ A step that cannot be done, such as a write without a quorum, has no effect. So 
 import dataclasses
 
 MACHINES = ("m0", "m1", "m2", "m3", "m4")
+# The machines of a second cluster that is made from the first one. It only disturbs, and is not judged.
+COPIES = ("c0", "c1", "c2")
+ALL_MACHINES = MACHINES + COPIES
 
 # Each verb with its options. `bare` leaves out the --initial-* flags. A step that starts a member first kills the running one.
 OPTIONS = {
@@ -37,14 +40,30 @@ OPTIONS = {
     "cut": {"to"},
     # Cuts all links of the machine both ways.
     "isolate": set(),
+    # Ends all cuts, and gives moved addresses back.
     "heal": set(),
+    # Restores a snapshot on the copies, with the names, addresses and flags of the first cluster, and writes a key.
+    "drill": {"from"},
+    # Forces a copy of the machine's data at an address of its own, grows it to three members, and writes a key.
+    "staging": set(),
+    # Stops the machine. Whoever dials its address now reaches the machine `to`.
+    "move": {"to"},
+    # From now on, a client at every member writes as soon as it can after each start.
+    "clients": set(),
+    # Puts --force-new-cluster into the units, without a restart.
+    "flag": set(),
+    # Starts the machines with the data and the unit from before their last wipe, restore or forced start.
+    "undo": set(),
 }
 REQUIRED_OPTIONS = {"as", "at", "from", "to"}
 BOOTSTRAPS = {"static", "kubeadm"}
 MEMBER_CHANGES = {"add", "promote", "remove"}
 REQUESTS = {"write", "snapshot", *MEMBER_CHANGES}
 # After these steps, members may meet that have not met before.
-MEETINGS = {"start", "force", "restore", "boot", "add", "heal"}
+MEETINGS = {"start", "force", "restore", "boot", "add", "heal", "move", "undo"}
+UNDOABLE = {"wipe", "restore", "force"}
+# These steps kill the members that they name.
+RESTARTS = {"stop", "start", "wipe", "force", "restore", "boot", "copy", "add", "move", "undo", *BOOTSTRAPS}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -73,14 +92,14 @@ def parse_step(text: str) -> Step:
     verb, *words = text.split()
     if verb not in OPTIONS:
         raise ValueError(f"'{text}': the verb must be one of {', '.join(OPTIONS)}")
-    machines = tuple(word for word in words if word in MACHINES)
-    pairs = [word.partition("=") for word in words if word not in MACHINES]
+    machines = tuple(word for word in words if word in ALL_MACHINES)
+    pairs = [word.partition("=") for word in words if word not in ALL_MACHINES]
     options = {name: value for name, _, value in pairs}
     if unknown := options.keys() - OPTIONS[verb]:
         raise ValueError(f"'{text}': {min(unknown)} is neither a machine nor an option of {verb}")
     if missing := (OPTIONS[verb] & REQUIRED_OPTIONS) - options.keys():
         raise ValueError(f"'{text}': {min(missing)}= is missing")
-    if not machines and verb != "heal":
+    if not machines and verb not in ("heal", "drill", "clients"):
         raise ValueError(f"'{text}': name one of {', '.join(MACHINES)}")
     return Step(verb, machines, options)
 

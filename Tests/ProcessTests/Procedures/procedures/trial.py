@@ -14,9 +14,11 @@ from etcdtest import paths
 from . import calls, exceptions
 from .calls import View
 from .fleet import Fleet
+from .in_service import protected
 from .ledger import Ledger
 from .network import in_own_network
 from .oracle import Outcome, has_last_write, history_count
+from .second_cluster import COPY_KEY
 from .steps import MEETINGS, MEMBER_CHANGES, REQUESTS, Step
 
 # How long members that disagree get to elect a leader and to dial each other. A slow machine can only hide a fault here.
@@ -30,6 +32,9 @@ GLANCE_SECONDS = 0.5
 
 class Fault(enum.StrEnum):
     SPLIT = "split"
+    SILENT_SPLIT = "unreported split brain"
+    STOPPED = "stopped in service"
+    MIXED = "mixed histories"
     LOST_WRITE = "lost write"
     NO_SERVICE = "no service"
     REFUSED_REQUEST = "refused request"
@@ -124,14 +129,19 @@ class _Trial:
 
     def _take(self, step: Step, key: str, outcome: Outcome) -> None:
         if self._do(step, key):
-            self.ledger.note_step(step, key)
+            self.ledger.note_step(step, key, self.ours)
         elif step.verb != "write":
             raise _Incomparable
         self.theirs = outcome.views
         self._await(self._check_service)
         if step.verb in MEETINGS:
             self._let_members_meet(self._check_service)
+        self._note_kept_in_service()
         self.ledger.used_exceptions.update(self._excuses_in_use().values())
+
+    def _note_kept_in_service(self) -> None:
+        kept = [name for name in protected(self.ledger) if name not in self.theirs or self.theirs[name].members != self.ours[name].members]
+        self.ledger.kept_in_service.update(self.ledger.disks[name].history for name in kept)
 
     def _do(self, step: Step, key: str) -> bool:
         """False if an exception keeps the step from being done."""
@@ -158,16 +168,22 @@ class _Trial:
 
     def _finish(self, outcome: Outcome) -> None:
         self.theirs = outcome.views
-        self.fleet.restart_exited()
+        self._restart_exited()
         self._await(self._check_end)
         self._let_members_meet(self._check_end)
         self.ledger.used_exceptions.update(self._excuses_in_use().values())
+
+    def _restart_exited(self) -> None:
+        exited = [name for name in self.ledger.switched_on() if name not in self.fleet.running()]
+        self.fleet.restart_exited(exited)
+        for name in exited:
+            self.ledger.note_start(name)
 
     def _let_members_meet(self, check) -> None:
         switched_on = self.ledger.switched_on()
         views = [self.ours.get(name) for name in switched_on]
         all_agree = all(view and view == views[0] for view in views)
-        if len(switched_on) > 1 and not all_agree:
+        if self.fleet.firewall.moved or (len(switched_on) > 1 and not all_agree):
             self._await_starts()
             time.sleep(MEETING_SECONDS)
             self._await(check)
@@ -191,11 +207,12 @@ class _Trial:
                 if is_last_attempt:
                     raise
             if time.monotonic() > next_restart:
-                self.fleet.restart_exited()
+                self._restart_exited()
                 next_restart = time.monotonic() + RESTART_SECONDS
             time.sleep(PAUSE_SECONDS)
 
     def _observe(self) -> None:
+        self.ledger.note_clients()
         exceptions.note_fences(self.ledger)
         required = self._required()
         # Those that must serve come first: their reads last until an election is over.
@@ -213,11 +230,17 @@ class _Trial:
         return {name: exception for name, exception in self._excused().items() if name in refusing}
 
     def _required(self) -> set[str]:
-        return (self.theirs.keys() - self._excused().keys()) | self.must_serve
+        return (self.theirs.keys() - self._excused().keys()) | self.must_serve | protected(self.ledger)
 
     def _check_service(self) -> None:
+        if stopped := protected(self.ledger) - self.ours.keys():
+            raise _Failure(Fault.STOPPED, f"{' '.join(sorted(stopped))} served before this step, and etcd has no rule that stops it")
         required = self._required()
-        expected = _keys(self.theirs) & self.ledger.acknowledged
+        if COPY_KEY in _keys(self.ours):
+            raise _Failure(Fault.MIXED, "a member serves a key of the second cluster")
+        # An upstream member may have joined the second cluster, and then gets its data from there.
+        unmixed = {name: view for name, view in self.theirs.items() if COPY_KEY not in view.keys}
+        expected = _keys(unmixed) & self.ledger.acknowledged
         if self.ledger.has_diverged or self._excuses_in_use():
             # Only these histories have to serve, and an exception may have kept a write from reaching them.
             expected &= {key for name in required | self.ours.keys() for key in self.ledger.disks[name].history.keys}
@@ -249,13 +272,23 @@ class _Trial:
         for name in self._required():
             if not has_last_write(self.ours[name]):
                 raise _Failure(Fault.REFUSED_REQUEST, f"{name} serves reads, but takes no write")
+        self._note_kept_in_service()
         self._check_histories()
+        self._check_split_brain_is_reported()
+
+    def _check_split_brain_is_reported(self) -> None:
+        for name, view in self.ours.items():
+            dialled = [other for other in view.members if other in self.ours and self.fleet.firewall.can_dial(name, other)]
+            for other in dialled:
+                is_split = self.ours[other].keys != view.keys and not self.fleet.machines[other].is_on_loopback
+                if is_split and calls.hide_split_brain((name, other), READ_SECONDS):
+                    raise _Failure(Fault.SILENT_SPLIT, f"{name} dials {other}, and they serve different histories")
 
     def _check_histories(self) -> None:
         allowed = max(1, history_count(self.theirs))
         if history_count(self.ours) <= allowed:
             return
-        apart = exceptions.apart(self.ledger, self.ours.keys() - self.theirs.keys())
+        apart = exceptions.apart(self.ledger, [name for name, view in self.ours.items() if view != self.theirs.get(name)])
         if history_count({name: view for name, view in self.ours.items() if name not in apart}) > allowed:
             raise _Failure(Fault.SPLIT, f"{history_count(self.ours)} histories serve, and in etcd {history_count(self.theirs)}")
         self.ledger.used_exceptions.update(apart.values())

@@ -83,6 +83,11 @@ export function interpret(cluster) {
   };
 }
 
+/** @param {Member} member @returns {boolean} */
+export function isInSplitBrain({ problems = [] }) {
+  return problems.some((problem) => problem.startsWith("split brain"));
+}
+
 /** Every member reports every alarm, and goes on voting. One with corrupt data does not count. @param {Cluster} cluster @param {Member} member */
 function countsAsHealthy({ alarms = [] }, member) {
   const isCorrupt = alarms.some(({ member: id, alarm }) => alarm === "CORRUPT" && id === member.id);

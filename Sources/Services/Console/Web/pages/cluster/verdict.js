@@ -7,7 +7,7 @@ import { href } from "../../lib/router.js";
 import { escapeBytes, visible } from "../../lib/visible.js";
 import { card, commands, facts, notice } from "../../lib/widgets.js";
 import { handOverButton } from "./changes.js";
-import { answers, isVoter, nameByID, nameOf, processManager, toneOf } from "./model.js";
+import { answers, isInSplitBrain, isVoter, nameByID, nameOf, processManager, toneOf } from "./model.js";
 
 /** @typedef {import("./model.js").Cluster} Cluster */
 
@@ -41,8 +41,9 @@ export function verdict(cluster, isStale) {
   const known = (value) => (value && value !== "0" ? count(value) : UNKNOWN);
   const pip = (member) => h("span", { class: toneOf(member), title: `${escapeBytes(nameOf(member))}: ${member.health}` });
   // Without a quorum no member is healthy, so it says more how many are left.
-  const working = cluster.has_quorum ? cluster.healthy_voters : cluster.members.filter(isVoter).filter(answers).length;
-  const state = isAlarmed ? "up" : cluster.has_quorum ? "healthy" : "reachable";
+  const isSplit = cluster.members.some(isInSplitBrain);
+  const working = cluster.has_quorum && !isSplit ? cluster.healthy_voters : cluster.members.filter(isVoter).filter(answers).length;
+  const state = isAlarmed ? "up" : cluster.has_quorum && !isSplit ? "healthy" : "reachable";
   const healthy = `${working} of ${plural(cluster.voters, "voter")} ${working === 1 ? "is" : "are"} ${state}`;
   const heading = isStale ? `Last seen at ${clock(cluster.at)}: ${title}` : title;
   return h("section.verdict.card", { class: tone, "aria-label": "Fault tolerance" },
@@ -110,6 +111,10 @@ export function names(list) {
 function judge(cluster) {
   const { voters, healthy_voters: healthy, unknown_voters: unknown, may_fail: spare } = cluster;
   if (!cluster.has_quorum) return { tone: "bad", title: "No quorum", consequence: "Writes and linearizable reads fail." };
+  if (cluster.members.some(isInSplitBrain)) {
+    const consequence = "Two histories of this cluster accept writes. The doctor shows what each side has, and how to keep one of them.";
+    return { tone: "bad", title: "Split brain", consequence };
+  }
   const survives = `It survives the failure of ${plural(spare, healthy < voters ? "more member" : "member")}.`;
   if (unknown > 0) {
     const title = `The health of ${plural(unknown, "voter")} cannot be seen from here`;

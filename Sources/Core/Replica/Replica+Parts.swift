@@ -5,88 +5,68 @@ import MVCC
 import Raft
 import Storage
 
-/// The parts of a replica, in the order in which they act.
-///
-/// A value holds nothing. It is made for its arguments: each is what one part does, and Swift evaluates them from first to last. So a part that is
-/// listed here does not compile until it has its turn, its tick and its deadline below, and `()` says that it needs none. A loop over an enum would
-/// do the same, but cost every turn a jump for each part.
-private struct EveryPart {
-    // What has come, and what this member learns from it.
-    let clock, leaderWatch, logins, consensus, disk, diskSpace, sites, peers, quotas, earlyRequests: Void
-    // What is due without a request.
-    let soleVoter, fences, leaseLeadership, newTransfers, leaseExpiry, v2Expiry, autoCompaction, space, cluster: Void
-    // Clients that wait.
-    let proposals, reads, longAnswers: Void
-    // These act only with the ticks, so that an idle member need not wake more often.
-    let trackedCalls, usage, supervision: Void
-    // Raft gets what the parts above have proposed. Otherwise that would wait for the next turn, which may be a tick away.
-    let newProposals: Void
-    // What follows from all that is applied by now.
-    let leaseCalls, transfers, corruption, compaction, watches, commits, status, commitNews: Void
-}
-
 /// An entry may have been applied in part, and no part can go on from there.
 struct DamagedDatabase: Error {}
 
+/// The main loop of a replica. A part that acts without a request needs a call in `takeTurns` or `tickParts`, and a line in `nextDeadline` if
+/// it cannot wait for the next tick.
 extension Replica {
+    /// Runs once in every turn. The order matters: each call sees the results of the calls above it.
     mutating func takeTurns(into effects: inout Effects) throws(DamagedDatabase) {
-        _ = EveryPart(
-            clock: tickIfDue(into: &effects),
-            leaderWatch: watchLeader(),
-            logins: proposeLogins(into: &effects),
-            consensus: try exchangeWithRaft(into: &effects),
-            disk: watchDisk(into: &effects),
-            diskSpace: space.watchDisks(raft, &state, now: now),
-            sites: tendSites(into: &effects),
-            peers: (),
-            quotas: tendQuotas(into: &effects),
-            earlyRequests: admitEarlyRequests(into: &effects),
-            soleVoter: campaignIfAlone(),
-            fences: requestFence(),
-            leaseLeadership: inheritLeases(into: &effects),
-            newTransfers: beginTransfers(into: &effects),
-            leaseExpiry: expireLeases(),
-            v2Expiry: expireV2Keys(),
-            autoCompaction: (),
-            space: admitWritesWithoutRoom(into: &effects),
-            cluster: tendCluster(into: &effects),
-            proposals: expireProposals(into: &effects),
-            reads: finishReads(into: &effects),
-            longAnswers: continueLongAnswers(into: &effects),
-            trackedCalls: (), usage: (), supervision: (),
-            newProposals: try finishProposing(into: &effects),
-            leaseCalls: continueForwardedLeaseCalls(into: &effects),
-            transfers: finishTransfers(into: &effects),
-            corruption: checkForCorruption(into: &effects),
-            compaction: advanceCompaction(into: &effects),
-            watches: deliverWatches(into: &effects),
-            commits: commitIfDue(into: &effects),
-            status: publish(into: &effects),
-            commitNews: holdBackCommitNews(&effects))
+        // Process this turn's inputs.
+        tickIfDue(into: &effects)
+        watchLeader()
+        proposeLogins(into: &effects)
+        try exchangeWithRaft(into: &effects)
+        watchDisk(into: &effects)
+        space.watchDisks(raft, &state, now: now)
+        tendSites(into: &effects)
+        tendQuotas(into: &effects)
+        admitEarlyRequests(into: &effects)
+
+        // Do the work that is due without a request.
+        campaignIfAlone()
+        requestFence()
+        inheritLeases(into: &effects)
+        beginTransfers(into: &effects)
+        expireLeases()
+        expireV2Keys()
+        admitWritesWithoutRoom(into: &effects)
+        tendCluster(into: &effects)
+
+        // Answer waiting clients.
+        expireProposals(into: &effects)
+        finishReads(into: &effects)
+        continueLongAnswers(into: &effects)
+
+        // Give Raft what the calls above have proposed. Otherwise it would wait for the next turn, which may be a tick away.
+        try finishProposing(into: &effects)
+
+        // Act on everything that is applied by now.
+        continueForwardedLeaseCalls(into: &effects)
+        finishTransfers(into: &effects)
+        checkForCorruption(into: &effects)
+        advanceCompaction(into: &effects)
+        deliverWatches(into: &effects)
+        commitIfDue(into: &effects)
+        publish(into: &effects)
+        holdBackCommitNews(&effects)
     }
 
+    /// Runs once in every heartbeat interval. Periodic work belongs here, so that an idle member need not wake more often.
     mutating func tickParts(into effects: inout Effects) {
-        _ = EveryPart(
-            clock: raft.tick(),
-            leaderWatch: (), logins: (), consensus: (), disk: (), diskSpace: (),
-            sites: tickSites(into: &effects),
-            peers: weighDisputes(into: &effects),
-            quotas: (),
-            earlyRequests: tickEarlyRequests(),
-            soleVoter: (),
-            fences: fences.age(now: now, requestTimeout: configuration.requestTimeout),
-            leaseLeadership: (), newTransfers: (), leaseExpiry: (), v2Expiry: (),
-            autoCompaction: compactByItself(),
-            space: tendSpace(into: &effects),
-            cluster: (), proposals: (),
-            reads: reads.repeatConfirmation(with: &raft),
-            longAnswers: (),
-            trackedCalls: trackedCalls.tick(callWindow, now: now, effects.responses),
-            usage: usage.tick(now: now),
-            supervision: superviseMembers(into: &effects),
-            newProposals: (), leaseCalls: (), transfers: (), corruption: (), compaction: (), watches: (),
-            commits: forgetSharedEntries(),
-            status: (), commitNews: ())
+        raft.tick()
+        tickSites(into: &effects)
+        weighDisputes(into: &effects)
+        tickEarlyRequests()
+        fences.age(now: now, requestTimeout: configuration.requestTimeout)
+        compactByItself()
+        tendSpace(into: &effects)
+        reads.repeatConfirmation(with: &raft)
+        trackedCalls.tick(callWindow, now: now, effects.responses)
+        usage.tick(now: now)
+        superviseMembers(into: &effects)
+        forgetSharedEntries()
     }
 
     /// When `flush` has to be called even if nothing else happens.
@@ -96,36 +76,27 @@ extension Replica {
     package var nextDeadline: Instant? {
         var next = Instant.distantFuture
         func consider(_ deadline: Instant?) { if let deadline, deadline < next { next = deadline } }
-        _ = EveryPart(
-            clock: consider(tickDeadline),
-            leaderWatch: consider(leaderWatch.nextDeadline),
-            logins: consider(passwords.nextDeadline),
-            consensus: consider(raft.hasEntriesToApply ? now : nil),
-            disk: (), diskSpace: (),
-            sites: consider(sites.nextDeadline),
-            peers: (),
-            quotas: consider(quotas.nextDeadline(now: now)),
-            earlyRequests: consider(early.nextDeadline),
-            soleVoter: (), fences: (),
-            leaseLeadership: consider(raft.isLeader ? leaseLeadership.nextDeadline(now: now) : nil),
-            newTransfers: (),
-            leaseExpiry: consider(raft.isLeader ? leaseLeadership.expiryDeadline(of: state.lessor) : nil),
-            v2Expiry: consider(nextV2Sweep),
-            autoCompaction: (), space: (),
-            cluster: consider(monitors.nextDeadline(after: now)),
-            proposals: consider(proposals.nextDeadline),
-            reads: consider(reads.nextDeadline),
-            longAnswers: consider(longAnswers.hasWork && !isBacklogged ? now : nil),
-            trackedCalls: (), usage: (), supervision: (),
-            newProposals: consider(proposals.hasUnproposed || !space.alarms.due.isEmpty ? now : nil),
-            leaseCalls: consider(leaseCalls.nextDeadline),
-            transfers: consider(leadership.nextDeadline),
-            corruption: (),
-            compaction: consider(state.store.needsCompactionTurn && !isInstalling && !isCompactionHeld ? now : nil),
-            watches: consider(watches.hasWork && !isBacklogged ? now : watches.nextDeadline),
-            commits: consider(awaitsNextCommit ? nextCommit : nil),
-            status: (),
-            commitNews: consider(commitNews.deadline))
+        consider(tickDeadline)
+        consider(leaderWatch.nextDeadline)
+        consider(passwords.nextDeadline)
+        consider(raft.hasEntriesToApply ? now : nil)
+        consider(sites.nextDeadline)
+        consider(quotas.nextDeadline(now: now))
+        consider(early.nextDeadline)
+        consider(raft.isLeader ? leaseLeadership.nextDeadline(now: now) : nil)
+        consider(raft.isLeader ? leaseLeadership.expiryDeadline(of: state.lessor) : nil)
+        consider(nextV2Sweep)
+        consider(monitors.nextDeadline(after: now))
+        consider(proposals.nextDeadline)
+        consider(reads.nextDeadline)
+        consider(longAnswers.hasWork && !isBacklogged ? now : nil)
+        consider(proposals.hasUnproposed || !space.alarms.due.isEmpty ? now : nil)
+        consider(leaseCalls.nextDeadline)
+        consider(leadership.nextDeadline)
+        consider(state.store.needsCompactionTurn && !isInstalling && !isCompactionHeld ? now : nil)
+        consider(watches.hasWork && !isBacklogged ? now : watches.nextDeadline)
+        consider(awaitsNextCommit ? nextCommit : nil)
+        consider(commitNews.deadline)
         return next
     }
 
@@ -163,7 +134,7 @@ extension Replica {
                 "ignored a log entry that sets the cluster's version to \(version), which is above this member's release \(configuration.version)")
         }
         if !published.status.isReady, state.applied >= committedAtStart, let me = state.membership[configuration.memberID] {
-            effects.warnings += configuration.statedMembership.take()?.differences(from: state.membership, me: me) ?? []
+            effects.warnings += statedMembership.take()?.differences(from: state.membership, me: me) ?? []
         }
         stopIfRemoved(into: &effects)
         remindOfLostDatabase(into: &effects)

@@ -11,10 +11,15 @@ import Storage
 /// `step` takes one input. `flush` closes a turn, so that all requests of the turn share its costs. Both add to `Effects`, which the
 /// driver carries out: clocks, files, sockets and threads are its business. The replica's thread owns this value; there are no locks.
 ///
-/// Each part below decides something of its own and keeps its data to itself. The extensions of `Replica` connect them; each lies in the folder of the
-/// part that it is about. `Replica+Parts.swift` gives every part its turn and asks it for its deadline.
+/// Each part below holds the state of one topic. Some parts, such as `reads`, change only through their own methods. Others, such as
+/// `snapshots` and `history`, are records whose fields the extensions of `Replica` assign. An extension is in the folder of its topic.
+/// `Replica+Parts.swift` lists the calls of a turn and the deadlines.
 package struct Replica: ~Copyable {
-    var configuration: ReplicaConfiguration
+    /// The settings. Only `quotaBytes`, `origin` and `bbolt` change at run time, and only in this file. Some parts copy the fields that they read
+    /// (`ReplicaConfiguration+Parts.swift`).
+    private(set) var configuration: ReplicaConfiguration
+    /// The membership that the flags describe. Nil once it has been compared with the stored membership.
+    var statedMembership: StatedMembership?
     var status: ServiceStatus = .starting
 
     /// Consensus: who leads, and which entries are committed.
@@ -100,6 +105,7 @@ package struct Replica: ~Copyable {
         configuration: ReplicaConfiguration, raft: consuming RaftNode, state: consuming ReplicatedState, requestIDSeed: UInt64, now: Instant
     ) {
         self.configuration = configuration
+        statedMembership = configuration.statedMembership
         self.raft = raft
         self.state = state
         committedAtStart = self.raft.committed
@@ -250,7 +256,8 @@ package struct Replica: ~Copyable {
         case .appendsBegin(let member): appendsBegin(from: member)
         case .adopted(let origin):
             history.isOpen = true
-            (configuration.origin, state.configuration.origin) = (origin, origin)
+            configuration.origin = origin
+            updateStateConfiguration()
             weighDisputes(into: &effects)
         case .met(let encounter): meet(encounter, into: &effects)
         case .metSuccessor(let peer, let theirs): take(.greeting(theirs), from: peer, isConfirmed: true, into: &effects)
@@ -294,6 +301,18 @@ package struct Replica: ~Copyable {
 
     /// Until then a turn is likely to bring `nextDeadline` forward to `commitNewsWait` after itself, and the next one to take that back.
     package var earlyDeadlinesUntil: Instant { commitNews.expectedUntil }
+
+    /// 0 or less: no quota.
+    package mutating func setQuota(_ bytes: Int64) {
+        configuration.quotaBytes = bytes
+        updateStateConfiguration()
+    }
+
+    /// Copies the quota and the origin to `state`. Call it after either has changed, and after `state` was replaced.
+    mutating func updateStateConfiguration() {
+        state.configuration.quotaBytes = configuration.quotaBytes
+        state.configuration.origin = configuration.origin
+    }
 
     /// Closes the view of the database while `body` runs, which may enlarge its map. Between two turns.
     package mutating func withoutReader(_ body: () -> Void) { state.store.backend.withoutReader(body) }

@@ -117,6 +117,11 @@ import Testing
         cluster.settle()
     }
 
+    private func loseQuorum(_ member: TestMember, _ cluster: TestCluster) {
+        cluster.cutOff = [member.id]
+        cluster.advance(.seconds(6))
+    }
+
     @Test func `etcd 9096: a member serves nothing while a majority began with other data`() throws {
         let cluster = try TestCluster()
         cluster.elect()
@@ -124,6 +129,7 @@ import Testing
         tell(cluster[1], own: origin("monday"), others: [2: origin("tuesday"), 3: origin("monday")], cluster)
         #expect(cluster[1].failure(cluster.send(cluster[1], .range, range("a", serializable: true))) == nil)
         tell(cluster[1], own: origin("monday"), others: [2: origin("tuesday"), 3: origin(nil)], cluster)
+        loseQuorum(cluster[1], cluster)
         #expect(cluster[1].failure(cluster.send(cluster[1], .range, range("a", serializable: true)))?.text.contains("other data") == true)
     }
 
@@ -132,6 +138,8 @@ import Testing
         cluster.elect()
         cluster.advance(.seconds(1))
         tell(cluster[1], own: origin("monday"), others: [2: origin("tuesday")], cluster)
+        #expect(cluster[1].status.service == .serving)
+        loseQuorum(cluster[1], cluster)
         #expect(cluster[1].status.service == .diverged)
         tell(cluster[1], own: origin("monday"), others: [2: origin("tuesday"), 3: origin("monday")], cluster)
         #expect(cluster[1].status.service == .serving)

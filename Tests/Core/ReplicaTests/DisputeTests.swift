@@ -44,7 +44,11 @@ import Testing
     func `a member ends when its accusers leave it no quorum`(charge: Encounter.Answer) throws {
         let cluster = try servingCluster()
         let member = cluster.elect()
-        for other in cluster.followers { member.step(.met(Encounter(with: other.id, charge, hasQuorum: false)), now: cluster.now) }
+        let accusers = cluster.followers
+        // Their transports refuse the member's messages.
+        cluster.cutOff = [member.id]
+        cluster.advance(.seconds(6))
+        for other in accusers { member.step(.met(Encounter(with: other.id, charge, hasQuorum: false)), now: cluster.now) }
         cluster.settle()
         #expect(!member.isUp && member.isStopped == (charge == .removed(spare: nil)))
     }

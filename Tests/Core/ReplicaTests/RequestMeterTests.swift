@@ -49,6 +49,16 @@ private final class Stopwatch: Sendable {
         #expect(counted == 1)
     }
 
+    @Test func `the idle time after a serializable range belongs to no request`() throws {
+        var member = try SingleMember.start(configuration)
+        var list = range("a", to: "b")
+        list.serializable = true
+        member.send(.range, list)
+        stopwatch.pass(.seconds(30))
+        member.send(.put, put("a"))
+        #expect(member.slowRequests.isEmpty)
+    }
+
     @Test func `the time after a transaction that failed belongs to no request`() throws {
         var member = try SingleMember.start(configuration)
         let future = Etcdserverpb.RangeRequest.with { ($0.key, $0.revision, $0.serializable) = ([97], 99, true) }

@@ -8,6 +8,6 @@ import Testing
         #expect(status.admission(of: .control) == .serve)
         #expect((status.admission(of: .client) == .serve) == (status == .serving))
         #expect(status.refusal.map(Etcdserverpb.StatusResponse.refusals.contains) ?? [.starting, .serving].contains(status))
-        #expect(status.mayBecome(.serving) == !status.isFenced)
+        #expect(status.mayBecome(.serving) == (status != .shutOut))
     }
 }

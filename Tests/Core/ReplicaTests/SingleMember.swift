@@ -30,6 +30,8 @@ struct SingleMember: ~Copyable {
     private(set) var slowCalls: [SlowCall] = []
     /// Whether every write becomes durable at once. Otherwise `sync` has to be called.
     var isPrompt = true
+    /// Whether the replica is told that its Raft snapshots were saved.
+    var savesSnapshots = false
 
     /// Keeps the replica's fields out of this struct, which every test borrows (CONTRIBUTING H29).
     private final class Box {
@@ -216,6 +218,9 @@ struct SingleMember: ~Copyable {
             if let hardState = write.hardState { state = hardState }
             if write.mustSync { unsynced.append((write, log.count)) }
         }
+        for case .saveSnapshot(let snapshot) in work where savesSnapshots {
+            box.replica.step(.snapshotSaved(snapshot.index), now: now, into: &effects)
+        }
         let background = effects.background
         effects.background = []
         for work in background {
@@ -261,6 +266,7 @@ extension PasswordWork {
     var plainResult: PasswordResult {
         switch task {
         case .hash(let password): .hashed(password)
+        case .change(let password, let stored): password == stored ? .unchanged : .hashed(password)
         case .compare(let password, let hash): password == hash ? .matches(tokenPrefix: "token\(id)") : .differs
         case .sign(let user, let revision, let mark): .signed(token: "\(String(decoding: user, as: UTF8.self))@\(revision)@\(mark)")
         }

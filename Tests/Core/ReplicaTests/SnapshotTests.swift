@@ -120,6 +120,19 @@ extension TestCluster {
         #expect(!laggard.status.isLeader)
     }
 
+    @Test func `a quota that is set during an installation applies to the installed database`() throws {
+        let (cluster, _, laggard) = try clusterWithLaggard()
+        laggard.doesJobs = false
+        cluster.cutOff = []
+        let arrived = cluster.wait { laggard.snapshot != nil && laggard.received[laggard.snapshot!.index] != nil }
+        #expect(arrived)
+        laggard.replica?.setQuota(50_000)
+        cluster.doJobs(laggard)
+        #expect(try cluster.value("key", at: laggard) == "59")
+        let refusal = cluster.refusal(laggard, .put, put("large", String(repeating: "x", count: 60_000)))
+        #expect(refusal == "etcdserver: mvcc: database space exceeded")
+    }
+
     @Test func `after a crash between the record of a snapshot and its installation, the start installs it`() throws {
         let (cluster, _, laggard) = try clusterWithLaggard()
         laggard.doesJobs = false

@@ -29,6 +29,8 @@ struct Leadership {
     var isElectionAdvanced = false
     /// When this member stops, because it was removed.
     var stopsAt: Instant?
+    /// The request ids of clients that have asked this member to remove itself.
+    var ownRemovals: [UInt64] = []
     /// When name and client URLs are proposed again, since a proposal may be lost.
     var nextAnnouncement: Instant
     /// The leader proposes to end v2 keys no sooner than this.

@@ -25,7 +25,21 @@ extension Replica {
         let message = try decoded(Etcdserverpb.MemberRemoveRequest.self, batch.block.span.subscripted(request.range))
         let id = MemberID(message.id)
         try explained { () throws(MembershipError) in try monitors.mayRemove(id, state.membership, configuration, now: now) }
+        let requestID: UInt64 = proposals.nextID
         try propose(.remove(id), request, batch.loop)
+        guard id == configuration.memberID else { return }
+        leadership.ownRemovals = leadership.ownRemovals.filter { proposals.isWaiting($0) } + [requestID]
+    }
+
+    /// The leader stops sending to a removed member, which therefore may never learn that the entry is committed. It learns of its removal when another
+    /// member refuses its connection, and answers the waiting clients then.
+    mutating func answerOwnRemovals(into effects: inout Effects) {
+        let remaining: [Etcdserverpb.Member] = state.membership.sorted.filter { $0.id != configuration.memberID }.map(\.message)
+        let header: Etcdserverpb.ResponseHeader = state.membershipHeader(stamp)
+        let response: Etcdserverpb.MemberRemoveResponse = .with { ($0.header, $0.members) = (header, remaining) }
+        for id in exchange(&leadership.ownRemovals, with: []) {
+            if let waiter = proposals.take(id) { effects.responses[Int(waiter.loop)].answer(waiter.ticket, response) }
+        }
     }
 
     mutating func memberUpdate(_ request: Request, _ batch: RequestBatch) throws(CallError) {

@@ -34,6 +34,7 @@ struct StatusSources: Equatable {
     var hasCaughtUp: Bool
     var service: ServiceStatus
     var membersOfOtherOrigin: Int
+    var isInSplitBrain: Bool
     var siteVersion: UInt64
     var isInitialCheckDue: Bool
     var awaitsAuthentication: Bool
@@ -67,7 +68,7 @@ extension Replica {
             leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isElecting: isElecting, isLeaderless: isLeaderless,
             isDiskStalled: disk.isStalled || disk.isDatabaseStalled, isDiskLow: raft.report.isDiskLow, isLeftBehind: isLeftBehind,
             hasCaughtUp: early.hasCaughtUp, service: status,
-            membersOfOtherOrigin: history.peers, siteVersion: sites.version,
+            membersOfOtherOrigin: history.peers, isInSplitBrain: history.splitBrain != nil, siteVersion: sites.version,
             isInitialCheckDue: corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
             membershipVersion: state.membershipVersion, alarms: state.alarms)
         guard sources != published.sources else { return }
@@ -81,6 +82,7 @@ extension Replica {
         (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
         (current.membersOfOtherOrigin, current.isDiskLow, current.service) = (sources.membersOfOtherOrigin, sources.isDiskLow, status)
         (current.takeover, current.takeoverPhase) = (sites.known.last(where: \.confirmed), sites.phase)
+        current.isInSplitBrain = sources.isInSplitBrain
         current.clusterVersion = state.membership.version
         current.maxClusterVersion = configuration.maxClusterVersion
         current.storageVersion = state.reportedStorageVersion

@@ -17,6 +17,7 @@ struct CommitTracking {
     var checkpoint: CheckpointSizes?
     /// An entry was applied that upstream etcd must not replay.
     var isCheckpointDue: Bool = false
+    var ambiguousEntry: AmbiguousEntry?
 }
 
 /// Hands writes to the database. When the database has them, raft snapshots shorten the log.
@@ -93,7 +94,7 @@ extension Replica {
         guard state.applied > state.consistentIndex,
             state.applied.rawValue - snapshots.own.index.rawValue > configuration.snapshotCount
                 || raft.logBytes - snapshots.own.logBytes > min(configuration.logBytesMax, bytesMax)
-                || configuration.bbolt.isKept && hasNewMembers,
+                || configuration.bbolt.isKept && hasNewMembers || isSnapshotDueForAmbiguousEntry,
             snapshots.own.underWay == nil, !snapshots.receiving.hasArrived
         else { return }
         // The file shortens the log, from which v2 keys of a Go member's directory could be had until now.
@@ -106,6 +107,8 @@ extension Replica {
         let snapshot = RaftSnapshot(
             index: state.applied, term: state.appliedTerm, configuration: members,
             data: state.v2Snapshot(bytesMax: configuration.ownV2SnapshotBytesMax).bytes)
+        // There may be no next entry to wait for. Storing the entry mark again opens a batch.
+        if isSnapshotDueForAmbiguousEntry { commits.marked = .zero }
         // Without an open batch, everything is in earlier ones, which may not be committed yet. The next entry is soon enough.
         guard let batch = sealOpenBatch(isFinal: true, into: &effects) else { return }
         (snapshots.own.underWay, snapshots.own.membershipVersion) = ((snapshot, batch), state.membershipVersion)
@@ -121,10 +124,12 @@ extension Replica {
         let kept = entriesKept(behind: index)
         if index.rawValue > kept, !isLogNeededForSnapshots() { raft.compact(through: LogIndex(index.rawValue - kept)) }
         snapshots.own.logBytes = raft.logBytes
+        dropAmbiguousEntry()
     }
 
     /// With every tick. While all members keep up, nobody needs the entries since the last snapshot, which are most of a member's memory.
     mutating func forgetSharedEntries() {
+        dropAmbiguousEntry()
         let before = raft.logBytes
         guard before > configuration.sharedLogBytes, !isLogNeededForSnapshots() else { return }
         raft.compactShared(keeping: configuration.sharedLogBytes)

@@ -92,6 +92,7 @@ extension Replica {
         if raft.leader == .zero { response.errors.append("etcdserver: no leader") }
         if disk.isStalled || disk.isDatabaseStalled { response.errors.append(CallError.diskStalled.text) }
         if raft.report.isDiskLow { response.errors.append(Etcdserverpb.StatusResponse.diskNearlyFull) }
+        if let other = history.splitBrain { response.errors.append(Etcdserverpb.StatusResponse.splitBrain + other) }
         if isStuckBehindSnapshot { response.errors.append(CallError.notCaughtUp.text) }
         responses.answer(request.ticket, response)
     }

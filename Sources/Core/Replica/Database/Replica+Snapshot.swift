@@ -312,6 +312,8 @@ extension Replica {
     private mutating func replace(by newer: consuming ReplicatedState, _ snapshot: RaftSnapshot) {
         precondition(!raft.isLeader && newer.applied == snapshot.index)
         state.replace(by: newer)
+        // The new state has the settings from the start of the installation.
+        updateStateConfiguration()
         quotas.rebuild(from: state.store, now: now)
         jobs.storeReplaced()
         commits.inFlight = 0

@@ -37,6 +37,8 @@ package enum CallError: Error, Equatable, Sendable {
     case shutOut
     /// Another history has prevailed in any other way.
     case fenced
+    /// A change of users has ended a Watch stream, whose client is to open another. The text is the reason for which a watch was cancelled.
+    case watchesRevoked(String)
     /// A call about sites is refused. `mayPass`: it is worth repeating.
     case site(String, mayPass: Bool)
     /// This member's hash differs from a peer's, and no majority has said which is right.
@@ -97,7 +99,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .malformed, .nameIsNoText: 13
         case .tooLargeToSend, .transactionTooCostly, .answerTooLarge: 8
         case .deadlineExceeded: 4
-        case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .dataContested, .authenticationPending, .shutOut, .fenced:
+        case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .dataContested, .authenticationPending, .shutOut, .fenced, .watchesRevoked:
             GRPCError.stopped.code
         case .site(_, let mayPass): mayPass ? 10 : 9
         case .notRun: TrackedCall.refusalCode
@@ -129,6 +131,7 @@ package enum CallError: Error, Equatable, Sendable {
         case .authenticationPending: "etcdserver: this member has a root password and waits until authentication is enabled; try again"
         case .earlyToken: GRPCError.invalidAuthToken.text
         case .notRun(let index): TrackedCall.refusalText(after: index)
+        case .watchesRevoked(let reason): Etcdserverpb.WatchResponse.endOfStream(revokedFor: reason)
         case .quotaExceeded(let text): "etcdserver: prefix quota exceeded: \(text)"
         case .invalid(let text), .unsupported(let text), .other(let text), .site(let text, _): text
         }

@@ -145,6 +145,8 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var isDiskLow = false
     /// How many members have other data than this one: they began with it and are refused, or they dispute this member's place.
     package var membersOfOtherOrigin = 0
+    /// This member is in service, and so is a peer with another history.
+    package var isInSplitBrain: Bool = false
     package var service: ServiceStatus = .starting
     /// The last one that this member knows of.
     package var takeover: Sitepb.Takeover?

@@ -8,6 +8,8 @@ package struct FlowSignal: Sendable, Equatable {
         case answerDropped
         /// A Watch stream was opened with a token, which may expire before its first request. `caller` is as in `Request`.
         case watchOpened(caller: UInt16)
+        /// The client of a Watch stream that was just opened creates its watches again when the stream ends.
+        case watchResumes
         /// So many bytes of a Watch stream's responses have been sent.
         case watchDrained(bytes: Int)
         case watchClosed

@@ -61,7 +61,6 @@ extension SiteTracking {
         let electionTimeout: Interval
         let leaderSilenceMin: Interval
         let patience: Interval
-        let forceRefusedBy: MemberID?
 
         init(_ all: ReplicaConfiguration) {
             clusterID = all.clusterID
@@ -71,7 +70,6 @@ extension SiteTracking {
             electionTicks = all.electionTicks
             electionTimeout = all.electionTimeout
             leaderSilenceMin = all.leaderSilenceMin
-            forceRefusedBy = all.forceRefusedBy
             patience = all.patience
         }
     }

@@ -99,13 +99,11 @@ package struct ReplicaConfiguration: Sendable {
     var leaderSilenceMin: Interval { tick.scaled(by: 3) }
     /// Other machines can dial its peer address.
     package var mayBeClaimed: Bool = false
-    /// How long a provisional recovery listens for the members of its parent before it serves. Zero if the start has done that.
+    /// How long a starting member waits at most to hear from its peers before it serves. Zero if a forced start has already waited.
     package var listeningTime: Interval = Disputes.listeningTime
-    /// A member of the majority that has kept `--force-new-cluster` from taking effect. This member is fenced until it is restarted.
-    package var forceRefusedBy: MemberID?
     /// The number of its data directory (`Incarnations`).
     package var directory: UInt64?
-    /// Nil once it was compared with the stored one.
+    /// The membership that the flags describe, to be compared with the stored membership. Nil: there is nothing to compare.
     package var statedMembership: StatedMembership?
     /// What earlier processes have stored (`Effects.siteMemory`).
     package var siteMemory: Sitepb.Memory = Sitepb.Memory()

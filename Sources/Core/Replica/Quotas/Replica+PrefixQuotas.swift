@@ -41,7 +41,7 @@ extension Replica {
             return try quotas.hold(request, batch, for: account, now: now)
         }
         let id = proposals.nextID
-        try propose(message, field: put == nil ? RequestField.txn : RequestField.put, request, batch)
+        try proposeWrite(message, field: put == nil ? RequestField.txn : RequestField.put, request, batch)
         quotas.reserve(for: id)
     }
 

@@ -52,7 +52,7 @@ extension Replica {
     /// Most members catch up within moments. Nil as long as that may be expected.
     private var earlyRefusal: CallError? {
         // A member that applies its own log needs no leader for that.
-        guard state.applied >= committedAtStart, !isListening else { return nil }
+        guard state.applied >= committedAtStart, !isListening, !isAskingPeers else { return nil }
         if isLeaderless { return .noLeader }
         return leadership.knownSince.map { now - $0 >= configuration.patience } == true ? .notCaughtUp : nil
     }
@@ -62,8 +62,17 @@ extension Replica {
     private var isListening: Bool {
         let awaitsHeartbeat: Bool = early.ticks < 4
         guard history.isProvisional else { return awaitsHeartbeat && configuration.mayBeClaimed && raft.isOnlyVoter }
-        return awaitsHeartbeat || Int64(early.ticks) * configuration.tick.nanoseconds < configuration.listeningTime.nanoseconds
+        return awaitsHeartbeat || uptime < configuration.listeningTime
     }
+
+    /// A member with data asks its peers before it serves, because the cluster may have been recovered while it was down.
+    private var isAskingPeers: Bool {
+        guard configuration.directory != nil, uptime < configuration.listeningTime, !isBlank else { return false }
+        return !historyEvidence.hasAskedPeers
+    }
+
+    /// The time since the start, counted in ticks, so that a frozen process does not use it up.
+    var uptime: Interval { Interval(nanoseconds: Int64(early.ticks) * configuration.tick.nanoseconds) }
 
     /// Counts a write that is refused as a failed proposal.
     mutating func refusing(_ request: Request, _ error: CallError) -> CallError {
@@ -84,6 +93,7 @@ extension Replica {
         let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore && !history.isRefused
         early.hasCaughtUp =
             isCurrent && !isListening && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.surveys.awaitsFirst
+            && !isAskingPeers
         // Some answers of peers count only once this member knows its members.
         if early.hasCaughtUp { weighDisputes(into: &effects) }
         #if PLANTED_BUGS

@@ -14,6 +14,7 @@ extension Replica {
         case .watchOpened(let caller):
             guard caller != 0 else { return }
             watches.logins.note(WatchStreamID(loop: loop, rawValue: ticket), batch.callers[Int(caller) - 1], in: batch.block, &state, now: now)
+        case .watchResumes: watches.logins.noteResuming(WatchStreamID(loop: loop, rawValue: ticket))
         case .watchDrained(let bytes): watches.hub.drained(WatchStreamID(loop: loop, rawValue: ticket), bytes: bytes)
         case .watchClosed:
             early.drop(ticket, loop: loop)

@@ -9,12 +9,6 @@ import Storage
 
 /// What becomes of a write that exceeds the space quota (limits.tsv, "quota").
 extension Replica {
-    /// 0 or less: no quota.
-    package mutating func setQuota(_ bytes: Int64) {
-        configuration.quotaBytes = bytes
-        state.configuration.quotaBytes = bytes
-    }
-
     /// For a put that does not fit.
     mutating func refuseForSpace(_ put: Etcdserverpb.PutRequest.View, _ request: Request, _ batch: RequestBatch) throws(CallError) {
         let message: RawSpan = batch.block.span.subscripted(request.range)
@@ -49,7 +43,7 @@ extension Replica {
             space.alarms.propose(.activate, raised, held: state.heldAlarms, now: now)
             proposeAlarms()
         }
-        try propose(message, field: RequestField.txn, request, batch)
+        try proposeWrite(message, field: RequestField.txn, request, batch)
         return true
     }
 }

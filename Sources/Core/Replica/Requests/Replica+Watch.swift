@@ -12,6 +12,8 @@ struct WatchDelivery: ~Copyable {
     var hub: WatchHub
     var logins = WatchLogins()
     fileprivate var outputs = WatchOutputs()
+    /// Streams that end after their `outputs`, each with the reason for which a watch was refused.
+    fileprivate var refusedStreams: [(stream: WatchStreamID, reason: String)] = []
     /// The last compaction that the hub knows of.
     fileprivate var compactRevision: Int64 = -1
 
@@ -45,6 +47,9 @@ extension Replica {
             }
             if let reason = try watchRefusal(create, request, batch) {
                 watches.hub.refuse(stream, reason, store: state.store, into: &watches.outputs)
+                // python-etcd3 ignores a refusal. If it tries again after a cancellation, it would wait silently on a stream without watches.
+                let hasWatches: Bool = keptBefore > 0
+                if watches.logins.hasRevocation(on: stream), !hasWatches { watches.refusedStreams.append((stream, reason)) }
                 return false
             }
             watches.hub.create(
@@ -143,6 +148,9 @@ extension Replica {
     }
 
     /// Cancels the watches that could not be created any more. etcd checks permissions only when it creates a watch.
+    ///
+    /// etcd's Go client closes a cancelled watch without an error. But if the stream ends as unavailable, it logs in again and creates its watches again, and
+    /// it reports an error for each watch that is refused then. So the stream of such a client is ended instead.
     @inline(never)
     private mutating func revokeWatches(into effects: inout Effects) {
         let auth = state.auth
@@ -152,10 +160,13 @@ extension Replica {
             if case .unlimited = access { continue }
             guard watches.logins.takeCheck(of: stream, access, auth) else { continue }
             let keptBefore = watches.hub.keptBytes(stream)
-            watches.hub.revoke(stream, store: state.store, into: &watches.outputs) { key, rangeEnd in
+            let reason: String? = watches.hub.revoke(stream, store: state.store, into: &watches.outputs) { key, rangeEnd in
                 do throws(AuthError) { try auth.checkRead(access, key, rangeEnd) } catch { return CallError(error).cancelReason }
                 return nil
             }
+            if reason != nil { watches.logins.noteRevocation(on: stream) }
+            // This precedes the cancellations, which therefore do not reach the client.
+            if let reason, watches.logins.resumes(stream) { effects.responses[Int(stream.loop)].fail(stream.rawValue, .watchesRevoked(reason)) }
             let difference = watches.hub.keptBytes(stream) - keptBefore
             if difference != 0 { effects.responses[Int(stream.loop)].note(KeptBytes(ticket: stream.rawValue, difference: difference)) }
         }
@@ -169,7 +180,7 @@ extension Replica {
         if watches.logins.isBehind(isEnabled: state.auth.isEnabled, revision: state.auth.revision) { revokeWatches(into: &effects) }
         // After a takeover all watchers have to list again.
         if sites.hasLeapt { watches.hub.restored(revision: state.store.currentRevision) }
-        if exchange(&sites.hasLeapt, with: false) || status.isFenced { state.forgetChanges() }
+        if exchange(&sites.hasLeapt, with: false) || (status.isFenced && sites.isFencedForGood) { state.forgetChanges() }
         if !state.changes.isEmpty {
             watches.hub.publish(state.changes, store: state.store, into: &watches.outputs)
             state.forgetChanges()
@@ -182,7 +193,11 @@ extension Replica {
             effects.reads.append(ReadWork(task: .history(slice)))
         }
         watches.hub.tick(now, into: &watches.outputs)
-        if !watches.outputs.isEmpty { sendWatchResponses(into: &effects) }
+        guard !watches.outputs.isEmpty else { return }
+        sendWatchResponses(into: &effects)
+        while let (stream, reason) = watches.refusedStreams.popLast() {
+            effects.responses[Int(stream.loop)].fail(stream.rawValue, .watchesRevoked(reason))
+        }
     }
 
     /// To share an event costs more than to copy one of so many bytes.

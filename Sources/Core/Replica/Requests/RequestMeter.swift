@@ -19,6 +19,9 @@ struct RequestMeter {
 
     init(clock: (@Sendable () -> Instant)?) { self.clock = clock }
 
+    /// True between `begin` and `stop`. The caller must stop the meter before the replica becomes idle, or the next request is charged the idle time.
+    var isMeasuring: Bool { lapBegan != nil || work.noted > 0 }
+
     mutating func begin() {
         if lapBegan == nil, let clock { lapBegan = clock() }
     }

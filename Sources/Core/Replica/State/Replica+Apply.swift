@@ -56,6 +56,7 @@ extension Replica {
         }
         guard let request = CommittedRequest(decoding: data) else { return applyV2(data, of: entry, into: &effects) }
         if request.kind == .v2 { return applyV2(data.subscripted(request.body), of: entry, into: &effects) }
+        if request.isAmbiguous(in: data) { noteAmbiguousEntry(at: entry.index) }
         let call = CallOutcomes.id(in: data)
         guard let waiter = proposals.take(request.id), waiter.ticket != 0 else {
             let applied: AppliedRequest

@@ -136,6 +136,7 @@ extension Replica {
         replica.published.joined = found.remotes
         if found.retained != nil { replica.snapshots.receiving.replacesLost = LostDatabaseReminder(now: now) }
         replica.monitors.unixOffset = wallMilliseconds &* 1_000_000 &- now.nanoseconds
+        replica.findAmbiguousEntry(in: found.entries)
         replica.beginAffairs()
         return RecoveredMember(replica: replica, writer: writer)
     }

@@ -44,7 +44,7 @@ extension Replica {
         case .differs: refuseV2(ticket, V2Error(.unauthorized, V2Store.refusalV2), responses)
         case .failed(let text): throw .other(text)
         case .refused: throw .grpc(.requestTooManyRequests)
-        case .signed: preconditionFailure("no token is signed for a v2 request")
+        case .signed, .unchanged: preconditionFailure("a v2 request neither signs a token nor changes a v3 password")
         }
     }
 }

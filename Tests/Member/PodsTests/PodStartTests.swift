@@ -98,7 +98,39 @@ struct PodStartTests {
         #expect(scene.step(1) == .restart)
         scene.idle(1, index: 5)
         #expect(scene.reason(1) != "")
+        #expect(scene.step(0) == .moveDataAside)
+        scene.pods[0]?.data = nil
         #expect(scene.step(0) == .useStaged)
+    }
+
+    @Test func `a restored cluster waits for a pod that may have joined the earlier cluster`() {
+        var scene = PodScene(logs: [nil, nil])
+        scene.place(OwnPod(number: 1, uid: "uid", start: .joining))
+        scene.state.record = scene.state.record.replacingAll(with: ClusterID(2))
+        scene.pods[0]?.staged = ClusterID(2)
+        #expect(scene.reason(0).contains("etcd-1 still runs"))
+        #expect(scene.step(1) == .restart)
+        scene.idle(1)
+        #expect(scene.step(0) == .useStaged)
+    }
+
+    @Test func `pods with different clusters and no record say how to keep one cluster`() {
+        var scene = PodScene(serving: 1)
+        scene.state.record = ClusterRecord()
+        scene.state.replicas = 3
+        #expect(!scene.reason(0).contains("delete"))
+        scene.place(OwnPod(number: 2, uid: "uid", data: VolumeData(cluster: ClusterID(2), member: PodScene.id(2), voters: [])))
+        #expect(scene.reason(0).contains("choose the cluster to keep"))
+    }
+
+    @Test func `a forced member that was joined too early says how to repeat the recovery`() {
+        var scene = PodScene(serving: 1)
+        scene.state.record.survivor = PodScene.id(0)
+        scene.pods[0]?.start = .forced
+        scene.pods[0]?.status?.members.append(.init(id: PodScene.id(1), pod: 1, isLearner: true, isLinked: true))
+        #expect(scene.reason(0).contains("kubectl delete pod --now etcd-0"))
+        scene.idle(0, index: 5)
+        #expect(scene.step(0) == .start(.forced))
     }
 
     @Test func `a removed member's data is moved aside, and another cluster's is left alone`() {

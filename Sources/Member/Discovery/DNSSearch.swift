@@ -50,7 +50,7 @@ struct DNSSearch {
                         "retry-in": .string(pause.text),
                     ])
             }
-            loop.pause(pause)
+            loop.pause(pause.jittered)
             pause = pause.backedOff(upTo: .seconds(10))
         }
     }

@@ -53,7 +53,7 @@ struct TokenSearch<Registry: FounderRegistry> {
                 logger.warn(
                     "retry connecting to discovery service",
                     ["place": .string(registry.place), "reason": .string(reason), "backoff": .string(pause.text)])
-                registry.pause(pause)
+                registry.pause(pause.jittered)
                 pause = pause.backedOff(upTo: .seconds(30))
             }
         }

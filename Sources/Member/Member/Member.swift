@@ -424,7 +424,7 @@ package final class Member {
     private func failed(_ reason: String) {
         guard failure == nil else { return }
         failure = reason
-        logger.error("the member cannot go on", ["error": .string(reason)])
+        logger.error("the member cannot go on", ["error": .string(RecoveryAdvice(flags: flags).addingComposeCommand(to: reason))])
         loop.stop()
     }
 

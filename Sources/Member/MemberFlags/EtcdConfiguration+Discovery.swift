@@ -89,11 +89,12 @@ extension EtcdConfiguration {
             discovery = .cluster(try RunningCluster(flags))
         }
         fallsBackToProxy = flags.text("discovery-fallback") == "proxy"
-        let joinsByList: Bool = ways == ["initial-cluster"] && initialClusterState == .existing
+        let mustBootstrap: Bool = flags.isSet("initial-cluster-state") && initialClusterState == .new
+        let joinsByList: Bool = ways == ["initial-cluster"] && !mustBootstrap
         joinsWhenAdded = flags.bool("join-when-added") && joinsByList
         // This is no error, since a user's Compose file may give our fourth member another way to join.
         if flags.bool("join-when-added"), !joinsByList {
-            notes.append("\(flags.describe("join-when-added")) has no effect without --initial-cluster and --initial-cluster-state=existing")
+            notes.append("\(flags.describe("join-when-added")) has no effect without --initial-cluster, or with --initial-cluster-state=new")
         }
         if !flags.text("join-stateful-set").isEmpty, flags.list("join").isEmpty {
             notes.append("\(flags.describe("join-stateful-set")) has no effect without --join")

@@ -69,6 +69,7 @@ package struct EtcdConfiguration: Sendable {
     package var defragmentsByItself = true
     /// Nil: the data directory decides.
     package var keepsBbolt: Bool?
+    package var isInCompatImage: Bool = false
     /// Nil: learners are promoted only on request.
     package var learnerAutoPromotion: Interval?
     package var servesAsLearner = false

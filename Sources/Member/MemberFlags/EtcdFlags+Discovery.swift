@@ -17,7 +17,8 @@ extension EtcdFlags {
             "StatefulSet of Kubernetes in which this member runs. With join, its pods then bootstrap, scale, stop and recover by themselves."),
         .init(
             "join-when-added", .bool, "false", section,
-            "Wait until another member of initial-cluster lists this one, instead of failing. Needs initial-cluster-state existing; not in etcd."),
+            "Wait until another member of initial-cluster lists this one, instead of failing. If initial-cluster-state is not set, the members "
+                + "of initial-cluster bootstrap the cluster, and any other member waits; not in etcd."),
         .init(
             "discovery-srv", .string, "", section,
             "Domain whose DNS records list the members: _etcd-server-ssl._tcp for those with TLS, _etcd-server._tcp for others."),

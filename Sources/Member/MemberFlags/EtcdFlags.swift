@@ -113,7 +113,8 @@ package enum EtcdFlags {
             "Shrink the database file when most of it is free, one member at a time; not in etcd."),
         .init(
             "keep-bbolt", .bool, "false", "Database and history",
-            "Keep member/snap/db current, so that upstream etcd can start on this directory. On after an import from etcd, until set to false; not in etcd."
+            "Keep member/snap/db current, so that upstream etcd can start on this directory. On after an import from etcd, and for new data in the "
+                + "compat image, until set to false; not in etcd."
         ),
         .init("quota-backend-bytes", .int, "0", "Database and history", "Database size at which writes are refused (0: 2 GiB; negative: no limit)."),
         .init(

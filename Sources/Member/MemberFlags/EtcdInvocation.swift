@@ -35,6 +35,7 @@ package enum EtcdInvocation: Sendable {
             try bitnami.complete(&settings, of: EtcdFlags.set)
             var configuration = try EtcdConfiguration(settings)
             (configuration.rootPassword, configuration.imageNote) = (rootPassword, bitnami.note)
+            configuration.isInCompatImage = bitnami.isCompatImage
             self = .serve(configuration, warnings: settings.warnings + configuration.warnings + EtcdInvocation.replacedValues(settings))
         }
     }

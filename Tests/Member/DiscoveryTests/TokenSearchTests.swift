@@ -73,7 +73,10 @@ private final class ScriptedRegistry: FounderRegistry {
         let registry = ScriptedRegistry(size: 1)
         registry.failures = [.passing("down"), .passing("down"), .passing("down")]
         #expect(try search(registry).get() == "a=http://a:1")
-        #expect(registry.pauses == [.seconds(1), .seconds(2), .seconds(4)])
+        #expect(registry.pauses.count == 3)
+        for (pause, milliseconds) in zip(registry.pauses, [1000, 2000, 4000] as [Int64]) {
+            #expect((Interval.milliseconds(milliseconds * 3 / 4)...Interval.milliseconds(milliseconds * 5 / 4)).contains(pause))
+        }
     }
 
     @Test func `waits that end at once do not make a member ask at full speed`() throws {

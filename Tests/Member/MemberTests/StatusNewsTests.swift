@@ -40,7 +40,7 @@ import Testing
         #expect(told(none, mine) == ["info: a became leader at term 7"])
         #expect(told(none, others) == ["info: raft.node: a elected leader b at term 7"])
         #expect(told(mine, others) == ["info: raft.node: a changed leader from a to b at term 7"])
-        #expect(told(others, none) == ["warn: raft.node: a lost leader b at term 7"])
+        #expect(told(others, none) == ["info: raft.node: a lost leader b at term 7"])
         let news = StatusNews.between(none, others, me: me)
         #expect(news[0].fields.contains { $0.key == "leader-name" && $0.value == .string("two") })
     }

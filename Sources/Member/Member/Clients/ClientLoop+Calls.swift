@@ -62,7 +62,9 @@ extension ClientLoop: GRPCService {
             return server.finish(stream, code: GRPCCode.unavailable, message: Etcdserverpb.StatusResponse.diskStalled)
         }
         if metadata.hasLeader {
-            guard shared.expectsLeader else { return server.finish(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
+            // A watch waits for the first election, because etcd accepts no connection before it. The Go client would take the refusal as final.
+            let awaitsFirstLeader: Bool = method == .watch && shared.service == .starting && !shared.isLeaderless
+            guard shared.expectsLeader || awaitsFirstLeader else { return server.finish(stream, code: GRPCCode.unavailable, message: Self.noLeader) }
             calls.leaderBound.insert(stream)
         }
         if !metadata.tokenBytes.isEmpty { calls.tokens[stream] = Bytes(copying: metadata.tokenBytes) }
@@ -71,6 +73,8 @@ extension ClientLoop: GRPCService {
         case .bidirectional(.watch):
             calls.streams[stream] = .watch(unreported: 0)
             if !metadata.tokenBytes.isEmpty { link.signal(stream, .watchOpened(caller: link.caller(stream, token: metadata.tokenBytes))) }
+            // Only etcd's Go client and ours send this field.
+            if !metadata.clientAPIVersionBytes.isEmpty { link.signal(stream, .watchResumes) }
         case .serverStream(.leaders): calls.streams[stream] = .observe
         case .serverStream(.range): calls.streams[stream] = .range(isAsked: false)
         case .serverStream(.snapshot): calls.streams[stream] = .snapshot(nil)

@@ -100,6 +100,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
 
     /// Once in every turn of the loop: what other threads have for it.
     func turn(now: Instant) {
+        assert(loop.isOwnedByThisThread)
         if shared.isLeaderless, !calls.leaderBound.isEmpty { endLeaderBound() }
         if shared.isLeftBehind { endWatches() }
         if shared.service != service { follow(shared.service) }

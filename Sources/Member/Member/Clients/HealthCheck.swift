@@ -4,6 +4,7 @@ import EtcdHTTP
 import EtcdPlatform
 import MemberFlags
 import Peer
+import Service
 
 /// `etcd healthcheck`: whether a member is alive, for containers, whose images hold no other program to ask with.
 ///
@@ -15,11 +16,12 @@ import Peer
 enum HealthCheck {
     static let help = """
         Usage:
-          etcd healthcheck [--endpoint URL] [--quorum] [--wait DURATION]
+          etcd healthcheck [--endpoint URL] [--quorum] [--wait DURATION] [--alarm-wait DURATION] [--path PATH]
 
         Asks a member whether it is alive and exits with 0 if it is, with 1 if not. Without --endpoint it asks the member that
         runs as process 1 of this container. With --quorum the member must also serve a linearizable read, and have no alarm.
-        With --wait, or ETCD_HEALTHCHECK_WAIT, it asks again for so long before it fails.
+        With --wait, or ETCD_HEALTHCHECK_WAIT, it asks again for so long before it fails. --alarm-wait shortens that time
+        while the cluster has an alarm. --path requests another page, such as /faults of etcd-backup, etcd-confd and etcd-metad.
         """
 
     private static let flags = FlagSet(
@@ -28,6 +30,8 @@ enum HealthCheck {
             FlagDefinition("endpoint", .urls, "", "General", "The member's client URL."),
             FlagDefinition("quorum", .bool, "false", "General", "Fail unless the member serves."),
             FlagDefinition("wait", .duration, "0s", "General", "How long to ask again."),
+            FlagDefinition("alarm-wait", .duration, "0s", "General", "How long to ask again while the cluster has an alarm."),
+            FlagDefinition("path", .string, "", "General", "The page to request."),
         ])
 
     /// Returns the exit status.
@@ -39,15 +43,36 @@ enum HealthCheck {
         do throws(UsageError) {
             let settings = try flags.parse(arguments, environment: ProcessEnvironment.all.filter { $0.name == "ETCD_HEALTHCHECK_WAIT" })
             let limit: Instant = Clock.now + settings.duration("wait")
-            while ask(try target(settings), needsQuorum: settings.bool("quorum")) != 0 {
-                guard Clock.now < limit else { return 1 }
+            let alarmWait: Interval = settings.duration(settings.isSet("alarm-wait") ? "alarm-wait" : "wait")
+            let path: String = try path(settings)
+            var alarmSince: Instant?
+            while true {
+                let outcome: Outcome = ask(try target(settings), for: path)
+                guard outcome != .healthy else { return 0 }
+                alarmSince = outcome == .alarm ? alarmSince ?? Clock.now : nil
+                let hasAlarmLasted: Bool = alarmSince.map { $0 + alarmWait <= Clock.now } ?? false
+                guard Clock.now < limit, !hasAlarmLasted else { return 1 }
                 Waker().park(until: Clock.now + .milliseconds(250))
             }
-            return 0
         } catch {
             StandardStreams.errorLine(error.message)
             return error.status
         }
+    }
+
+    private enum Outcome { case healthy, alarm, failed }
+
+    private static let livenessPath: String = "/livez"
+
+    private static func path(_ settings: FlagSettings) throws(UsageError) -> String {
+        let path: String = settings.text("path")
+        guard !path.isEmpty else { return settings.bool("quorum") ? "/health" : livenessPath }
+        guard !settings.bool("quorum") else { throw UsageError("--quorum requests /health, and --path another page: give only one of them") }
+        let isPlainText: Bool = path.utf8.allSatisfy { (UInt8(ascii: "!")...UInt8(ascii: "~")).contains($0) }
+        guard path.hasPrefix("/"), isPlainText else {
+            throw UsageError("--path is \(GoText.quote(path)): write the path of a URL, such as /faults")
+        }
+        return path
     }
 
     /// Where to ask, and the certificate to show there.
@@ -67,11 +92,12 @@ enum HealthCheck {
         return !names.contains("replica\n")
     }
 
-    private static func ask(_ target: Target, needsQuorum: Bool) -> Int32 {
+    private static func ask(_ target: Target, for path: String) -> Outcome {
+        let checksLiveness: Bool = path == livenessPath
         // Such a member takes connections and answers none: asking it would take longer than a health check may.
         if target.isMember, isStarting(tasks: "/proc/\(target.process)/task") {
             StandardStreams.outputLine("the member is starting; its log says what it waits for")
-            return needsQuorum ? 1 : 0
+            return checksLiveness ? .healthy : .failed
         }
         if let file = target.keyPassphraseFile { KeyPassphrase.use(file: file) }
         let url = target.url
@@ -79,30 +105,37 @@ enum HealthCheck {
         settings.verifiesPeer = false
         settings.identity = target.identity
         let credentials = TLSCredentials(.client, settings, purpose: "health check", logger: Logger(level: .error))
-        var request = HTTP1ClientRequest("GET", needsQuorum ? "/health" : "/livez")
+        var request = HTTP1ClientRequest("GET", path)
         request.deadline = .seconds(4)
         switch PooledHTTPClient.sendNow(request, to: [url], dialer: .secure(credentials, application: nil), proxies: .direct) {
-        case .failure(let failure) where !needsQuorum && url.isTLS && failure.reason.hasSuffix("tls: certificate required"):
+        case .failure(let failure) where checksLiveness && url.isTLS && failure.reason.hasSuffix("tls: certificate required"):
             StandardStreams.outputLine("\(url.text) is alive: it asks for a certificate")
-            return 0
+            return .healthy
         case .failure(let failure):
             StandardStreams.errorLine("\(url.text) does not answer: \(failure.reason)")
-            return 1
+            return .failed
         case .success(let response):
             let text = String(decoding: response.body.span.array, as: UTF8.self)
             guard response.status == 200 else {
                 StandardStreams.errorLine("\(url.text) is not well (HTTP status \(response.status)): \(text)")
-                return 1
+                return HealthAnswer(text).alarm == nil ? .failed : .alarm
             }
-            StandardStreams.outputLine("\(url.text) is \(needsQuorum ? "healthy" : "alive")")
-            return 0
+            StandardStreams.outputLine("\(url.text) is \(checksLiveness ? "alive" : "healthy")")
+            return .healthy
         }
     }
 
     private static func target(_ settings: FlagSettings) throws(UsageError) -> Target {
         guard let url = settings.urls("endpoint").first else { return try targetOfContainer() }
         let member = url.isTLS ? try? targetOfContainer() : nil
-        return Target(url: url, identity: member?.identity, keyPassphraseFile: member?.keyPassphraseFile)
+        return Target(url: url, identity: member?.identity ?? proxyIdentity, keyPassphraseFile: member?.keyPassphraseFile)
+    }
+
+    /// The certificate of a gateway in this container. The member behind the gateway may demand one.
+    private static var proxyIdentity: TLSSettings.Identity? {
+        let variables: Variables = Variables(ProcessEnvironment.all)
+        guard let certificate = variables["ETCD_PROXY_CERT"], let key = variables["ETCD_PROXY_KEY"] else { return nil }
+        return TLSSettings.Identity(certificateFile: certificate, keyFile: key)
     }
 
     /// That of process 1. The compat image has a shell, which may have started the member: there it is the first process that is one.

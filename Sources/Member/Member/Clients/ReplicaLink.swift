@@ -33,6 +33,7 @@ final class ReplicaLink {
     /// Adds a gRPC request to the batch of this turn, from inside the call that brings it.
     @inline(__always)
     func add(_ stream: StreamHandle, _ method: RequestMethod, _ message: RawSpan, token: RawSpan) {
+        assert(loop.isOwnedByThisThread)
         let client = server.servedClient
         if client != batch.lastClient || !batch.isText(token, at: batch.lastToken) {
             batch.lastCaller = caller(stream, token: token)
@@ -54,12 +55,14 @@ final class ReplicaLink {
 
     /// The loop has taken these answers.
     func took(_ answers: borrowing ResponseBatch) {
+        assert(loop.isOwnedByThisThread)
         deliveredBytes += answers.block.count
         if replica.backlog.remove(answers) { replica.post(.input(.tick)) }
     }
 
     /// Hands the batch to the replica.
     func send() {
+        assert(loop.isOwnedByThisThread)
         guard !batch.isEmpty else { return }
         replica.bring(.requests(batch.take(loop: index, deliveredBytes: deliveredBytes, queuedBytes: server.unreadBytes)), in: loop)
     }

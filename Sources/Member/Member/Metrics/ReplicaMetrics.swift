@@ -36,6 +36,10 @@ final class ReplicaMetrics: Sendable {
             ("etcd_swift_disk_stalled", "1 while the disk of the log or the database does not answer, 0 otherwise.", { $0.isDiskStalled }),
             ("etcd_swift_disk_nearly_full", "1 while the disk of the log is nearly full, 0 otherwise.", { $0.isDiskLow }),
             (
+                "etcd_swift_split_brain", "1 while this member and a peer serve different histories of the cluster, 0 otherwise.",
+                { $0.isInSplitBrain }
+            ),
+            (
                 "etcd_swift_shut_out", "1 while this member serves nothing because another site has taken over, 0 otherwise.",
                 { $0.service == .shutOut }
             ),

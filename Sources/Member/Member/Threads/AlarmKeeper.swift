@@ -26,6 +26,7 @@ final class AlarmKeeper: TimerHandler, TurnHandler {
 
     /// At the end of each turn.
     func turn(now: Instant) {
+        assert(loop.isOwnedByThisThread)
         guard !isSuspended else { return giveUp() }
         let due = replica.alarm.due
         // Another thread's timer would wake the loop. Under load a follower's tick moves with every message, and the timer follows in steps.
@@ -37,6 +38,7 @@ final class AlarmKeeper: TimerHandler, TurnHandler {
     func giveUp() { keep(until: .distantFuture) }
 
     private func keep(until time: Instant) {
+        assert(loop.isOwnedByThisThread)
         guard time != keptAt else { return }
         loop.cancel(timer)
         timer = time == .distantFuture ? .none : loop.schedule(time, self)

@@ -46,6 +46,8 @@ struct LogDriver: ~Copyable {
     let metrics: MemberMetrics
     var space: SpaceGuard
     private var places: PlaceWatch
+    /// The id of the log's thread, which creates the driver.
+    private let ownThread: UInt = Thread.currentID
     /// While there are writes, the log's own thread looks so often whether one of another thread is held up.
     let lookInterval: Interval
     private var slowSyncs = LogLimiter()
@@ -100,6 +102,7 @@ struct LogDriver: ~Copyable {
 
     /// A turn of the log's own thread, with all that has come. Returns when the next one is due; nil: the log has ended.
     mutating func turn(_ inbox: Inbox<Work>, _ receivers: inout [Waker]) -> Instant? {
+        assert(Thread.currentID == ownThread, "only the log's own thread may take a long turn")
         guard !hasEnded else { return nil }
         inbox.drain(into: &work)
         let isShort = isShort
@@ -122,8 +125,10 @@ struct LogDriver: ~Copyable {
     }
 
     /// A turn of another thread, if it is short. The caller then sees to `receivers`. False: the log's own thread is needed.
-    mutating func shortTurn(_ inbox: Inbox<Work>, _ receivers: inout [Waker]) -> Bool {
-        inbox.drain(into: &work)
+    mutating func shortTurn(_ log: LogInbox, _ receivers: inout [Waker]) -> Bool {
+        assert(log.isHeldByThisThread, "a shared turn of the log needs its lock")
+        assert(!replica.isHeldByThisThread, "a thread that has the replica must not write the log")
+        log.inbox.drain(into: &work)
         guard !work.isEmpty, !hasEnded else { return true }
         guard Clock.now < looksAt, lastSync < Self.shortSync, isShort else { return false }
         takeTurn()

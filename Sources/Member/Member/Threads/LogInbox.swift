@@ -23,7 +23,7 @@ final class LogInbox: SpareTimeWork {
             driver.withLockIfAvailable { driver in
                 loopWritesSince.store(Clock.now.nanoseconds, ordering: .relaxed)
                 defer { loopWritesSince.store(0, ordering: .relaxed) }
-                return driver?.shortTurn(inbox, &receivers) ?? false
+                return driver?.shortTurn(self, &receivers) ?? false
             } ?? false
         // Work that has come meanwhile has woken the log's thread, but it did not get the lock.
         if !isDone || !inbox.isEmpty { inbox.waker.wake() }

@@ -52,7 +52,7 @@ final class PasswordService: Sendable {
         }
         var isAccepted = false
         switch work.task {
-        case .hash: isAccepted = worker.submit { [self] in answer(work, result(of: work.task)) }
+        case .hash, .change: isAccepted = worker.submit { [self] in answer(work, result(of: work.task)) }
         case .sign: isAccepted = signer.submit { [self] in answer(work, result(of: work.task)) }
         case .compare(let password, let hash):
             isAccepted = comparing.withLock { waiting in
@@ -97,6 +97,13 @@ final class PasswordService: Sendable {
 
     private func answer(_ work: PasswordWork, _ result: PasswordResult) { replica.post(.input(.passwordDone(work.id, result))) }
 
+    /// Setting a password again is also how an operator raises the cost of its hash, or replaces a hash that is too costly to check.
+    private func isUnchanged(_ password: [UInt8], _ stored: [UInt8]) -> Bool {
+        let hasValidLength: Bool = password.count >= lengthMin && password.count <= PasswordHash.passwordBytesMax
+        let hasUsableCost: Bool = PasswordHash.cost(of: stored).map((cost...max(cost, Self.costMax)).contains) ?? false
+        return hasValidLength && hasUsableCost && PasswordHash.matches(password, stored)
+    }
+
     private func result(of task: PasswordWork.Task) -> PasswordResult {
         switch task {
         case .hash(let password):
@@ -107,6 +114,8 @@ final class PasswordService: Sendable {
                 logger.warn("a user got a short password, which is easily guessed; --min-password-length refuses such passwords")
             }
             do throws(PasswordError) { return .hashed(try PasswordHash.make(password, cost: cost)) } catch { return .failed(error.description) }
+        case .change(let password, let stored):
+            return isUnchanged(password, stored) ? .unchanged : result(of: .hash(password: password))
         case .compare(let password, let hash):
             if let found = PasswordHash.cost(of: hash), found > max(cost, Self.costMax) {
                 return .failed("etcdserver: the user's password is stored with cost \(found) and would take minutes to check; set it anew")

@@ -92,6 +92,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     /// Once in every turn: what other threads have posted.
     func turn(now: Instant) {
+        assert(loop.isOwnedByThisThread)
         if !loop.isHelped, isReceivingDatabase != transport.isReceivingDatabase {
             isReceivingDatabase.toggle()
             keeper.isSuspended = isReceivingDatabase
@@ -144,6 +145,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     // MARK: From the peers
 
     func received(_ messages: [Message]) {
+        assert(loop.isOwnedByThisThread)
         shared.traffic.received(messages)
         if arrived.isEmpty { arrived = messages } else { arrived.append(contentsOf: messages) }
         if !origins.isEmpty { adoptOrigin() }
@@ -163,6 +165,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     var hasLeader: Bool { shared.hasLeader }
 
     func posted(_ messages: [Message]) {
+        assert(loop.isOwnedByThisThread)
         shared.traffic.received(messages)
         posted.append(contentsOf: messages)
     }
@@ -197,6 +200,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     func answered(_ call: UInt64, _ answer: PeerAnswer) { replica.post(.input(.callAnswered(call, answer))) }
 
     func requested(_ request: PeerRequest) {
+        assert(loop.isOwnedByThisThread)
         let range = ByteRange(offset: bytes.count, count: request.body.count)
         bytes.append(request.body.span)
         requests.append(Request(ticket: request.token, method: request.question, range: range))
@@ -252,6 +256,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     }
 
     private func handOver() {
+        assert(loop.isOwnedByThisThread)
         if !arrived.isEmpty {
             if arrived.allSatisfy(Self.mayWait) { loop.forgiveWork() }
             replica.bring(.input(.peer(exchange(&arrived, with: []))), in: loop)

@@ -16,6 +16,8 @@ import Synchronization
 /// One thread at a time has it: usually the replica's own, for a short turn also one that brings something (`ReplicaInbox`).
 struct ReplicaDriver: ~Copyable {
     private var replica: Replica
+    /// The id of the replica's thread, which creates the driver.
+    private let ownThread: UInt = Thread.currentID
     let log: Inbox<LogDriver.Work>
     let background: Inbox<BackgroundThread.Work>
     let peers: Mailbox<PeerWork>
@@ -93,6 +95,7 @@ struct ReplicaDriver: ~Copyable {
     /// A turn of the replica's own thread, with all that has come. False: it was the last one, as the member ends. What was acknowledged is in the log
     /// then, and the last batch for the database has gone out.
     mutating func turn(_ inbox: ReplicaInbox) -> Bool {
+        assert(Thread.currentID == ownThread, "only the replica's own thread may take a long turn")
         guard !hasEnded else { return false }
         inbox.inbox.drain(into: &inputs)
         let now = Clock.now
@@ -153,6 +156,7 @@ struct ReplicaDriver: ~Copyable {
     /// A turn of another thread, if all that has come is short. The caller then sees to `receivers`. False: the replica's own
     /// thread is needed, for what has come or for what is due before it wakes by itself.
     mutating func shortTurn(_ inbox: ReplicaInbox, _ receivers: inout [Waker]) -> Bool {
+        assert(inbox.isHeldByThisThread, "a shared turn of the replica needs its lock")
         inbox.inbox.drain(into: &inputs)
         guard !inputs.isEmpty, !hasEnded else { return true }
         let size = size

@@ -73,6 +73,8 @@ final class ReplicaInbox: Sendable {
         if sharesTurns { inbox.waker.helper = { [unowned self] in takeTurn(in: nil) } }
     }
 
+    var isHeldByThisThread: Bool { driver.isHeldByThisThread }
+
     /// Stops the process unless the calling thread has the replica.
     func assertOwner() { precondition(driver.isHeldByThisThread, "the replica is used by a thread that does not have its turn") }
 
@@ -132,6 +134,7 @@ final class ReplicaInbox: Sendable {
 
     /// Runs `body` between two turns, while the replica has no view of the database.
     func withoutReader(_ body: @Sendable () -> Bool) -> Bool {
+        assert(!isHeldByThisThread && !log.isHeldByThisThread, "a thread that has the replica or the log must not wait for the replica")
         // Others may have left their turns to the thread that had the lock.
         defer { inbox.waker.wake() }
         return driver.withLock { $0?.withoutReader(body) ?? body() }

@@ -20,7 +20,7 @@ extension StatusNews {
         note(\.isDiskStalled, .disk, begins: "the disk of \(own) stalled", ends: "the disk of \(own) answers again")
         note(\.isDiskLow, .disk, begins: "the disk of \(own) is nearly full", ends: "the disk of \(own) has room again")
         let cause: String = new.service == .shutOut ? "shut out, because another site has taken over" : "fenced, because another history goes on"
-        note(\.service.isFenced, .member, begins: "\(own) is \(cause)", ends: "")
+        note(\.service.isFenced, .member, begins: "\(own) is \(cause)", ends: "\(own) is no longer fenced")
         if hasBeenReady, let takeover = new.takeover, takeover != old.takeover {
             let detail: String = "site \(takeover.site), after revision \(takeover.sharedRevision)"
             events.append(TimelineEvent(.member, .critical, "a site took over, and went on from revision \(takeover.revision)", detail: detail))

@@ -62,8 +62,9 @@ struct StatusNews {
         ]
         if new.isLeader { return StatusNews(.info, "\(me.hex) became leader at term \(term)", fields) }
         if new.leader == .zero {
+            // As in etcd, this is no warning, because every planned transfer of the leadership passes through it.
             return StatusNews(
-                .warn, "raft.node: \(me.hex) lost leader \(old.leader.hex) at term \(term)",
+                .info, "raft.node: \(me.hex) lost leader \(old.leader.hex) at term \(term)",
                 ["local-member-id": .hex(me.rawValue), "lost-leader-name": .string(name(old.leader, old)), "term": .uint(term)])
         }
         guard old.leader != .zero, old.leader != new.leader else {

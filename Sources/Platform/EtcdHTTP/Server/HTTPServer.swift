@@ -213,6 +213,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
 
     /// Takes over an accepted, non-blocking socket. `layer` is what its bytes pass through.
     package func adopt(_ descriptor: Int32, layer: (any ByteStreamLayer)? = nil) {
+        assert(loop.isOwnedByThisThread)
         guard hasRoom || makeRoom(for: descriptor) else { return }
         assign(to: seat)
         take(descriptor, layer: layer, .all)
@@ -407,6 +408,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     /// Stops accepting, asks clients for no more calls, and waits for running ones; at `deadline` what is left is cut off. The
     /// delegate's `drained` says when the last connection is closed.
     package func beginDrain(deadline: Instant) {
+        assert(loop.isOwnedByThisThread)
         guard !isDraining else { return }
         isDraining = true
         for acceptor in acceptors { acceptor.cancel() }
@@ -418,6 +420,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
 
     /// Closes everything at once and leaves the loop; the services are told of their open calls.
     package func shutDown() {
+        assert(loop.isOwnedByThisThread)
         for acceptor in acceptors { acceptor.cancel() }
         acceptors.removeAll()
         for connection in connections { connection?.close() }

@@ -87,7 +87,7 @@ struct ProxyServer {
                     "endpoints": .strings(channel.configuration.endpoints.map(\.text)),
                 ])
             settings.console?.announce(settings.listenURLs, listeners, to: logger)
-            let notice: ReadyNotice? = ReadyNotice(settings.readyNotice, on: loop) { directory.members.contains(where: \.state.isFit) }
+            let notice: ReadyNotice? = ReadyNotice(settings.readyNotice, on: loop, dialer: dialer) { directory.fitMemberURLs }
             defer { withExtendedLifetime(notice) {} }
             let memoryReturn = MemoryReturn(on: loop)
             try service.run { _ in

@@ -178,6 +178,29 @@ import Testing
             proxy.take(0).flatMap(\.events).map(\.text) == ["put a@2", "put a@3", "put a@4", "put a@5", "delete a@6", "put a@7"])
     }
 
+    @Test func `a lagging member that answers no question still serves the watches`() {
+        var proxy = ModelProxy(SharedWatchLimits(), members: 2)
+        proxy.reachable = [0]
+        proxy.open(0, needsLeader: true)
+        proxy.create(0, "a")
+        proxy.cluster.write(puts: ["b"])
+        proxy.settle()
+        proxy.cluster.applied[1] = 1
+        proxy.reachable = [1]
+        let links = proxy.streams.keys.sorted()
+        for link in links { proxy.disconnect(link) }
+        proxy.turn(after: .seconds(1))
+        for link in links { while proxy.streams[link]?.isIdle == false { proxy.arrive(link) } }
+        // The stream stays open, and only the questions fail.
+        proxy.reachable = []
+        for _ in 0..<100 {
+            proxy.turn(after: .milliseconds(100))
+            proxy.answerQuestion()
+        }
+        let questions = proxy.watches.links.values.first?.lastQuestion ?? 0
+        #expect(proxy.ended.isEmpty && questions > 2)
+    }
+
     @Test func `a compaction ends only watches that need what it has removed`() {
         var proxy = make(clients: 2)
         for _ in 0..<9 { proxy.cluster.write(puts: ["a"]) }

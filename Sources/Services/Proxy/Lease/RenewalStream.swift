@@ -17,6 +17,7 @@ final class RenewalStream: GRPCClientCallHandler, TimerHandler {
     private var call: GRPCClientCall?
     /// The stream will be opened again after a moment.
     private var reopening = TimerID.none
+    private var backoff = Backoff(first: .milliseconds(50))
     private var isReopening: Bool { reopening != .none }
     private var watch = TimerID.none
     private static let (reopenTag, watchTag): (UInt64, UInt64) = (0, 1)
@@ -102,6 +103,7 @@ final class RenewalStream: GRPCClientCallHandler, TimerHandler {
 
     func received(_ message: Bytes, on call: GRPCClientCall) {
         guard call === self.call, let response = try? Etcdserverpb.LeaseKeepAliveResponse(decoding: message) else { return }
+        backoff.reset()
         let (deliveries, again) = renewals.answered(response.id, message, now: now)
         if again { send(response.id) }
         for delivery in deliveries { relay.server.send(StreamHandle(rawValue: delivery.stream), message: delivery.answer) }
@@ -119,7 +121,7 @@ final class RenewalStream: GRPCClientCallHandler, TimerHandler {
             || relay.channel.isRefusedByLearner(status, call.connection)
         guard isPassing, call.connection != nil, status.message != GRPCError.noLeader.text else { return endAll(status) }
         guard needsMember else { return }
-        reopening = relay.channel.loop.schedule(now + .milliseconds(50), self, tag: Self.reopenTag)
+        reopening = relay.channel.loop.schedule(now + backoff.next(), self, tag: Self.reopenTag)
     }
 
     // MARK: Time

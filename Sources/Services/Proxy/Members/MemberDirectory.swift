@@ -42,6 +42,11 @@ final class MemberDirectory: TimerHandler {
     private(set) var members: [(endpoint: Endpoint, state: State)] = []
     /// `members`, with the reserves marked.
     var standings: [(endpoint: Endpoint, state: State)] { members.map { reserves.contains($0.endpoint) ? ($0.endpoint, .reserve) : $0 } }
+    /// The URLs for HTTP requests to the members that have shown that they take calls. Nil if no member has.
+    var fitMemberURLs: [TransportURL]? {
+        let fit: [Endpoint] = members.filter(\.state.isFit).map(\.endpoint)
+        return fit.isEmpty ? nil : fit.compactMap { $0.url(isTLSDefault: channel.configuration.security.isDefault) }
+    }
     /// Is called with the endpoints of all members when they have changed.
     var onChange: (([Endpoint]) -> Void)?
     /// Is called when `members` has changed in any way.
@@ -72,6 +77,8 @@ final class MemberDirectory: TimerHandler {
     /// Members that have not answered the last question yet.
     private var asked: Set<Endpoint> = []
     private var sides: MemberSides = MemberSides()
+    /// For how many pulses in a row the other members have contradicted each endpoint.
+    private var contradictions: [Endpoint: Int] = [:]
     private var follower: RecordsFollower?
     private var peers: PooledHTTPClient?
     private var pages: PooledHTTPClient?
@@ -87,6 +94,7 @@ final class MemberDirectory: TimerHandler {
 
     /// Between two questions to a member, and at most until its answer: whatever happens to it is noticed within twice this time.
     private static let pulse = Interval.milliseconds(450)
+    private static let pulsesBeforeWarning: Int = 4
 
     init(_ channel: Channel, _ source: MemberSource, _ own: OwnAddresses, metrics: ProxyMetrics, logger: Logger) {
         self.channel = channel
@@ -121,6 +129,18 @@ final class MemberDirectory: TimerHandler {
         for member in members where asked.insert(member.endpoint).inserted { ask(member.endpoint, now) }
         if !isRefreshing, refreshAt <= now { refresh(now) }
         addKnownOnes(now)
+        warnOfStrangers()
+    }
+
+    /// Right after an election, a member's new answer may contradict the older answers of the others. That is split brain only if it lasts until all
+    /// members have answered again.
+    private func warnOfStrangers() {
+        contradictions = contradictions.filter { sides.contradicted.contains($0.key) }
+        for endpoint in sides.contradicted {
+            contradictions[endpoint, default: 0] += 1
+            guard contradictions[endpoint] == Self.pulsesBeforeWarning else { continue }
+            logger.warn("an endpoint gets no calls", ["endpoint": .string(endpoint.text), "reason": .string(State.stranger.rawValue)])
+        }
     }
 
     // MARK: For plain requests
@@ -200,7 +220,6 @@ final class MemberDirectory: TimerHandler {
         count()
         // The first list has waited for a fit member.
         if source.followsIfAdvertised, ofCluster.isEmpty, state.isFit, !earlier.isFit, !isRefreshing { refresh(Clock.now) }
-        if state == .stranger { logger.warn("an endpoint gets no calls", ["endpoint": .string(endpoint.text), "reason": .string(state.rawValue)]) }
         if state.takesCalls != earlier.takesCalls {
             if state.takesCalls { generation += 1 }
             // The membership may be the reason.

@@ -15,6 +15,8 @@ struct MemberSides {
     }
 
     private(set) var strangers: Set<Endpoint> = []
+    /// The strangers that the latest answers contradict. A stranger is not among them while the other members elect a leader.
+    private(set) var contradicted: Set<Endpoint> = []
     /// Of the endpoints that answer; nil while one has no leader, or does not tell.
     private var sides: [Endpoint: Side?] = [:]
     /// A later answer of another member has agreed with these processes. If one names another leader now, it has only heard of an election
@@ -63,6 +65,7 @@ struct MemberSides {
         let outdated: Set<Endpoint> = Set(sides.keys.filter { histories.isOutdated($0.text) })
         let named: [Endpoint: Side] = sides.compactMapValues { $0 }.filter { !outdated.contains($0.key) }
         strangers.formUnion(outdated)
+        contradicted = outdated
         func size(of side: Side) -> Int { named.values.count(where: side.agrees) }
         for (endpoint, side) in named {
             let rivals: [Side] = named.values.filter { !$0.agrees(with: side) }
@@ -71,6 +74,7 @@ struct MemberSides {
                 strangers.remove(endpoint)
             } else if larger.contains(where: { !confirmed.contains(endpoint) || $0.isOfOtherCluster(than: side) }) {
                 strangers.insert(endpoint)
+                contradicted.insert(endpoint)
             }
         }
         // A stranger stays one while the others elect a leader. When they are all gone, it may be the cluster that an operator has forced.

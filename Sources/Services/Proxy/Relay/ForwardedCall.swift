@@ -44,6 +44,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
     private var isPartlyAnswered = false
     private var timer = TimerID.none
     /// Further attempts begin before that; nil before the first failure.
+    private var backoff = Backoff(first: .milliseconds(10))
     private var retriesUntil: Instant?
 
     /// What a client gets of a long answer at a time.
@@ -179,7 +180,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         retriesUntil = limit
         guard now < min(limit, deadline) else { return relay.failed(self, status) }
         // The next attempt goes to another member if there is one, and that may need a moment.
-        timer = relay.channel.loop.schedule(now + .milliseconds(10), self)
+        timer = relay.channel.loop.schedule(now + backoff.next(), self)
     }
 
     /// What a member, or a read-only proxy, says that does not know the form of a tracked call.

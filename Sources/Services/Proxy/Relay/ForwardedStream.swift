@@ -21,6 +21,7 @@ final class ForwardedStream: GRPCClientCallHandler, TimerHandler {
     private var requestBytes = 0
     private var isHalfClosed = false
     private var hasAnswered = false
+    private var backoff = Backoff(first: .milliseconds(10))
     private var retriesUntil: Instant?
 
     init(_ relay: GRPCRelay, _ method: GRPCMethod, _ stream: StreamHandle, of client: RelayClient, deadline: Instant) {
@@ -93,7 +94,7 @@ final class ForwardedStream: GRPCClientCallHandler, TimerHandler {
         retriesUntil = limit
         let isPassing = status.code == GRPCCode.unavailable || relay.channel.isRefusedByLearner(status, call.connection)
         guard !hasAnswered, call.connection != nil, isPassing, now < min(limit, deadline) else { return relay.finish(stream, status) }
-        timer = relay.channel.loop.schedule(now + .milliseconds(10), self)
+        timer = relay.channel.loop.schedule(now + backoff.next(), self)
     }
 
     func timerFired(_ tag: UInt64, now: Instant) { start() }

@@ -71,7 +71,7 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
 
     private func again(_ tag: UInt64, _ problem: String, _ reason: String) {
         logger.warn("\(problem); trying again", ["error": .string(reason)])
-        _ = channel.loop.schedule(channel.loop.now + .seconds(1), self, tag: tag)
+        _ = channel.loop.schedule(channel.loop.now + Interval.seconds(1).jittered, self, tag: tag)
     }
 
     // MARK: This proxy

@@ -38,7 +38,7 @@ final class TunnelMembers: TimerHandler {
 
     /// The members answer the gateway's questions.
     var isInformed: Bool { found != nil }
-    var hasFitMember: Bool { found?.directory.members.contains(where: \.state.isFit) ?? false }
+    var fitMemberURLs: [TransportURL]? { found?.directory.fitMemberURLs }
     /// Each of them has answered, or failed to.
     var isSettled: Bool { found?.directory.members.allSatisfy { $0.state != .unknown } ?? false }
 

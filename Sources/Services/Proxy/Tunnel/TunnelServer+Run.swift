@@ -33,7 +33,8 @@ extension TunnelServer {
             while !members.isSettled, Clock.now < limit { loop.turn(until: limit) }
             try server.start()
             logger.info("ready to proxy client requests", ["endpoints": .strings(given)])
-            let notice: ReadyNotice? = ReadyNotice(settings.readyNotice, on: loop) { members.hasFitMember }
+            let httpDialer: Dialer = try settings.members.dialer(for: nil, besides: own)
+            let notice: ReadyNotice? = ReadyNotice(settings.readyNotice, on: loop, dialer: httpDialer) { members.fitMemberURLs }
             defer { withExtendedLifetime(notice) {} }
             try service.run { _ in server.beginDrain() }
             return 0

@@ -24,6 +24,8 @@ struct SharedWatchLimits: Sendable {
     /// Pauses between attempts to reach a member, growing from the first to the second.
     var retryPauseMin = Interval.milliseconds(20)
     var retryPauseMax = Interval.seconds(1)
+    /// Spreads such a pause. The owner makes that random; the default keeps tests repeatable.
+    var jitter: @Sendable (Interval) -> Interval = { $0 }
     /// Without a member that has a leader for so long, the streams of clients that want one end.
     var leaderPatience = Interval.seconds(3)
     /// Without any answer for so long, the streams of clients end whose create requests wait.

@@ -20,6 +20,9 @@ extension SharedWatches {
             parts.append((group, watchers))
             bytes += group.key.byteCount
         }
+        // A transaction without a range would be answered without a quorum.
+        let isDoubted: Bool = link.revisionCheckAt.take() != nil
+        if parts.isEmpty, isDoubted, let feed = link.feeds.values.min(by: { $0.id < $1.id }) { parts.append((feed.group, [])) }
         guard !parts.isEmpty else { return }
         link.lastQuestion += 1
         let question = WatchQuestion(number: link.lastQuestion, askedAt: now, revision: link.header.revision, parts: parts)
@@ -68,6 +71,9 @@ extension SharedWatches {
     }
 
     private mutating func postpone(_ question: WatchQuestion, _ link: WatchLink, _ reason: String, _ now: Instant) {
+        // If no watcher waits for the answer, the failure is no reason to end watches that a slow member still serves.
+        let isOnlyRevisionCheck: Bool = question.parts.allSatisfy(\.watchers.isEmpty)
+        guard !isOnlyRevisionCheck else { return link.revisionCheckAt = now + limits.jitter(limits.retryPauseMax) }
         link.noteLoss(reason, since: question.askedAt, now: now, limits)
         requeue(question, link)
         guard link.isLost(for: limits.answerPatience, now: now) else { return }
@@ -115,6 +121,9 @@ extension SharedWatches {
                     $0.canceled = true
                     $0.cancelReason = refusal
                 })
+            // As at a member: python-etcd3 ignores a refusal, and would wait silently on a stream without watches.
+            let isRefusedAgain: Bool = client.hasRevocation && client.watchers.values.allSatisfy { $0.state == .ended }
+            if isRefusedAgain { end(client, Etcdserverpb.WatchResponse.endOfStream(revokedFor: refusal)) }
             return
         }
         orders.respond(client.id, .with(watcher.id, header) { $0.created = true })

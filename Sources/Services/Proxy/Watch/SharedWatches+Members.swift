@@ -158,6 +158,7 @@ extension SharedWatches {
         guard response.watchID == id else { return false }
         if !link.isProven {
             link.isProven = true
+            link.revisionCheckAt = response.header.revision < link.header.revision ? Instant(nanoseconds: .min) : nil
             link.noteMember()
         }
         feed.noteCreation(revision: response.header.revision, progressRequests: link.progressRequestCount)
@@ -178,7 +179,7 @@ extension SharedWatches {
         let watchers = feed.live
         let next = saturatingSum(feed.position, 1)
         // Only a cluster that was restored rejects a start beyond what it has compacted.
-        let endsAll = response.compactRevision == 0 || next > response.compactRevision
+        let endsAll = response.compactRevision == 0 || !response.cancelReason.isEmpty || next > response.compactRevision
         // Lagging watchers find another feed when it is their turn.
         closeFeed(feed, isKnown: false)
         for watcher in watchers {
@@ -188,14 +189,18 @@ extension SharedWatches {
         }
     }
 
-    /// Passes a member's cancellation on.
+    /// Passes a member's cancellation on. A watch that has lost its permission is ended as a member would end it (`Replica.revokeWatches`).
     mutating func end(_ watcher: SharedWatcher, as response: MemberResponse) {
         detach(watcher)
+        guard !watcher.client.isClosed else { return }
+        let isRevoked: Bool = !response.cancelReason.isEmpty
+        if isRevoked { watcher.client.hasRevocation = true }
+        if isRevoked, watcher.client.resumes { return end(watcher.client, Etcdserverpb.WatchResponse.endOfStream(revokedFor: response.cancelReason)) }
         orders.respond(
             watcher.client.id,
             .with(watcher.id, response.header) {
                 $0.canceled = true
-                $0.compactRevision = response.compactRevision
+                $0.compactRevision = isRevoked ? watcher.next : response.compactRevision
                 $0.cancelReason = response.cancelReason
             })
     }

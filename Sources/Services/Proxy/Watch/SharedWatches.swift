@@ -199,9 +199,10 @@ struct SharedWatches: ~Copyable {
         }
         if !link.isOpen, !link.feeds.isEmpty, link.retryAt <= now { openStream(link) }
         createWatches(link)
-        if link.question == nil, !link.unasked.isEmpty, link.retryAt <= now { ask(link, now) }
+        let isCheckDue: Bool = link.revisionCheckAt.map { $0 <= now } ?? false
+        if link.question == nil, !link.unasked.isEmpty || isCheckDue, link.retryAt <= now { ask(link, now) }
         askForProgress(link, now)
-        if link.lostSince != nil || link.awaitsProgress { stir(link) }
+        if link.lostSince != nil || link.awaitsProgress || link.revisionCheckAt != nil { stir(link) }
     }
 
     mutating func endClients(of link: WatchLink, _ message: String, where isMeant: (WatchingClient) -> Bool) {

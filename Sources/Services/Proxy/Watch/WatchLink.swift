@@ -38,6 +38,8 @@ final class WatchLink {
     var unasked = Queue<WatchGroup>()
     var question: WatchQuestion?
     var lastQuestion: UInt64 = 0
+    /// Set while the stream's member is behind `header`: when to ask whether the member only lags, or the cluster's revision has gone back.
+    var revisionCheckAt: Instant?
     /// Shrinks when one range of several may not be read, so that the others get another answer.
     var rangesPerQuestion: Int
 
@@ -103,7 +105,7 @@ final class WatchLink {
         lossText = text
         lostSince = lostSince ?? start
         lastLoss = now
-        retryAt = now + retryPause
+        retryAt = now + limits.jitter(retryPause)
         retryPause = min(retryPause + retryPause, limits.retryPauseMax)
     }
 

@@ -35,6 +35,8 @@ final class WatchRelay: TurnHandler, TimerHandler {
         self.metrics = metrics
         self.translate = translate
         self.saw = saw
+        var limits: SharedWatchLimits = limits
+        limits.jitter = { $0.jittered }
         watches = SharedWatches(limits)
         channel.loop.addTurnHandler(self, phase: .receive)
         channel.onLeftOut = { [unowned self] in leaveMembers() }
@@ -48,6 +50,7 @@ final class WatchRelay: TurnHandler, TimerHandler {
         var identity: GRPCMetadata = ["hasleader": "true"]
         for field in metadata.fields where !["hasleader", "client-api-version"].contains(field.name) { identity.append(field.name, field.value) }
         watches.open(stream.rawValue, identity, needsLeader: metadata["hasleader"] == "true", now: channel.loop.now)
+        watches.clients[stream.rawValue]?.resumes = metadata["client-api-version"] != nil
     }
 
     /// The stream is one of a watch, and open.

@@ -8,6 +8,10 @@ final class WatchingClient {
     let link: WatchLink
     /// It wants no stream without a leader.
     let needsLeader: Bool
+    /// It creates its watches again when the stream ends, as etcd's Go client does.
+    var resumes: Bool = false
+    /// A change of users has cancelled one of its watches.
+    var hasRevocation: Bool = false
     var isClosed = false
     /// A member has accepted its token since it opened the stream.
     var hasProvedLogin = false

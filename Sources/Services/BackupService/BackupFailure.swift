@@ -19,6 +19,9 @@ struct BackupFailure: Error, CustomStringConvertible {
     var reason: Reason
     var description: String
 
+    /// The description, unless the failure ends when the cluster is reachable again.
+    var fault: String? { reason == .cluster ? nil : description }
+
     init(_ reason: Reason, _ description: String) {
         self.reason = reason
         self.description = description

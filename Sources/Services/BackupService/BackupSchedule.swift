@@ -25,7 +25,9 @@ struct BackupSchedule {
                 state.note(all)
                 let kept = all.of(try SnapshotSource(configuration: settings.client, logger: logger).cluster())
                 state.note(kept)
-                wait(until: Self.due(after: kept.backups, made, every: settings.interval, now: now), waker, upkeep)
+                let due: Int64 = Self.due(after: kept.backups, made, every: settings.interval, now: now)
+                if now < due { state.noteUpToDate() }
+                wait(until: due, waker, upkeep)
                 made = try makeOne()
                 pause = Self.retryPauses.first
             } catch {

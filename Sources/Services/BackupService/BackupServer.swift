@@ -5,7 +5,8 @@ import EtcdHTTP
 import EtcdPlatform
 import Service
 
-/// The service's threads: one makes backups, the main one answers requests and signals. With `--continuous`, two more record and store changes.
+/// The service's threads: one makes backups, one checks the login, and the main one answers requests and signals. With `--continuous`, two
+/// more record and store changes.
 struct BackupServer {
     private let settings: BackupSettings
     private let state: BackupState
@@ -30,7 +31,9 @@ struct BackupServer {
         }
         // An old backup is no reason to start the service again: it fails `/health`, and not `/livez`.
         let routes = HTTPRoute.standard(state.registry) { [state, changes] in state.complaint ?? changes?.complaint(snapshotFailure: state.failure) }
-        try service.serve(PageService(routes, notFoundText: "this service has /metrics and /health\n"), on: listeners, registry: state.registry)
+        let faults: HTTPRoute = HTTPRoute.faults { [state, changes] in state.requestFault() ?? changes?.fault ?? state.complaint }
+        let pages: PageService = PageService(routes + [faults], notFoundText: "this service has /metrics and /health\n")
+        try service.serve(pages, on: listeners, registry: state.registry)
         do throws(SystemError) { try startBackups() } catch { throw StartError("\(error)") }
         try service.run { [settings, changes, logger] signal in
             changes?.stop(logger: logger)
@@ -45,6 +48,10 @@ struct BackupServer {
         if let changes {
             try Thread.start(name: "recorder") { [settings, logger] in ChangeRecorder(settings, changes, logger: logger).run() }.detach()
             try Thread.start(name: "changes") { [settings, logger] in ChangeWriter(settings, changes, logger: logger).run() }.detach()
+        }
+        if !settings.isOnce {
+            let check: BackupLoginCheck = BackupLoginCheck(settings: settings, state: state, logger: logger)
+            try Thread.start(name: "login-check") { check.run() }.detach()
         }
         try Thread.start(name: "backup") { [settings, logger] in
             guard settings.isOnce else { schedule.run() }

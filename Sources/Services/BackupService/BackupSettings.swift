@@ -52,8 +52,11 @@ struct BackupSettings: Sendable {
         -> CommandFlags
     {
         var flags = given
+        // A Compose file cannot leave out a variable that has no value. Elsewhere an empty value is a setting, or a mistake to report.
+        let isEmptyUnset: Bool = ComposeEnvironment(Variables(environment)) != nil
         for flag in known {
             guard let value = environment.first(where: { $0.name == variable(flag.name) })?.value else { continue }
+            if isEmptyUnset, value.isEmpty { continue }
             if let fault = flags.supply(flag.name, value) { throw UsageError("\(variable(flag.name)) is \"\(value)\": \(fault)", status: 2) }
         }
         return flags

@@ -8,6 +8,9 @@ final class BackupState: Sendable {
     private struct Fields {
         var newest: Backup?
         var failure: String?
+        var fault: String?
+        var loginFault: String?
+        var isFaultRequested: Bool = false
         var outline: (backup: Backup, outline: SnapshotOutline)?
     }
 
@@ -63,13 +66,37 @@ final class BackupState: Sendable {
         duration.set(took.seconds)
         fields.withLock {
             $0.failure = nil
+            $0.fault = nil
             $0.newest = backup
         }
     }
 
     func note(_ failure: BackupFailure) {
         failures(failure.reason).add()
-        fields.withLock { $0.failure = failure.description }
+        fields.withLock {
+            $0.failure = failure.description
+            $0.fault = failure.fault
+        }
+    }
+
+    /// The storage and the cluster have answered, and no backup is due yet.
+    func noteUpToDate() { fields.withLock { $0.fault = nil } }
+
+    /// Returns why the last attempt or the last check of the login has failed, if an operator has to fix that.
+    func requestFault() -> String? {
+        fields.withLock {
+            $0.isFaultRequested = true
+            return $0.fault ?? $0.loginFault
+        }
+    }
+
+    /// A health check has called `requestFault`.
+    var isFaultRequested: Bool { fields.withLock { $0.isFaultRequested } }
+
+    /// Why the cluster has rejected the login at the last check.
+    var loginFault: String? {
+        get { fields.withLock { $0.loginFault } }
+        set { fields.withLock { $0.loginFault = newValue } }
     }
 
     /// Why the last attempt gave no backup.

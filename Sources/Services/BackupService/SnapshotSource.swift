@@ -21,7 +21,10 @@ struct SnapshotSource {
         for endpoint in configuration.endpoints {
             do throws(BackupFailure) {
                 return try with(endpoint) { client throws(ClientError) in ClusterID(try client.status(of: endpoint).header.clusterID) }
-            } catch { failure = error }
+            } catch {
+                // A member that is down must not hide that the others reject the login.
+                if failure.reason != .login { failure = error }
+            }
         }
         throw failure
     }

@@ -62,22 +62,22 @@ final class Rendering {
             programs[file] = program
             return program
         } catch {
-            throw TemplateFailure(error.description)
+            throw TemplateFailure(error.description, isInFile: true)
         }
     }
 
     private func read(_ file: String, label: @autoclosure () -> String) throws(TemplateFailure) -> [UInt8] {
         let path = directory + "/" + file
         // Opening a FIFO would wait for a writer.
-        guard (try? Files.kind(path)) != .other else { throw TemplateFailure("\(label()): the template is not a regular file") }
+        guard (try? Files.kind(path)) != .other else { throw TemplateFailure("\(label()): the template is not a regular file", isInFile: true) }
         let source: [UInt8]
         do { source = try Files.read(path, bytesMax: TemplateLimits.sourceBytesMax).array } catch {
             let isLarge = Files.stamp(path)?.bytes ?? 0 > TemplateLimits.sourceBytesMax
             let reason = isLarge ? "it is larger than the limit of \(TemplateLimits.sourceBytesMax >> 20) MiB" : error.reason
-            throw TemplateFailure("\(label()): cannot read the template in \(directory): \(reason)")
+            throw TemplateFailure("\(label()): cannot read the template in \(directory): \(reason)", isInFile: true)
         }
         guard source.starts(with: [0xFF, 0xFE]) || source.starts(with: [0xFE, 0xFF]) else { return source }
-        throw TemplateFailure("\(file):1:1: the template is in UTF-16; save it as UTF-8")
+        throw TemplateFailure("\(file):1:1: the template is in UTF-16; save it as UTF-8", isInFile: true)
     }
 
     private func include(_ name: [UInt8], dot: GoValue) throws -> [UInt8] {

@@ -238,7 +238,8 @@ def test_users(kind):
         def lose_tokens():
             """A change of the password ends the user's tokens, as their time does."""
             root = [("token", member.call("Authenticate", name="root", password="root").token)]
-            member.call("UserChangePassword", name="alice", password="alice", metadata=root)
+            for password in ("another", "alice"):
+                member.call("UserChangePassword", name="alice", password=password, metadata=root)
 
         key = b64("/registry/pods/001")
         with console_of(member, "--user=alice:alice") as console:

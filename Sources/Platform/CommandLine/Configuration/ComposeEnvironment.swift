@@ -1,9 +1,11 @@
 /// The variables of a container of our Compose files, which hand all of `compose/.env` to the members and to their tools.
 ///
-/// That file is for the whole cluster, so this picks what is meant for one program. Compose cannot: it has no conditions. The two variables that
+/// That file is for the whole cluster, so this picks what is meant for one program. Compose cannot: it has no conditions. The variables that
 /// the Compose files add have a prefix of their own, which other images ignore without a warning.
 package struct ComposeEnvironment {
-    /// Always set by the Compose files. It names the user's settings that they overrule.
+    /// The Compose command for this project, such as `docker compose -p etcd`. All our Compose files set it.
+    private static let commandVariable: String = "ETCDCOMPOSE_COMMAND"
+    /// Set by the Compose files that read `compose/.env`, and by `make`. It names the user's settings that they overrule.
     private static let ignoredVariable: String = "ETCDCOMPOSE_IGNORED"
     /// ETCD_ROOT_PASSWORD as Compose sees it, so also from the shell. Under its own name, an empty one would hide that of a file.
     private static let passwordVariable: String = "ETCDCOMPOSE_ROOT_PASSWORD"
@@ -19,7 +21,7 @@ package struct ComposeEnvironment {
 
     /// Nil outside such a container.
     package init?(_ given: Variables = Variables(ProcessEnvironment.all)) {
-        guard given.names.contains(Self.ignoredVariable) else { return nil }
+        guard given.names.contains(Self.ignoredVariable) || given[Self.commandVariable] != nil else { return nil }
         ofMember = given
         ofMember["ETCD_ROOT_PASSWORD"] = given[Self.passwordVariable] ?? given["ETCD_ROOT_PASSWORD"]
         let own: String = (given["ETCD_NAME"] ?? "etcd").uppercased() + "_"
@@ -32,8 +34,18 @@ package struct ComposeEnvironment {
 
     private static func isOfOthers(_ name: String) -> Bool { ofOthers.contains { $0.hasSuffix("_") ? name.hasPrefix($0) : name == $0 } }
 
+    /// How a command that advice prints begins. Nil for a local process of `make`.
+    package var command: String? { ofMember[Self.commandVariable] }
+
+    /// The command that runs the service `admin`. Nil for the files in `compose/examples`, which have no such service.
+    package var adminCommand: String? {
+        guard let command, ofMember.names.contains(Self.ignoredVariable) else { return nil }
+        return command + " run --rm admin"
+    }
+
     package var warnings: [String] {
-        (ofMember[Self.ignoredVariable] ?? "").split(whereSeparator: \.isWhitespace).map { name in
+        let lists: [String] = [Self.ignoredVariable, Self.ignoredVariable + "_TLS"].compactMap { ofMember[$0] }
+        return lists.flatMap { $0.split(whereSeparator: \.isWhitespace) }.map { name in
             "ETCD_\(name) of compose/.env or the shell is ignored, because the Compose file sets it for each member; "
                 + "ETCD0_\(name) in compose/.env changes it for etcd0"
         }

@@ -28,6 +28,15 @@ package struct HTTPRoute {
         }
     }
 
+    /// `/faults` fails while the service has a problem that only an operator can fix, such as a rejected login. It passes during an outage of
+    /// the cluster, which the service survives by retrying.
+    package static func faults(_ fault: @escaping () -> String?) -> HTTPRoute {
+        HTTPRoute("/faults") { _, reply in
+            let fault: String? = fault()
+            reply.sendText(fault == nil ? 200 : 503, (fault ?? "ok") + "\n")
+        }
+    }
+
     /// The pages of any service: `/metrics`; `/livez`, which `etcd healthcheck` asks; and `/health`, which fails while there is a `complaint`.
     package static func standard(_ registry: MetricsRegistry, complaint: @escaping () -> String?) -> [HTTPRoute] {
         [

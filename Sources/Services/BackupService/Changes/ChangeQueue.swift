@@ -27,7 +27,7 @@ final class ChangeQueue: Sendable {
         var offer: (backup: Backup, users: Int64)?
         var wantsSnapshot = false
         var snapshotsBegun = 0
-        var clusterFailure: String?
+        var clusterFailure: BackupFailure?
         var storageFailure: String?
         var isStopping = false
         var hasRecorderStopped = false
@@ -62,8 +62,12 @@ final class ChangeQueue: Sendable {
     func complaint(snapshotFailure: String?) -> String? {
         if let snapshotFailure, with({ $0.wantsSnapshot }) { return "the recorded changes need a new snapshot: \(snapshotFailure)" }
         guard lag > Self.healthyLagSecondsMax else { return nil }
-        return "the recorded changes are \(Int(lag)) s behind" + (with { $0.storageFailure ?? $0.clusterFailure }.map { ": \($0)" } ?? "")
+        return "the recorded changes are \(Int(lag)) s behind"
+            + (with { $0.storageFailure ?? $0.clusterFailure?.description }.map { ": \($0)" } ?? "")
     }
+
+    /// Why no changes are recorded, if an operator has to fix that.
+    var fault: String? { with { $0.storageFailure ?? $0.clusterFailure?.fault } }
 
     func requestSnapshot() {
         with { $0.wantsSnapshot = true }

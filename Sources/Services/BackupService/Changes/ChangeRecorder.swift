@@ -30,6 +30,7 @@ final class ChangeRecorder {
     func run() {
         readEarlier()
         var (turn, failures) = (0, 0)
+        var backoff = Backoff(first: .milliseconds(250), limit: .seconds(1))
         var histories: KnownHistories = KnownHistories()
         while !isStopping {
             let endpoints = settings.client.endpoints
@@ -40,16 +41,17 @@ final class ChangeRecorder {
             recording?.finish()
             if session.witness != nil { (witness, gapsInRow) = (session.witness, 0) }
             failures = session.witness != nil ? 0 : failures + 1
+            if failures == 0 { backoff.reset() }
             switch end {
             case .stopped: break
             case .gap(let reason): noteGap(reason)
             case .full: while !isStopping, queue.with({ $0.bytes }) > ChangeQueue.bytesMax / 2 { pause(.milliseconds(100)) }
             case .failed(let failure):
                 turn += 1
-                queue.with { $0.clusterFailure = failure.description }
+                queue.with { $0.clusterFailure = failure }
                 if failures == endpoints.count { logger.warn("no member reports changes; trying on", ["error": .string(failure.description)]) }
             }
-            if failures > 0, failures % endpoints.count == 0 { pause(.milliseconds(250)) }
+            if failures > 0, failures % endpoints.count == 0 { pause(backoff.next()) }
         }
         queue.with { $0.hasRecorderStopped = true }
         queue.writer.wake()
@@ -64,7 +66,7 @@ final class ChangeRecorder {
                 return queue.with { $0.storageFailure = nil }
             } catch {
                 queue.with { $0.storageFailure = error.description }
-                pause(.seconds(1))
+                pause(Interval.seconds(1).jittered)
             }
         }
     }

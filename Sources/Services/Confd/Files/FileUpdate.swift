@@ -22,7 +22,7 @@ struct FileUpdate: Sendable {
         let keys = TemplateKeys(reading.entries.map { (key: resource.prefix.removed(from: $0.key), value: $0.value) })
         do throws(TemplateFailure) {
             return try renderer.render(file: resource.template, keys: keys, isForMetad: resource.backend.kind == .metad)
-        } catch { throw ConfdError(error) }
+        } catch { throw ConfdError(error.description, isFault: error.isInFile) }
     }
 
     func prepare(_ reading: KeysReading) throws(ConfdError) -> Finding {
@@ -39,15 +39,18 @@ struct FileUpdate: Sendable {
 
     private func checkPlace(_ destination: DestinationFile) throws(ConfdError) {
         if let link = destination.foreignLink {
-            throw ConfdError("\(link) is another user's link to \(destination.path), which that user does not own; name the file itself in dest")
+            throw ConfdError(
+                "\(link) is another user's link to \(destination.path), which that user does not own; name the file itself in dest", isFault: true)
         }
         guard destination.attributes == nil else {
-            guard (try? Files.kind(destination.path)) == .file else { throw ConfdError("\(destination.path) is not a regular file; change dest") }
+            guard (try? Files.kind(destination.path)) == .file else {
+                throw ConfdError("\(destination.path) is not a regular file; change dest", isFault: true)
+            }
             return
         }
         guard Files.stamp(destination.directory) == nil else { return }
         guard resource.makesDirectories else {
-            throw ConfdError("there is no directory \(destination.directory); create it, or set make_directories")
+            throw ConfdError("there is no directory \(destination.directory); create it, or set make_directories", isFault: true)
         }
         if !settings.isNoop { try Self.attempt { () throws(FileError) in try Files.makeDirectories(destination.directory, permissions: 0o755) } }
     }
@@ -77,6 +80,6 @@ struct FileUpdate: Sendable {
     }
 
     private static func attempt<Value>(_ work: () throws(FileError) -> Value) throws(ConfdError) -> Value {
-        do throws(FileError) { return try work() } catch { throw ConfdError(error) }
+        do throws(FileError) { return try work() } catch { throw ConfdError(error.description, isFault: true) }
     }
 }

@@ -43,7 +43,7 @@ final class TreePoll {
                 case .success(let reading): found(reading, lastBegan: lastBegan)
                 case .failure(let error):
                     listener.health(error)
-                    begin(at: Clock.now + .seconds(1))
+                    begin(at: Clock.now + Interval.seconds(1).jittered)
                 }
             }
         }

@@ -50,7 +50,7 @@ final class V3KeySource: KeySource {
                 done(.success(reading))
             case .failure(let error) where error.isTimeout || error.isCompacted || (error.isUnavailable && Clock.now >= began + patience):
                 read(paths, patience: patience.scaled(by: 2), deadline: deadline, done)
-            case .failure(let error): done(.failure(failure(error.description)))
+            case .failure(let error): done(.failure(failure(error.description, isFault: error.isLoginRejected)))
             }
         }
     }
@@ -88,8 +88,8 @@ final class V3KeySource: KeySource {
         return reading
     }
 
-    private func failure(_ reason: String) -> ConfdError {
-        ConfdError("the v3 API at \(settings.nodes.joined(separator: ",")): \(reason)")
+    private func failure(_ reason: String, isFault: Bool = false) -> ConfdError {
+        ConfdError("the v3 API at \(settings.nodes.joined(separator: ",")): \(reason)", isFault: isFault)
     }
 
     func use(_ paths: Set<KeysPath>, listener: KeysListener?) {
@@ -104,7 +104,8 @@ final class V3KeySource: KeySource {
                 case .loaded: listener.changed(path)
                 case .changed(let events, _): notice(events)
                 case .confirmed: listener.health(nil)
-                case .failed(let error): listener.health(failure(channel.hasMember ? error.description : channel.unavailableText))
+                case .failed(let error):
+                    listener.health(failure(channel.hasMember ? error.description : channel.unavailableText, isFault: error.isLoginRejected))
                 }
             }
             // A read may have seen a key that has come and gone.

@@ -211,12 +211,19 @@ final class ConfdService {
         return folderFailure ?? scheduler.reloads.compactMap(\.failure).first?.description
     }
 
+    /// The first failure that only an operator can fix.
+    private var fault: String? {
+        let failures: [ConfdError] = backends.compactMap(\.failure) + scheduler.jobs.compactMap(\.failure)
+        return folderFailure ?? failures.first(where: \.isFault)?.description
+    }
+
     private func servePages() throws(StartError) {
         guard let url = settings.metricsURL, settings.mode != .onetime || context.application != nil else { return }
         let listeners = try Listeners.open(url, Socket.ListenOptions(), nil, flag: "metrics-addr")
         let alive: HTTPRoute.Answer = { _, reply in reply.sendText(200, "ok") }
         let routes = [
             HTTPRoute.metrics(context.metrics.registry), HTTPRoute("/health", alive), HTTPRoute("/livez", alive),
+            HTTPRoute.faults { [self] in fault },
             HTTPRoute("/ready") { [self] _, reply in reply.sendText(complaint == nil ? 200 : 503, complaint ?? "ok") },
             HTTPRoute("/ready/detailed") { [self] _, reply in
                 var text = ByteBuffer()

@@ -33,6 +33,8 @@ final class ClusterBackend: MetadataBackend, TimerHandler {
     /// A mirror pauses for a second for each 10,000 keys between two comparisons.
     var allowance: Interval { .seconds(Int64(mirrors.keyCount / 10_000)) }
 
+    var fault: String? { mirrors.fault }
+
     func close() {
         mirrors.cancel()
         channel.close()

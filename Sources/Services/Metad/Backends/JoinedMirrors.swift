@@ -32,6 +32,8 @@ final class JoinedMirrors {
     private var heldBytes = 0
     private var isFailing = false
     private var complaints = LogLimiter(linesMax: 1)
+    /// Why the cluster rejects the login, until a read succeeds again.
+    private(set) var fault: String?
     /// Is called when the store has advanced.
     var onAdvance: () -> Void = {}
 
@@ -115,6 +117,7 @@ final class JoinedMirrors {
             isFailing = false
             logger.info("the metadata is up to date again")
         }
+        if store.freshAt < freshAt || store.age(at: Clock.now) < .seconds(1) { fault = nil }
         store.advance(to: revision, freshAt: freshAt)
         onAdvance()
     }
@@ -133,6 +136,7 @@ final class JoinedMirrors {
 
     private func complain(_ error: ClientError) {
         metrics.failures.add()
+        if error.isLoginRejected { fault = "the cluster rejects the login: \(error)" }
         guard complaints.admit(now: Clock.now) != nil else { return }
         isFailing = true
         let effect = store.isLoaded ? "serving the last known metadata" : "answering 503 until the metadata is loaded"

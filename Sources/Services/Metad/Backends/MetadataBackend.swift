@@ -7,6 +7,8 @@ protocol MetadataBackend: AnyObject {
     func perform(_ write: ManageWrite, _ done: @escaping (MetadFailure?) -> Void)
     /// How much longer than usual the backend may leave its data unconfirmed, because there is so much of it.
     var allowance: Interval { get }
+    /// Why the backend cannot read its data, if an operator has to fix that.
+    var fault: String? { get }
     func close()
 }
 
@@ -14,6 +16,7 @@ protocol MetadataBackend: AnyObject {
 final class MemoryBackend: MetadataBackend {
     private let store: MetadataStore
     let allowance = Interval.zero
+    let fault: String? = nil
 
     /// Versions begin at the time in milliseconds, so that those of an earlier process are older.
     init(_ store: MetadataStore) {

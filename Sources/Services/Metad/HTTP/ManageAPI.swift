@@ -86,6 +86,9 @@ final class ManageAPI: HTTPService {
         case "/health": return health(whenStale: 200)
         case "/readyz": return health(whenStale: 503)
         case "/livez": return EncodedAnswer(status: 200, type: "text/plain; charset=utf-8", body: Bytes("ok\n"))
+        case "/faults":
+            let fault: String? = backend.fault
+            return EncodedAnswer(status: fault == nil ? 200 : 503, type: "text/plain; charset=utf-8", body: Bytes((fault ?? "ok") + "\n"))
         case "/metrics":
             metrics.sample(store)
             return EncodedAnswer(status: 200, type: MetricsRegistry.contentType, body: Bytes(metrics.registry.exposition()))

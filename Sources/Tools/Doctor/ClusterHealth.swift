@@ -30,7 +30,7 @@ package struct ClusterAnswers {
     /// For the answer to a linearizable read.
     package mutating func note(_ listed: [Etcdserverpb.Member], by id: UInt64) {
         lists[id] = Set(listed.map(\.id))
-        guard listed.count == 1, let own = listed.first, own.id == id else { return }
+        guard let own = listed.first(where: { $0.id == id }), !own.clientURLs.isEmpty else { return }
         selves[id, default: []].insert("\(own.name) at \(own.clientURLs.joined(separator: ","))")
     }
 
@@ -39,7 +39,7 @@ package struct ClusterAnswers {
     package var split: (sides: [UInt64], text: String)? {
         if let (id, names) = selves.first(where: { $0.value.count > 1 }) {
             let text: String =
-                "\(names.count) clusters have the id \(GoText.hex(clusterID)), and all accept writes, as after a restore without --initial-cluster: "
+                "\(names.count) clusters have the id \(GoText.hex(clusterID)), and all accept writes, as after a restore without --initial-cluster, or with a copy: "
                 + names.ordered().joined(separator: "; ")
             return ([id], text)
         }
@@ -62,19 +62,31 @@ package struct ClusterAnswers {
                 return ([one, other], text)
             }
         }
-        return nil
+        guard !splitReports.isEmpty else { return nil }
+        return (splitReports.map(\.member), "two clusters have the id \(GoText.hex(clusterID)), and both accept writes")
     }
 
+    /// The members that report split brain themselves, each with its description of the other side.
+    var splitReports: [(member: UInt64, otherSide: String)] {
+        let prefix: String = Etcdserverpb.StatusResponse.splitBrain
+        return statuses.ordered { $0.key < $1.key }.compactMap { member, status in
+            status.errors.first { $0.hasPrefix(prefix) }.map { (member, String($0.dropFirst(prefix.count))) }
+        }
+    }
+
+    /// The split ends when the link between the sites is repaired. Members that report split brain already reach each other.
+    var isSplitBetweenSites: Bool { splitReports.isEmpty && members.contains { !$0.site.isEmpty } }
+
     package var cureForSplit: String {
-        guard members.contains(where: { !$0.site.isEmpty }) else { return Self.cureForForcedSplit }
+        guard isSplitBetweenSites else { return Self.cureForForcedSplit }
         return
             "Keep clients away from the old site, and mend the link between the sites, which shuts it out. "
             + "See docs/operate/sites.md, \"The old site is shut out\"."
     }
 
     private static let cureForForcedSplit: String =
-        "One was started with --force-new-cluster while the other still ran. Stop one of them now, and keep its data: each has writes that the other "
-        + "lacks. See docs/recover/recovery.md, \"Force a new cluster\"."
+        "This is split brain: each side may have writes that the other lacks. Save a snapshot of each side, and stop the side that you give up. "
+        + "If one side is a test copy, correct its addresses instead. See docs/recover/histories.md, \"Split brain\"."
 }
 
 /// Decides which members are healthy, how many voters may still fail, and whether one may be stopped. Leaves the asking to its callers.

@@ -31,9 +31,7 @@ extension Diagnosis {
 
     /// A forced cluster of one answers like a healthy one.
     private mutating func checkForcedCluster() {
-        if let split = facts.answers.split {
-            return suspect(Finding(.splitCluster, .critical, split.sides, split.text, cure: facts.answers.cureForSplit))
-        }
+        if let finding = splitBrainFinding() { return suspect(finding) }
         guard voters.count == 1, let only = voters.first, only.metrics?[.forcedNewCluster] == 1 else { return }
         let evidence = "it was started with --force-new-cluster and the cluster has 1 voter, whose failure stops it"
         let cure =
@@ -61,6 +59,8 @@ extension Diagnosis {
         if present >= quorum, let cause = findings.firstIndex(where: { !failed.isDisjoint(with: $0.members) }) {
             return findings[cause].evidence += "; there is no quorum: " + effect
         }
+        // The finding `fenced` has the cause and the fix.
+        guard voters.count(where: { !has(.fenced, for: $0.id) }) >= quorum else { return }
         let missing = silent.filter(\.votes)
         let cure =
             missing.isEmpty
@@ -179,11 +179,17 @@ extension Diagnosis {
 
     private func cure(forBehind member: Member) -> String {
         if member.metrics?.labels(.status, "status") == ["fenced"] {
-            return "It is fenced, because another history of the cluster goes on. See docs/recover/recovery.md, \"A member is fenced\"."
+            return "It is fenced, because another history of the cluster goes on. See docs/recover/histories.md, \"A member is fenced\"."
         }
         if member.metrics?[.databaseLost] == 1 {
             return "It has lost its database and waits for the leader's. Check its disk. "
                 + "See docs/recover/recovery.md, \"The database file is damaged\"."
+        }
+        // A member announces its client URLs through the log, so a listed one has had entries.
+        let hasLostData: Bool = !member.listed.clientURLs.isEmpty && member.status?.raftTerm == 0 && member.status?.raftAppliedIndex == 0
+        if hasLostData {
+            return "It has lost its data: it has served before, and its log is empty now. The other members reject it. Put its data directory back, "
+                + "or replace the member. See docs/recover/recovery.md, \"Replace a member\"."
         }
         if member.metrics?[.otherOrigins] ?? 0 > 0 {
             return "It has other data than its peers; its log says how. See docs/recover/recovery.md, \"Members were restored differently\"."

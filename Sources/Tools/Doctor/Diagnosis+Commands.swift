@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import EtcdWire
 
 /// Commands that act on a member's process, which differ with what runs it.
 extension Diagnosis {
@@ -11,16 +12,26 @@ extension Diagnosis {
     func commands(toStart member: Member) -> [String] {
         switch manager(of: member) {
         case .systemd: ["systemctl start etcd  # on \(member.label)"]
-        case .container: ["docker compose start \(Self.word(member.label))  # without Compose: docker start CONTAINER"]
+        case .container: [composeCommand("start", for: member)]
+        case .kubernetes where member.listed.name.isEmpty || facts.listFailure != nil: ["kubectl get pods  # then: kubectl describe pod POD"]
         case .kubernetes: ["kubectl describe pod \(Self.word(member.label))  # or the pod that runs it"]
         case .unknown: []
+        }
+    }
+
+    func command(toStop member: Member) -> String {
+        let name: String = Self.word(member.label)
+        return switch manager(of: member) {
+        case .systemd: "systemctl stop etcd  # on \(name)"
+        case .container where composeService(of: member) != nil: composeCommand("stop", for: member)
+        case .container, .kubernetes, .unknown: "# stop the member \(name), and keep it from being restarted"
         }
     }
 
     func commands(forLogOf member: Member) -> [String] {
         switch manager(of: member) {
         case .systemd: ["journalctl -u etcd  # on \(member.label)"]
-        case .container: ["docker compose logs \(Self.word(member.label))  # without Compose: docker logs CONTAINER"]
+        case .container: [composeCommand("logs", for: member)]
         case .kubernetes: ["kubectl logs \(Self.word(member.label))  # or the pod that runs it"]
         case .unknown: []
         }
@@ -33,7 +44,7 @@ extension Diagnosis {
     }
 
     /// A member chooses its own name, which must not become a command when it is pasted.
-    private static func word(_ name: String) -> String {
-        name.first != "-" && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) } ? name : "NAME"
+    static func word(_ name: String, punctuation: String = "-_.") -> String {
+        name.first != "-" && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || punctuation.contains($0)) } ? name : "NAME"
     }
 }

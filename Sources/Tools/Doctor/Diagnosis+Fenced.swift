@@ -6,15 +6,26 @@ extension Diagnosis {
     private static let keysNamedMax: Int = 10
 
     mutating func checkFenced() {
+        let keepOther: String =
+            hasQuorum
+            ? "To keep the history that serves, save this member's data directory, and replace the member. "
+            : "No examined member serves. If the other history is running, add one of its members to the endpoints, and replace this member there. "
         let cure: String =
-            "Keep its data directory until you have what you need of it. Then replace the member. See docs/recover/recovery.md, \"A member is fenced\"."
+            keepOther + "To use this member's data instead, stop the other history for good, and restart the fenced members. If the log asks for it, "
+            + "start one of them with --force-new-cluster. See docs/recover/histories.md, \"A member is fenced\"."
         for member in facts.fenced {
             let name: String = member.state?.listed.first { $0.id == member.id }?.name ?? GoText.hex(member.id)
             let evidence: String =
-                "\(name) at \(member.endpoint) serves nothing, because another history of the cluster goes on; \(Self.loss(member))"
+                "\(name) at \(member.endpoint) serves nothing, because another history of the cluster goes on; \(Self.unapplied(member))\(Self.loss(member))"
             let listed: [UInt64] = facts.members.map(\.id).filter { $0 == member.id }
             findings.append(Finding(.fenced, hasQuorum ? .warning : .critical, listed, evidence, cure: cure))
         }
+    }
+
+    /// A member whose fence can be undone does not apply the end of its log, because it does not know whether those entries are committed.
+    private static func unapplied(_ member: DoctorFacts.Fenced) -> String {
+        guard let state = member.state, state.lastIndex > state.appliedIndex else { return "" }
+        return "its log entries after index \(state.appliedIndex) are not applied, and may hold further acknowledged writes; "
     }
 
     private static func loss(_ member: DoctorFacts.Fenced) -> String {

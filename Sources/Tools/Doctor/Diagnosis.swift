@@ -51,6 +51,10 @@ package struct Diagnosis {
         checkVersions()
         checkRollback()
         checkAccess()
+        // These findings compare the members of one history, and would blame one side of a split brain.
+        let comparisons: [Finding.Name] = [.hashesDiffer, .memberLagging]
+        if facts.answers.split != nil, !facts.answers.isSplitBetweenSites { findings.removeAll { comparisons.contains($0.name) } }
+        findings = findings.map(adaptedToCompose)
         findings = findings.filter { $0.severity == .critical } + findings.filter { $0.severity == .warning }
     }
 

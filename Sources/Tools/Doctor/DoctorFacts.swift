@@ -79,6 +79,8 @@ package struct DoctorFacts {
     /// Why no endpoint has listed the members. Then `members` has the ids from a voter's metrics, without names, URLs and roles.
     var listFailure: String?
     var fenced: [Fenced] = []
+    /// The last linearizable member list and the last status from each endpoint. The two sides of a split brain may have the same member IDs.
+    var views: [String: (members: [Etcdserverpb.Member], status: Etcdserverpb.StatusResponse?)] = [:]
     var listeners: [Listener] = []
     /// Those of `--cert` and `--cacert`.
     var identity: File?
@@ -90,6 +92,8 @@ package struct DoctorFacts {
     var isInContainer = false
     /// That of the caller.
     var processManager = ProcessManager.systemd
+    /// Nil unless the caller runs in a container of our Compose files.
+    var compose: ComposeEnvironment?
     /// The findings are for the console, which has other units and no flags.
     var isForConsole = false
     /// The latest statuses and member lists of all that answer under the cluster's id, also of those that are not listed.

@@ -88,6 +88,7 @@ package final class Examination {
         facts.authorities = Self.file("--cacert", client.configuration.security.authoritiesFile)
         facts.isInContainer = ["/.dockerenv", "/run/.containerenv"].contains { Files.stamp($0) != nil }
         (facts.processManager, facts.isForConsole) = (.current, options.isForConsole)
+        facts.compose = ComposeEnvironment()
     }
 
     private static func file(_ flag: String, _ path: String?) -> DoctorFacts.File? {
@@ -248,7 +249,10 @@ package final class Examination {
         let sent = Clock.now
         call(.status, Etcdserverpb.StatusRequest(), .status, at: address) { [self] (status: Etcdserverpb.StatusResponse?) in
             defer { done() }
-            if let header = status?.header, header.clusterID == facts.clusterID { facts.answers.statuses[header.memberID] = status }
+            if let header = status?.header, header.clusterID == facts.clusterID {
+                facts.answers.statuses[header.memberID] = status
+                facts.views[address.endpoint.text, default: ([], nil)].status = status
+            }
             guard isObserving, let status, let position = position(status.header, from: address) else { return }
             facts.members[position].statusSeconds.append((Clock.now - sent).seconds)
             facts.members[position].statuses.append(.init(at: (sent - began).seconds, value: status))
@@ -269,6 +273,7 @@ package final class Examination {
                 facts.answers.note(list.members, by: header.memberID)
                 facts.answers.confirmed.insert(header.memberID)
                 facts.answers.members = list.members
+                facts.views[address.endpoint.text, default: ([], nil)].members = list.members
             }
             guard isObserving, let position = position(list?.header, from: address) else { return }
             facts.members[position].reads.append(.init(at: (Clock.now - began).seconds, value: (Clock.now - sent).seconds))

@@ -37,8 +37,8 @@ package struct Finding {
     /// Empty if it concerns the cluster as a whole, or the caller.
     let members: [UInt64]
     var evidence: String
-    let cure: String
-    let commands: [String]
+    var cure: String
+    var commands: [String]
 
     init(_ name: Name, _ severity: Severity, _ members: [UInt64], _ evidence: String, cure: String, commands: [String] = []) {
         self.name = name

@@ -45,6 +45,7 @@ package struct ScrapedMetrics {
         case processManager = "etcd_swift_process_manager"
         case forcedNewCluster = "etcd_swift_forced_new_cluster"
         case databaseLost = "etcd_swift_database_lost"
+        case splitBrain = "etcd_swift_split_brain"
         case otherOrigins = "etcd_swift_members_of_other_origin"
         case status = "etcd_swift_status"
         case shutOut = "etcd_swift_shut_out"

@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdPlatform
 import EtcdWire
 import Testing
@@ -53,6 +54,18 @@ import Testing
         change(2, &facts) { $0.raftAppliedIndex = 0 }
         set(.processManager, labels: "manager=\"\(manager)\"", of: 1, &facts) { _ in 1 }
         #expect(Diagnosis(facts).findings.flatMap(\.commands).map { $0.hasPrefix(program + " ") } == [true])
+    }
+
+    @Test func commandsInAComposeContainerNameTheProjectAndAService() {
+        var facts = cluster(5)
+        facts.processManager = .container
+        facts.compose = ComposeEnvironment(Variables([("ETCDCOMPOSE_COMMAND", "docker compose -p shop"), ("ETCDCOMPOSE_IGNORED", "")]))
+        for index in 2...4 { facts.members[index] = DoctorFacts.Member(listed: facts.members[index].listed) }
+        facts.members[3].listed.name = ""
+        facts.members[4].listed = .with { $0.id = 5 }
+        for index in 0...1 { facts.members[index].reads = [] }
+        let commands = ["start m3", "start m4", "start", "exec m1 etcdctl cluster status"]
+        #expect(Diagnosis(facts).findings.flatMap(\.commands) == commands.map { "docker compose -p shop " + $0 })
     }
 
     @Test func aMemberThatLagsBecauseOfItsDiskHasOneFinding() {

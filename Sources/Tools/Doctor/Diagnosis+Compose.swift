@@ -1,0 +1,68 @@
+import CommandLine
+import EtcdBase
+import EtcdWire
+
+/// Advice for members that run in containers. In a container of our Compose files, every command is one to type on the host.
+extension Diagnosis {
+    /// The name of the member's service in the example files that run one member on each machine.
+    private static let singleService: String = "etcd"
+
+    /// Nil if the service is not known: a member that has never started has no name, and without a member list all are known only by their IDs.
+    func composeService(of member: Member) -> String? {
+        guard facts.listFailure == nil else { return nil }
+        let name: String = member.listed.name
+        let host: String = member.listed.peerURLs.first.flatMap { try? TransportURL($0).host } ?? ""
+        let isHostAService: Bool = !host.isEmpty && host != "localhost" && Self.word(host, punctuation: "-_") == host
+        guard !name.isEmpty else { return isHostAService ? host : nil }
+        let isAloneOnMachine: Bool = facts.compose?.command != nil && facts.compose?.adminCommand == nil && name != host
+        return isAloneOnMachine ? Self.singleService : Self.word(name)
+    }
+
+    /// Without a known service, the command acts on the whole project.
+    func composeCommand(_ verb: String, for member: Member) -> String {
+        let service: String? = composeService(of: member)
+        let arguments: String = [verb, service].compactMap { $0 }.joined(separator: " ")
+        guard let compose = facts.compose?.command else { return "docker compose \(arguments)  # without Compose: docker \(verb) CONTAINER" }
+        let machine: String = service == Self.singleService ? "  # on \(Self.word(member.label))" : ""
+        return "\(compose) \(arguments)\(machine)"
+    }
+
+    /// Runs the finding's tools in a member's container, where they reach all members, and adds what differs with Compose.
+    func adaptedToCompose(_ finding: Finding) -> Finding {
+        var adapted: Finding = finding
+        // Members whose services are not known share one command.
+        adapted.commands = finding.commands.enumerated().filter { $0 == 0 || finding.commands[$0 - 1] != $1 }.map(\.element)
+        guard let compose = facts.compose?.command else { return adapted }
+        adapted.commands = adapted.commands.map { onHost($0, compose: compose) } + replacements(for: finding)
+        let isShortOfSpace: Bool = finding.name == .noSpace || finding.name == .lowSpace
+        let settings: String = facts.compose?.adminCommand == nil ? "the members' environment" : "compose/.env"
+        if isShortOfSpace { adapted.cure += " With Compose, set the quota as ETCD_QUOTA_BACKEND_BYTES in \(settings), and run up again." }
+        return adapted
+    }
+
+    /// The service in which the caller runs, as far as its variables show it.
+    private var ownService: String {
+        guard let name = facts.compose?.ofMember["ETCD_NAME"] else { return "etcd0" }
+        return facts.compose?.adminCommand == nil ? Self.singleService : Self.word(name)
+    }
+
+    private func onHost(_ command: String, compose: String) -> String {
+        let service: String = answering.lazy.compactMap(composeService).first ?? ownService
+        let words: [Substring] = command.split(separator: " ", maxSplits: 1)
+        guard words.count == 2 else { return command }
+        // The service `etcdctl` of sites.yml writes the command's file to the host.
+        let writesFile: Bool = words[1].hasPrefix("site rejoin") && facts.compose?.adminCommand != nil
+        if writesFile { return "\(compose) run --rm \(command)" }
+        if words[0].hasPrefix("ETCDCTL_ENDPOINTS=") { return "\(compose) exec --env \(words[0]) \(service) \(words[1])" }
+        let isTool: Bool = words[0] == "etcdctl" || words[0] == "etcdutl"
+        return isTool ? "\(compose) exec \(service) \(command)" : command
+    }
+
+    /// Comments, so that pasting all commands of a finding replaces no member.
+    private func replacements(for finding: Finding) -> [String] {
+        let mayNeedReplacement: [Finding.Name] = [.memberDown, .noTolerance, .memberCutOff, .hashesDiffer, .fenced]
+        guard let admin = facts.compose?.adminCommand, mayNeedReplacement.contains(finding.name) else { return [] }
+        let started: [Member] = facts.members.filter { finding.members.contains($0.id) && !$0.listed.name.isEmpty }
+        return started.compactMap(composeService).map { "# To replace the member's data: \(admin) restore-member \($0)" }
+    }
+}

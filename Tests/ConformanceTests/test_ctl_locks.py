@@ -18,7 +18,9 @@ def masked(side, base, text):
     """Leases are the servers' choice."""
     text = ctl.Masks(side, base).text(text.decode())
     text = re.sub(r'"key":"[^"]*"', '"key":"<key>"', text)
-    return re.sub(r'"lease":\d+|"Lease" : \d+', "<lease>", re.sub(r"\b[0-9a-f]{12,16}\b", "<id>", text))
+    # Decimal ids come first, because one of 12 to 16 digits also looks like a hexadecimal id.
+    text = re.sub(r'"lease":\d+|"Lease" : \d+', "<lease>", text)
+    return re.sub(r"\b[0-9a-f]{12,16}\b", "<id>", text)
 
 
 def contenders(side, name):

@@ -167,6 +167,8 @@ final class CommandContext {
                         + "(either unset environment variable or disable flag))",
                     ["environment-variable": .string(variable)])
             }
+            // A Compose file cannot leave out a variable that has no value.
+            if value.isEmpty, ComposeEnvironment() != nil { continue }
             // An empty variable sets nothing.
             guard let flag = known[variable], !value.isEmpty else {
                 logger.warn("unrecognized environment variable", ["environment-variable": .string("\(variable)=\(value)")])

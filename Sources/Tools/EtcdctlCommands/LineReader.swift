@@ -20,14 +20,18 @@ struct LineReader {
         }
     }
 
+    /// Takes the text after the last line feed, once `next` has reported the end of the input. Returns nil if there is none.
+    mutating func takeUnterminatedLine() -> String? { held.isEmpty ? nil : ByteText.text(exchange(&held, with: [])) }
+
     /// The beginning of the text that follows, besides white space. A person at a terminal is not asked for more, and a writer that keeps its
     /// pipe open is given only a moment.
     mutating func leftover() throws(ExitError) -> [UInt8]? {
-        while held.allSatisfy(Words.isBlank), !isAtEnd, !StandardStreams.isTerminal(0), StandardStreams.hasInput(withinMilliseconds: 100) {
+        while Words.trimmed(ByteText.text(held)).isEmpty, !isAtEnd, !StandardStreams.isTerminal(0), StandardStreams.hasInput(withinMilliseconds: 100)
+        {
             held = []
             try readMore()
         }
-        let text = held.drop(while: Words.isBlank).prefix { $0 != UInt8(ascii: "\n") }
+        let text = ByteText.bytes(Words.trimmed(ByteText.text(held))).prefix { $0 != UInt8(ascii: "\n") }
         return text.isEmpty ? nil : Array(text.prefix(100))
     }
 

@@ -5,6 +5,20 @@ import EtcdBase
 enum Words {
     static func isBlank(_ byte: UInt8) -> Bool { byte == UInt8(ascii: " ") || byte == 9 || byte == 10 || byte == 13 }
 
+    /// Removes Unicode white space from both ends, as etcd's tool does. Text that is pasted from a web page often ends in a no-break space.
+    static func trimmed(_ line: String) -> String {
+        var scalars: Substring.UnicodeScalarView = line[...].unicodeScalars.drop(while: isWhiteSpace)
+        while scalars.last.map(isWhiteSpace) == true { scalars.removeLast() }
+        return String(scalars)
+    }
+
+    private static func isWhiteSpace(_ scalar: Unicode.Scalar) -> Bool {
+        switch scalar.value {
+        case 0x09...0x0D, 0x20, 0x85, 0xA0, 0x1680, 0x2000...0x200A, 0x2028, 0x2029, 0x202F, 0x205F, 0x3000: true
+        default: false
+        }
+    }
+
     /// Refuses quotes whose meaning would have to be guessed. One inside a word is a character like any other.
     static func split(_ line: String) throws(ExitError) -> [String] {
         var words: [String] = []

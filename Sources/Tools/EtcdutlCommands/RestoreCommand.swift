@@ -34,6 +34,7 @@ enum RestoreCommand {
                 CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision, so that clients never see one again that they have seen"),
                 CommandFlag("mark-compacted", nil, .bool, "false", "have all watches begin anew; always together with --bump-revision"),
                 CommandFlag("from-wal-dir", nil, .string, "", "log of the member whose data is restored, if it is not in its data directory"),
+                CommandFlag("keep-bbolt", nil, .bool, "false", "also write member/snap/db; on with ETCD_KEEP_BBOLT=true, and in the compat image"),
                 UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
         ) { input in
@@ -66,6 +67,7 @@ enum RestoreCommand {
             token: flags.text("initial-cluster-token"), skipsHashCheck: flags.bool("skip-hash-check"), revisionBump: bump,
             marksCompacted: flags.bool("mark-compacted"), logger: Logger.tool, identityPath: flags.text("identity"))
         (work.sourceLog, work.takesUncommitted) = (flags.text("from-wal-dir"), flags.bool("with-uncommitted"))
+        work.keepsBbolt = try flags.isSet("keep-bbolt") ? flags.bool("keep-bbolt") : RestoredCheckpoint.isWantedByDefault()
         let findings = try work.run { done, of in
             total = of
             bar.update(done, of: of) { GoText.size(UInt64(clamping: $0)) }

@@ -39,6 +39,8 @@ package struct SnapshotRestore {
     /// For a member's database: its log, if that is not beside it, and whether to apply all of it (`StoredFiles`).
     package var sourceLog = ""
     package var takesUncommitted = false
+    /// Also write `member/snap/db` (`RestoredCheckpoint`).
+    package var keepsBbolt: Bool = false
     /// For a trial, on which no member starts.
     var omitsLongRows = false
 
@@ -134,6 +136,7 @@ package struct SnapshotRestore {
             if isInPlace {
                 try? Files.removeContents(snap)
                 try? Files.removeTree(DataDirectory.siteMemoryFile(inMember: member))
+                for name in RestoredCheckpoint.companions { try? Files.removeTree("\(member)/\(name)") }
             }
             try? Files.removeTree(building)
             if case .bolt? = error as? BackendError {} else { digest?.stop() }
@@ -167,7 +170,7 @@ package struct SnapshotRestore {
 
     /// The store reports a write without disk space as an input/output error, so this adds how much space there was.
     private func explained(_ error: any Error, room: Int64, _ snapshotBytes: Int) -> ToolError {
-        let needed = Int64(snapshotBytes) + Int64(WALLimits().segmentBytes)
+        let needed = Int64(snapshotBytes) * (keepsBbolt ? 2 : 1) + Int64(WALLimits().segmentBytes)
         guard room < needed else { return error as? ToolError ?? ToolError("\(error)") }
         let (has, wants) = (GoText.size(UInt64(max(0, room))), GoText.size(UInt64(needed)))
         return ToolError("\(error); the disk of \(dataDirectory) had \(has) free, and about \(wants) are needed")
@@ -189,7 +192,10 @@ package struct SnapshotRestore {
     private func clear() throws(FileError) {
         if isLogLeftBehind {
             try Files.removeContents(log)
-            if isInPlace { try Files.removeContents(snap) }
+            if isInPlace {
+                try Files.removeContents(snap)
+                for name in RestoredCheckpoint.companions { try Files.removeTree("\(member)/\(name)") }
+            }
         }
         for name in try Files.list(building) where name != "lock" { try Files.removeTree(building + "/" + name) }
     }
@@ -270,6 +276,7 @@ package struct SnapshotRestore {
         if let fault = backend.fault { throw fault }
         if let batch = backend.seal() { try writer.commit(batch) }
         try writer.sync()
+        if keepsBbolt { try RestoredCheckpoint.write(writer, inMember: isInPlace ? member : building, logger: logger) }
         var text = ByteBuffer()
         v2.writeSnapshot(withKeys: false, into: &text)
         return (Bytes(text.freeze()), term)

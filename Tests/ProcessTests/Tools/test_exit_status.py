@@ -86,6 +86,19 @@ def test_a_transaction_that_ends_early_names_the_missing_line(shared, text, bloc
     assert f"the empty line behind the {block}" in errors
 
 
+@pytest.mark.parametrize("end", [b"", b"\n", b"\r\n", b"\n  ", "\u00a0\n\u00a0\n".encode()])
+def test_a_transaction_with_all_three_blocks_needs_no_final_newline(shared, end):
+    written = b"v%d" % len(end)
+    assert run(shared.address, "txn", text=b'ver("absent") = "1"\n\n\nput unended ' + written + end)[0] == 0
+    assert value(shared, b"unended") == written
+
+
+def test_a_no_break_space_at_the_end_of_a_line_is_white_space(shared):
+    text = 'ver("absent") = "0"\u00a0\n\u00a0\nput pasted a\u00a0b\u00a0\nput quoted "c\u00a0"\u00a0\n\n\n\u00a0\n'
+    assert run(shared.address, "txn", text=text.encode())[0] == 0
+    assert [value(shared, key).decode() for key in (b"pasted", b"quoted")] == ["a\u00a0b", "c\u00a0"]
+
+
 def test_a_negative_lease_id_is_accepted_as_it_is_printed(member, client):
     client.call("LeaseGrant", ID=-5, TTL=600)
     printed = run(member.address, "lease", "list")[1].split()[-1]

@@ -24,7 +24,7 @@ package enum AdminProgram {
                 children: [
                     LearnerCommands.add, KeptCommands.discard, KeptCommands.list, LearnerCommands.promote, KeptCommands.putBack,
                     ClusterRestore.command,
-                    MemberRestore.command,
+                    MemberRestore.command, StartupCheck.command,
                 ]), style: .sections(version: Release.etcd, apiVersion: Release.api))
     }
 }

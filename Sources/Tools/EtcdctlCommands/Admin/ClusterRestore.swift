@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdPlatform
 import EtcdutlCommands
 import MemberFlags
 import Offline
@@ -14,6 +15,7 @@ enum ClusterRestore {
                 Builds each member's new data beside the old. Then it asks the members that run to stop, and puts the new data in place.
                 The old data is kept, for put-back. Members that are started again automatically come back by themselves.
                 An added member that runs becomes a learner of the restored cluster; one that does not is left without data.
+                After the loss of a majority, give the data directory of a stopped member in place of the snapshot, and --with-uncommitted.
                 """,
             examples: "etcd-admin --founders m1=http://127.0.0.1:2380 --data-dirs /var/lib/etcd restore backup.db",
             flags: [
@@ -31,7 +33,8 @@ enum ClusterRestore {
         guard let bump = UInt64(exactly: invocation.int("bump-revision")) else {
             throw .arguments("--bump-revision is \(invocation.int("bump-revision")): it cannot be negative")
         }
-        try admin.checkSnapshot(snapshot)
+        let isDataDirectory: Bool = Files.stamp(snapshot + "/member") != nil
+        if !isDataDirectory { try admin.checkSnapshot(snapshot) }
         let directories = try admin.directories()
         return try offline { () throws(ToolError) in
             let hadData = directories.hasData

@@ -38,7 +38,7 @@ final class HeldKey: WatchReceiver, TimerHandler {
         }
     }
 
-    private func lookLater() { timer = client.loop.schedule(Clock.now + .milliseconds(500), self) }
+    private func lookLater() { timer = client.loop.schedule(Clock.now + Interval.milliseconds(500).jittered, self) }
 
     func timerFired(_ tag: UInt64, now: Instant) { look() }
 

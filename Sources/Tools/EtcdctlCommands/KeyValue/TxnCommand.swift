@@ -30,7 +30,7 @@ enum TxnCommand {
             prompt("success requests (get, put, del):")
             let success = try block(of: "requests for success", &input).map(TxnText.operation)
             prompt("failure requests (get, put, del):")
-            let failure = try block(of: "requests for failure", &input).map(TxnText.operation)
+            let failure = try block(of: "requests for failure", &input, isLast: true).map(TxnText.operation)
             if let text = try input.leftover() {
                 throw .input(
                     "\(GoText.quote(text)) follows the third empty line of standard input, which ends the transaction. Nothing was done; "
@@ -45,16 +45,20 @@ enum TxnCommand {
     }
 
     /// Reads lines up to an empty one. Input that ends before it may have been cut short.
-    private static func block(of content: String, _ input: inout LineReader) throws(ExitError) -> [String] {
+    /// The end of a file or pipe also ends the last block, if that block has begun. At a terminal, Ctrl-D cancels the transaction.
+    private static func block(of content: String, _ input: inout LineReader, isLast: Bool = false) throws(ExitError) -> [String] {
+        let mayEndWithInput: Bool = isLast && !StandardStreams.isTerminal(0)
         var lines: [String] = []
         while true {
-            guard let line = try input.next() else {
+            guard let line = try input.next() ?? (mayEndWithInput ? input.takeUnterminatedLine() : nil) else {
+                if mayEndWithInput, !lines.isEmpty { return lines }
                 throw .input(
                     "EOF\nStandard input ends before the empty line behind the \(content). Nothing was done; "
                         + "write three blocks, with one empty line behind each, also behind an empty block")
             }
-            if line.utf8.allSatisfy(Words.isBlank) { return lines }
-            lines.append(line.utf8.last == UInt8(ascii: "\r") ? String(line.dropLast()) : line)
+            let text: String = Words.trimmed(line)
+            if text.isEmpty { return lines }
+            lines.append(text)
         }
     }
 

@@ -18,6 +18,8 @@ final class Mirror {
     private let names: MirrorNames
     private let operationsMax: Int
     private var revision: Int64 = 0
+    /// Whether the source is known to have reached `revision`.
+    private var hasSeenRevision: Bool = false
     /// Hashes of the keys that the destination has from here, by their names there.
     private var written: Set<Int> = []
     private let progress = MirrorProgress()
@@ -37,7 +39,7 @@ final class Mirror {
     func run(from first: Int64) throws(ExitError) -> Never {
         revision = max(0, first - 1)
         if revision == 0 { try copyAll() }
-        reportLeftovers(hasCopied: first <= 1)
+        reportLeftovers(hasCopied: first <= 1, cause: "Their deletion may have been missed while no mirror ran")
         while true {
             let error = try follow()
             guard error.isCompacted else {
@@ -46,6 +48,10 @@ final class Mirror {
             }
             // Without a copy of its own there is nothing that this mirror could complete.
             guard first <= 1 || !written.isEmpty else { throw source.exit(error) }
+            if error.watchCanceled?.isRewind == true {
+                try copyAfterRewind()
+                continue
+            }
             MirrorEnd.say("the source has compacted the changes after revision \(revision): all keys are copied again")
             try copyAll()
             if first > 1 { try refuseUnknownKeys(first) }
@@ -60,6 +66,14 @@ final class Mirror {
         let gone = written.subtracting(present)
         written = present
         if !gone.isEmpty { try delete(gone) }
+    }
+
+    /// The source may have lost its data, and then the destination has the only copy. So no key is deleted.
+    private func copyAfterRewind() throws(ExitError) {
+        MirrorEnd.say("the source's revision has gone back, as after a restore: all keys are copied again, and none is deleted")
+        written = []
+        try copyAll()
+        reportLeftovers(hasCopied: true, cause: "The source may have lost them when its revision went back")
     }
 
     /// False if the revision was compacted on the way.
@@ -82,6 +96,7 @@ final class Mirror {
             try write(&batch)
         }
         revision = pages.request.revision
+        hasSeenRevision = true
         return true
     }
 
@@ -107,7 +122,7 @@ final class Mirror {
 
     /// Names the destination's keys that the source lacks, and whose deletion is not among the changes to come. A failure does not stop the
     /// mirror, whose user may be allowed only to write there.
-    private func reportLeftovers(hasCopied: Bool) {
+    private func reportLeftovers(hasCopied: Bool, cause: String) {
         var (known, count, examples) = (written, 0, [String]())
         do throws(ExitError) {
             // The destination may be ahead of the revision. That revision may be compacted, or not yet reached.
@@ -128,7 +143,7 @@ final class Mirror {
         let list = examples.joined(separator: ", ") + (count > examples.count ? ", …" : "")
         MirrorEnd.say(
             "the destination has \(KeyText.count(count)) that the source has not: \(list). "
-                + "Their deletion may have been missed while no mirror ran. They stay; delete those that are copies")
+                + "\(cause). They stay; delete those that are copies")
     }
 
     /// Hands over the destination's keys that have the prefix, page by page.
@@ -158,7 +173,9 @@ final class Mirror {
         // Otherwise a watch without events could not be resumed after a compaction.
         options.progressNotify = true
         source.client.watchStream.pollProgress()
-        let watch = source.client.watch(.prefix(names.prefix), options)
+        // With --rev, the source may not have reached the first revision yet.
+        let range: KeyRange = .prefix(names.prefix)
+        let watch: Watch = hasSeenRevision ? source.client.watch(range, options, after: revision) : source.client.watch(range, options)
         defer { watch.cancel() }
         var batch = MirrorBatch(operationsMax: operationsMax)
         while true {
@@ -214,6 +231,7 @@ final class Mirror {
         }
         progress.total += batch.changes.count
         revision = max(revision, batch.revision)
+        hasSeenRevision = hasSeenRevision || batch.revision > 0
         batch = MirrorBatch(operationsMax: operationsMax)
     }
 }

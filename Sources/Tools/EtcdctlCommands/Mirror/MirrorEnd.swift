@@ -76,7 +76,7 @@ final class MirrorEnd {
     }
 
     private func pause() {
-        let end = Clock.now + .milliseconds(500)
+        let end = Clock.now + Interval.milliseconds(500).jittered
         while Clock.now < end { client.loop.turn(until: end) }
         progress.reportIfDue()
     }

@@ -39,7 +39,8 @@ final class PatientClient {
     /// Waits a moment, or throws the error if the attempts have gone on for too long.
     func pause(after error: ClientError, since began: Instant) throws(ClientError) {
         guard signal == nil, Clock.now - began < patience else { throw error }
-        let end = Clock.now + .milliseconds(100)
+        // The pause grows with the outage, as in `Backoff`.
+        let end = Clock.now + min(max((Clock.now - began).divided(by: 4), .milliseconds(100)), .seconds(1)).jittered
         while Clock.now < end { client.loop.turn(until: end) }
     }
 

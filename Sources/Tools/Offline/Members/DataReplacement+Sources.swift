@@ -24,10 +24,11 @@ extension DataReplacement {
             StoredFiles(snapshot: snapshot, logFlag: nil, takesUncommitted: takesUncommitted), identityPath: identityPath,
             scratch: founders.first.map { Files.directory(of: staging($0.name)) })
         for founder in founders {
-            let restore = SnapshotRestore(
+            var restore = SnapshotRestore(
                 snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
                 founders: founders.ordered { $0.id < $1.id }, token: token, skipsHashCheck: skipsHashCheck, revisionBump: revisionBump,
                 marksCompacted: revisionBump > 0, logger: Logger(level: .error), chosenClusterID: clusterID)
+            restore.keepsBbolt = try RestoredCheckpoint.isWantedByDefault()
             try restore.run(from: source) { _, _ in }
         }
         source.findings.tell()

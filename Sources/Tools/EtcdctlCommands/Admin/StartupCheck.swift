@@ -1,0 +1,114 @@
+import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import MemberFlags
+import Service
+
+/// `etcd-admin startup-check`: decides whether the members of a Compose project have started, so that `docker compose up --detach` can fail.
+///
+/// It passes if the cluster serves, or if most initial members keep running: they may need long to read their data, or to find each other.
+/// Docker resolves a service's name only while its container runs. The check never stops a member, and no member or proxy waits for it.
+struct StartupCheck {
+    static var command: Command {
+        Command(
+            "startup-check", "Fail if the members of a Compose project exit at each start",
+            text: """
+                Succeeds as soon as the cluster serves, or the containers of most --founders keep running. Otherwise it fails after 20 seconds,
+                and prints the invalid settings among its own ETCD_ variables.
+                """,
+            flags: [.string("listen-url", "after a success, keep running and answer health checks at this URL")]
+        ) { invocation throws(ExitError) in
+            guard invocation.arguments.isEmpty else { throw .arguments("startup-check takes no arguments; name the members with --founders") }
+            try StartupCheck(admin: AdminContext(invocation)).run()
+        }
+    }
+
+    /// Docker's first pauses between restarts are too short to notice. Within this time they grow to several seconds.
+    private static let runTimeMin: Interval = .seconds(10)
+    private static let timeout: Interval = .seconds(20)
+
+    let admin: AdminContext
+
+    private func run() throws(ExitError) {
+        guard !admin.founders.isEmpty else { throw .arguments("--founders is missing; see etcd-admin --help") }
+        let listenURL: TransportURL? = try listenURL()
+        let failing: [EtcdConfiguration.Member] = try awaitStart()
+        guard failing.isEmpty else { throw ExitError(ExitError.Status.error, report(failing)) }
+        guard let listenURL else { return }
+        do throws(StartError) { try answerHealthChecks(at: listenURL) } catch { throw ExitError(ExitError.Status.error, error.description) }
+    }
+
+    private func listenURL() throws(ExitError) -> TransportURL? {
+        let text: String = admin.command.text("listen-url")
+        guard !text.isEmpty else { return nil }
+        guard let url = try? TransportURL(text), !url.isTLS else {
+            throw .arguments("--listen-url is \(GoText.quote(text)): write a URL without TLS, such as http://127.0.0.1:2381")
+        }
+        return url
+    }
+
+    /// Returns the members that keep the cluster from starting. The list is empty if the cluster has started.
+    private func awaitStart() throws(ExitError) -> [EtcdConfiguration.Member] {
+        let client: EtcdClient = try admin.command.client()
+        client.channel.onAttemptFailed = nil
+        client.timeout = 0.5
+        defer { client.close() }
+        let limit: Instant = Clock.now + Self.timeout
+        var runningSince: [String: Instant] = [:]
+        while !isServing(client) {
+            for member in admin.founders {
+                runningSince[member.name] = isRunning(member) ? runningSince[member.name] ?? Clock.now : nil
+            }
+            let failing: [EtcdConfiguration.Member] = admin.founders.filter { member in
+                guard let since = runningSince[member.name] else { return true }
+                return Clock.now < since + Self.runTimeMin
+            }
+            let isMajorityRunning: Bool = 2 * failing.count < admin.founders.count
+            if isMajorityRunning { break }
+            if limit <= Clock.now { return failing }
+            Waker().park(until: Clock.now + .milliseconds(100))
+        }
+        return []
+    }
+
+    private func isServing(_ client: EtcdClient) -> Bool {
+        do throws(ClientError) {
+            _ = try client.memberList()
+            return true
+        } catch { return error.isLoginRejected }
+    }
+
+    private func isRunning(_ member: EtcdConfiguration.Member) -> Bool {
+        member.peerURLs.contains { (try? Resolver.resolveNow($0.host, port: $0.port, timeout: .seconds(1))) != nil }
+    }
+
+    private func report(_ failing: [EtcdConfiguration.Member]) -> String {
+        let names: [String] = failing.map(\.name)
+        var mistakes: [String] = []
+        for mistake in failing.compactMap(invalidSetting) where !mistakes.contains(mistake) { mistakes.append(mistake) }
+        let compose: String = ComposeEnvironment()?.command ?? "docker compose"
+        let summary: String = "the cluster cannot start, because these members do not keep running: \(names.joined(separator: ", "))"
+        let advice: String = "For their logs, run: \(compose) logs \(names.joined(separator: " "))"
+        return ([summary] + mistakes + [advice]).joined(separator: "\n")
+    }
+
+    /// Reads the settings as the member does. This container has the same variables, except for the member's name and addresses.
+    private func invalidSetting(of member: EtcdConfiguration.Member) -> String? {
+        let own: [(name: String, value: String)] = [("ETCD_NAME", member.name), ("ETCD_ADVERTISE_CLIENT_URLS", "http://127.0.0.1:2379")]
+        do throws(UsageError) {
+            _ = try EtcdInvocation(arguments: [], environment: ProcessEnvironment.all + own)
+            return nil
+        } catch { return error.message }
+    }
+
+    /// A container that exits would end `docker compose up --abort-on-container-exit`, so this process stays.
+    private func answerHealthChecks(at url: TransportURL) throws(StartError) {
+        Signals.block()
+        let service: ServiceLoop = try ServiceLoop(logger: Logger(level: .error))
+        let registry: MetricsRegistry = MetricsRegistry()
+        let listeners: [Listener] = try Listeners.open(url, Socket.ListenOptions(), nil, flag: "listen-url")
+        try service.serve(PageService(HTTPRoute.standard(registry) { nil }), on: listeners, registry: registry)
+        try service.run()
+    }
+}

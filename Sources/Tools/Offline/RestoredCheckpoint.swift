@@ -1,0 +1,34 @@
+import CommandLine
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
+import Storage
+
+/// `--keep-bbolt` for a restore: writes `member/snap/db` beside the restored database, as a member with that setting would.
+package enum RestoredCheckpoint {
+    private static let variable: String = "ETCD_KEEP_BBOLT"
+
+    /// The default of the setting: the member's variable if it is set, and otherwise whether this is the compat image.
+    package static func isWantedByDefault() throws(ToolError) -> Bool {
+        let text: String = ProcessEnvironment.all.last { $0.name == variable }?.value ?? ""
+        if text.isEmpty { return EtcdInvocation.isInCompatImage }
+        do throws(GoTextError) { return try GoText.bool(text) } catch {
+            throw ToolError("\(variable) is \(GoText.quote(text)); set it to true or false, or unset it")
+        }
+    }
+
+    /// The files that `write` creates in the folder `member`, besides the checkpoint.
+    static let companions: [String] = ["incarnation", DataDirectory.keepBboltName]
+
+    static func write(_ store: BackendWriter, inMember member: String, logger: Logger) throws {
+        try Files.replace("\(member)/\(DataDirectory.keepBboltName)", with: Bytes())
+        guard try !store.hasV2KeysWithoutPlace() else {
+            return logger.warn("member/snap/db is not written, because the snapshot has keys of the v2 API, which upstream etcd lacks from 3.6 on")
+        }
+        // A member continues only a checkpoint that has the number of its own directory.
+        let incarnation: UInt64 = try DataDirectory.takeIncarnation(member + "/incarnation")
+        try BoltCheckpoint.create(member + "/snap/db").commit(store, mark: incarnation)
+        try Files.syncDirectory(member + "/snap")
+    }
+}

@@ -13,6 +13,7 @@ import pytest
 from etcdtest import paths
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import Cluster
+from etcdtest.logs import unexpected_warnings
 from etcdtest.pair import SEED, Pair
 from etcdtest.server import Server
 from etcdtest.through import reason_to_skip
@@ -87,9 +88,13 @@ def _shared_pair(as_root):
 
 @pytest.fixture
 def both(_shared_pair, request):
-    """The two servers, empty. A failed test may leave them different, so the next test gets new ones."""
+    """The two servers, empty. A failed test may leave them different, so the next test gets new ones. No fault is injected into them, so
+    a test fails if ours logs an unexpected warning."""
     _shared_pair.clean()
+    server = _shared_pair.ours.server
+    earlier = len(server.log_entries())
     yield _shared_pair
+    warnings = unexpected_warnings(server.log_entries()[earlier:]) if server.log_path.exists() else []
     report = getattr(request.node, "report_call", None)
     if report is not None and report.failed or _shared_pair.own_ids:
         _shared_pair.close()
@@ -99,6 +104,7 @@ def both(_shared_pair, request):
         except BaseException:
             _shared_pair.close()
             raise
+    assert not warnings, "a healthy member has logged warnings"
 
 
 @pytest.fixture

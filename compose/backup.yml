@@ -20,37 +20,37 @@ services:
     profiles: [backup]
     command: [/usr/local/bin/etcd-backup]
     environment:
-      - ETCD_BACKUP_ENDPOINTS=http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
-      - ETCD_BACKUP_LISTEN_URLS=http://0.0.0.0:2381
-      - ETCD_BACKUP_TO=${ETCD_BACKUP_TO:-/etcd-data}
-      - ETCD_BACKUP_WORK_DIR=/etcd-data
-      - ETCD_BACKUP_INTERVAL=${ETCD_BACKUP_INTERVAL:-1h}
-      - ETCD_BACKUP_KEEP_HOURLY=${ETCD_BACKUP_KEEP_HOURLY:-24}
-      - ETCD_BACKUP_KEEP_DAILY=${ETCD_BACKUP_KEEP_DAILY:-7}
-      - ETCD_BACKUP_KEEP_WEEKLY=${ETCD_BACKUP_KEEP_WEEKLY:-4}
-      - ETCD_BACKUP_CONTINUOUS=${ETCD_BACKUP_CONTINUOUS:-false}
-      - ETCD_BACKUP_KEEP_CHANGES=${ETCD_BACKUP_KEEP_CHANGES:-24h}
-      - ETCD_BACKUP_COMPRESS=${ETCD_BACKUP_COMPRESS:-false}
-      - ETCD_BACKUP_USER=${ETCD_BACKUP_USER:-${ETCD_ROOT_PASSWORD:+root}}
-      - ETCD_BACKUP_PASSWORD=${ETCD_BACKUP_PASSWORD:-${ETCD_ROOT_PASSWORD:-}}
-      # These are set only if they have a value: otherwise the name lacks its first word, and no program reads it. Compose looks up a bare
-      # name in another place than ${…}, and would miss compose/.env when compose.yaml includes this file.
-      - ${ETCD_BACKUP_S3_ENDPOINT:+ETCD}_BACKUP_S3_ENDPOINT=${ETCD_BACKUP_S3_ENDPOINT:-}
-      - ${ETCD_BACKUP_CLUSTER:+ETCD}_BACKUP_CLUSTER=${ETCD_BACKUP_CLUSTER:-}
-      - ${ETCD_BACKUP_ENCRYPT_TO:+ETCD}_BACKUP_ENCRYPT_TO=${ETCD_BACKUP_ENCRYPT_TO:-}
-      - ${AWS_ACCESS_KEY_ID:+AWS}_ACCESS_KEY_ID=${AWS_ACCESS_KEY_ID:-}
-      - ${AWS_SECRET_ACCESS_KEY:+AWS}_SECRET_ACCESS_KEY=${AWS_SECRET_ACCESS_KEY:-}
-      - ${AWS_SESSION_TOKEN:+AWS}_SESSION_TOKEN=${AWS_SESSION_TOKEN:-}
-      - ${AWS_REGION:+AWS}_REGION=${AWS_REGION:-}
-      - ${AWS_DEFAULT_REGION:+AWS}_DEFAULT_REGION=${AWS_DEFAULT_REGION:-}
-      - ${AWS_ENDPOINT_URL:+AWS}_ENDPOINT_URL=${AWS_ENDPOINT_URL:-}
-      - ${AWS_MAX_ATTEMPTS:+AWS}_MAX_ATTEMPTS=${AWS_MAX_ATTEMPTS:-}
-      - ${ETCD_BACKUP_S3_ADDRESSING_STYLE:+ETCD}_BACKUP_S3_ADDRESSING_STYLE=${ETCD_BACKUP_S3_ADDRESSING_STYLE:-}
+      ETCD_BACKUP_ENDPOINTS: http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
+      ETCD_BACKUP_LISTEN_URLS: http://0.0.0.0:2381
+      ETCD_BACKUP_TO: ${ETCD_BACKUP_TO:-/etcd-data}
+      ETCD_BACKUP_WORK_DIR: /etcd-data
+      ETCD_BACKUP_INTERVAL: ${ETCD_BACKUP_INTERVAL:-1h}
+      ETCD_BACKUP_KEEP_HOURLY: ${ETCD_BACKUP_KEEP_HOURLY:-24}
+      ETCD_BACKUP_KEEP_DAILY: ${ETCD_BACKUP_KEEP_DAILY:-7}
+      ETCD_BACKUP_KEEP_WEEKLY: ${ETCD_BACKUP_KEEP_WEEKLY:-4}
+      ETCD_BACKUP_CONTINUOUS: ${ETCD_BACKUP_CONTINUOUS:-false}
+      ETCD_BACKUP_KEEP_CHANGES: ${ETCD_BACKUP_KEEP_CHANGES:-24h}
+      ETCD_BACKUP_COMPRESS: ${ETCD_BACKUP_COMPRESS:-false}
+      ETCD_BACKUP_USER: ${ETCD_BACKUP_USER:-${ETCD_ROOT_PASSWORD:+root}}
+      ETCD_BACKUP_PASSWORD: ${ETCD_BACKUP_PASSWORD:-${ETCD_ROOT_PASSWORD:-}}
+      ETCD_BACKUP_S3_ENDPOINT: ${ETCD_BACKUP_S3_ENDPOINT:-}
+      ETCD_BACKUP_CLUSTER: ${ETCD_BACKUP_CLUSTER:-}
+      ETCD_BACKUP_ENCRYPT_TO: ${ETCD_BACKUP_ENCRYPT_TO:-}
+      AWS_ACCESS_KEY_ID: ${AWS_ACCESS_KEY_ID:-}
+      AWS_SECRET_ACCESS_KEY: ${AWS_SECRET_ACCESS_KEY:-}
+      AWS_SESSION_TOKEN: ${AWS_SESSION_TOKEN:-}
+      AWS_REGION: ${AWS_REGION:-}
+      AWS_DEFAULT_REGION: ${AWS_DEFAULT_REGION:-}
+      AWS_ENDPOINT_URL: ${AWS_ENDPOINT_URL:-}
+      AWS_MAX_ATTEMPTS: ${AWS_MAX_ATTEMPTS:-}
+      ETCD_BACKUP_S3_ADDRESSING_STYLE: ${ETCD_BACKUP_S3_ADDRESSING_STYLE:-}
     volumes: ["${ETCD_BACKUP_FOLDER:-backup}:/etcd-data"]
     # A trial restore holds the index of all keys, as a member does.
     deploy: {resources: {limits: {memory: "${ETCD_MEMORY:-4G}", pids: 200}}}
+    # Unhealthy if its login or its storage fails, or if it has made no backup for two intervals.
     healthcheck:
-      test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=http://127.0.0.1:2381"]
+      test: [CMD, /usr/local/bin/etcd, healthcheck, "--endpoint=http://127.0.0.1:2381", --path=/faults]
+      retries: 3
 
 volumes:
   backup:

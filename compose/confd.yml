@@ -15,20 +15,20 @@ services:
     profiles: [confd]
     command: [/usr/local/bin/etcd-confd, --backend=etcdv3, --watch, "--metrics-addr=0.0.0.0:2381"]
     environment:
-      - CONFD_NODE=http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
-      - CONFD_USERNAME=${CONFD_USERNAME:-${ETCD_ROOT_PASSWORD:+root}}
-      - CONFD_PASSWORD=${CONFD_PASSWORD:-${ETCD_ROOT_PASSWORD:-}}
-      # This is set only if it has a value; backup.yml explains the form.
-      - ${CONFD_PREFIX:+CONFD}_PREFIX=${CONFD_PREFIX:-}
+      CONFD_NODE: http://etcd0:2379,http://etcd1:2379,http://etcd2:2379
+      CONFD_USERNAME: ${CONFD_USERNAME:-${ETCD_ROOT_PASSWORD:+root}}
+      CONFD_PASSWORD: ${CONFD_PASSWORD:-${ETCD_ROOT_PASSWORD:-}}
+      CONFD_PREFIX: ${CONFD_PREFIX:-}
     volumes:
       - {type: bind, source: "${ETCD_CONFD_FOLDER:-../Configs/confd}", target: /etc/confd, read_only: true}
       - "${ETCD_CONFD_OUTPUT:-confd}:${ETCD_CONFD_DEST:-/var/lib/confd}"
     # It keeps nothing there. Otherwise the image would give it a volume.
     tmpfs: ["/etcd-data"]
     deploy: {resources: {limits: {memory: 1G, pids: 200}}}
-    # It is healthy while it runs. /ready at the same port says whether all files are up to date.
+    # Unhealthy if its login fails, or if it cannot read a template or write a file. /ready at the same port says whether all files are up to date.
     healthcheck:
-      test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=http://127.0.0.1:2381"]
+      test: [CMD, /usr/local/bin/etcd, healthcheck, "--endpoint=http://127.0.0.1:2381", --path=/faults]
+      retries: 3
 
 volumes:
   confd:

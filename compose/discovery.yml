@@ -8,25 +8,99 @@
 name: ${ETCD_PROJECT:-etcd}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
-# Only a member without data reads these.
-x-founding: &founding
-  ETCD_DISCOVERY: ${ETCD_DISCOVERY-http://discovery:8087/etcd-swift}
+# The programs print this at the start of the commands that they suggest.
+x-advice: &advice
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd} -f compose/discovery.yml
+
+# Only a member without data reads the bootstrap settings.
+x-bootstrap: &bootstrap
+  <<: *advice
+  ETCD_DISCOVERY: &token ${ETCD_DISCOVERY-http://discovery:8087/etcd-swift}
   ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-}
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 services:
-  discovery: {extends: {file: common.yml, service: discovery}}
-  # .env explains the variable.
-  proxy: {extends: {file: common.yml, service: "${PROXY_STARTS_MEMBERS:+discovery-}proxy"}}
-  etcd0: {extends: {file: common.yml, service: etcd0}, environment: *founding}
-  etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
-  etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}
-  etcd3: {extends: {file: common.yml, service: "${ETCD_MEMBER_IMAGE:+optional-}etcd3"}}
+  discovery:
+    extends: {file: common.yml, service: program}
+    command: [/usr/local/bin/etcd-discovery]
+    volumes: ["discovery:/etcd-data"]
+    environment:
+      DISCOVERY_LISTEN_URLS: http://0.0.0.0:8087
+      DISCOVERY_DATA_DIR: /etcd-data
+      DISCOVERY_TOKENS: etcd-swift=3
+    healthcheck: {test: [CMD, /usr/local/bin/etcd, healthcheck, "--endpoint=http://127.0.0.1:8087"]}
+
+  etcd0:
+    extends: {file: common.yml, service: member}
+    hostname: etcd0
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD0_PORT:-12379}:2379"]
+    volumes: ["etcd0:/etcd-data"]
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd0
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd0:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd0:2380
+      ETCD_LEADER_PRIORITY: ${ETCD0_LEADER_PRIORITY:-0}
+
+  etcd1:
+    extends: {file: common.yml, service: member}
+    hostname: etcd1
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD1_PORT:-22379}:2379"]
+    volumes: ["etcd1:/etcd-data"]
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd1
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd1:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd1:2380
+      ETCD_LEADER_PRIORITY: ${ETCD1_LEADER_PRIORITY:-0}
+
+  etcd2:
+    extends: {file: common.yml, service: member}
+    hostname: etcd2
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD2_PORT:-32379}:2379"]
+    volumes: ["etcd2:/etcd-data"]
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd2
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd2:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
+      ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
+
+  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  etcd3:
+    extends: {file: common.yml, service: waiting-member}
+    hostname: etcd3
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD3_PORT:-42379}:2379"]
+    volumes: ["etcd3:/etcd-data"]
+    environment:
+      <<: *advice
+      ETCD_NAME: etcd3
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd3:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd3:2380
+      ETCD_LEADER_PRIORITY: ${ETCD3_LEADER_PRIORITY:-0}
+      ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380}
+      ETCD_INITIAL_CLUSTER_STATE: existing
+      ETCD_JOIN_WHEN_ADDED: "true"
+
+  # The one address for clients.
+  proxy:
+    extends: {file: common.yml, service: proxy-after-discovery}
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
+
+  # These two only report the state of the cluster: `up` fails if the members cannot start, and `up --wait` waits until a write works.
+  startup-check: {extends: {file: common.yml, service: startup-check}}
   cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
+
+  # Runs only on request, with the volumes of all members: `docker compose -f compose/discovery.yml run --rm admin --help`.
   admin:
     extends: {file: common.yml, service: admin}
     profiles: [admin]
-    # backup.yml explains this form.
-    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}", "ETCD_DISCOVERY=${ETCD_DISCOVERY-http://discovery:8087/etcd-swift}"]
+    # A restored cluster gets the same token.
+    environment: {ETCD_DISCOVERY: *token}
 
-volumes: {etcd0: , etcd1: , etcd2: , etcd3: , discovery: }
+volumes:
+  etcd0:
+  etcd1:
+  etcd2:
+  etcd3:
+  discovery:

@@ -10,23 +10,34 @@
 name: ${ETCD_PROJECT:-etcd}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
-# Only a member without data reads these.
-x-founding: &founding
+# The programs print this at the start of the commands that they suggest.
+x-advice: &advice
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd} -f compose/dns.yml
+
+# Only a member without data reads the bootstrap settings.
+x-bootstrap: &bootstrap
+  <<: *advice
   ETCD_DISCOVERY_SRV: ${ETCD_DISCOVERY_SRV-etcd.test}
   ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-}
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
-x-records: &records
-  # A founder needs a link-local address of its own to reach that of the server.
+x-member: &member
+  extends: {file: common.yml, service: member}
+  # A member needs a link-local address of its own to reach this one. A lookup before the server has started takes five seconds.
   dns: [169.254.83.53]
-  # A lookup before the server is there takes five seconds.
-  depends_on: [dns]
+  depends_on:
+    dns: {condition: service_started}
 
 services:
   dns:
-    extends: {file: common.yml, service: dns}
+    extends: {file: common.yml, service: program}
+    image: etcd-dns:latest
+    build: {context: .., dockerfile: docker/Dockerfile.dns}
+    user: 65532:65532
+    # It needs a fixed address. A link-local one also works in a network that another file of this folder has made, with any subnet.
+    networks: {default: {link_local_ips: [169.254.83.53]}}
     command:
-      # It answers for the domain alone, and at once.
+      # It answers for this domain itself, and immediately.
       - --local=/etcd.test/
       - --srv-host=_etcd-server._tcp.etcd.test,etcd0,2380
       - --srv-host=_etcd-server._tcp.etcd.test,etcd1,2380
@@ -35,31 +46,94 @@ services:
       - --srv-host=_etcd-client._tcp.etcd.test,etcd1,2379
       - --srv-host=_etcd-client._tcp.etcd.test,etcd2,2379
 
-  proxy: {extends: {file: common.yml, service: cluster-proxy}}
   etcd0:
-    <<: *records
-    extends: {file: common.yml, service: etcd0}
-    environment: *founding
+    <<: *member
+    hostname: etcd0
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD0_PORT:-12379}:2379"]
+    volumes: ["etcd0:/etcd-data"]
     networks: {default: {link_local_ips: [169.254.83.10]}}
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd0
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd0:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd0:2380
+      ETCD_LEADER_PRIORITY: ${ETCD0_LEADER_PRIORITY:-0}
+
   etcd1:
-    <<: *records
-    extends: {file: common.yml, service: etcd1}
-    environment: *founding
+    <<: *member
+    hostname: etcd1
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD1_PORT:-22379}:2379"]
+    volumes: ["etcd1:/etcd-data"]
     networks: {default: {link_local_ips: [169.254.83.11]}}
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd1
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd1:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd1:2380
+      ETCD_LEADER_PRIORITY: ${ETCD1_LEADER_PRIORITY:-0}
+
   etcd2:
-    <<: *records
-    extends: {file: common.yml, service: etcd2}
-    environment: *founding
+    <<: *member
+    hostname: etcd2
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD2_PORT:-32379}:2379"]
+    volumes: ["etcd2:/etcd-data"]
     networks: {default: {link_local_ips: [169.254.83.12]}}
-  etcd3: {extends: {file: common.yml, service: "${ETCD_MEMBER_IMAGE:+optional-}etcd3"}}
-  cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd2
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd2:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
+      ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
+
+  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  etcd3:
+    extends: {file: common.yml, service: waiting-member}
+    hostname: etcd3
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD3_PORT:-42379}:2379"]
+    volumes: ["etcd3:/etcd-data"]
+    environment:
+      <<: *advice
+      ETCD_NAME: etcd3
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd3:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd3:2380
+      ETCD_LEADER_PRIORITY: ${ETCD3_LEADER_PRIORITY:-0}
+      ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380}
+      ETCD_INITIAL_CLUSTER_STATE: existing
+      ETCD_JOIN_WHEN_ADDED: "true"
+
+  # The one address for clients.
+  proxy:
+    extends: {file: common.yml, service: proxy}
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
+    # The proxy also starts if a member fails.
+    depends_on:
+      etcd0: &optional {condition: service_healthy, required: false}
+      etcd1: *optional
+      etcd2: *optional
+      etcd3: *optional
+
+  # These two only report the state of the cluster: `up` fails if the members cannot start, and `up --wait` waits until a write works.
+  startup-check:
+    extends: {file: common.yml, service: startup-check}
+    # The check runs again whenever Compose recreates a member.
+    depends_on:
+      etcd0: &restart {condition: service_started, required: false, restart: true}
+      etcd1: *restart
+      etcd2: *restart
+  cluster-ready:
+    extends: {file: common.yml, service: cluster-ready}
+    depends_on: {startup-check: {condition: service_healthy}}
+
+  # Runs only on request, with the volumes of all members: `docker compose -f compose/dns.yml run --rm admin --help`.
   admin:
     extends: {file: common.yml, service: admin}
     profiles: [admin]
-    # backup.yml explains this form.
-    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}"]
 
-volumes: {etcd0: , etcd1: , etcd2: , etcd3: }
+volumes:
+  etcd0:
+  etcd1:
+  etcd2:
+  etcd3:
 
 networks:
   default:

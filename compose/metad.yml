@@ -19,14 +19,15 @@ services:
       - --prefix=${ETCD_METAD_PREFIX:-/metad}
       - --listen=0.0.0.0:8080
       - --listen_manage=0.0.0.0:9611
-    # By these it signs in as root, if there is a password; common.yml explains them.
-    environment: {ETCDCOMPOSE_IGNORED: "", ETCDCOMPOSE_ROOT_PASSWORD: "${ETCD_ROOT_PASSWORD:-}"}
+    # If there is a password, it logs in as root.
+    environment: {ETCDCOMPOSE_ROOT_PASSWORD: "${ETCD_ROOT_PASSWORD:-}"}
     ports:
       - "${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_METAD_PORT:-9610}:8080"
       - "127.0.0.1:${ETCD_METAD_MANAGE_PORT:-9611}:9611"
     # It keeps nothing. Otherwise the image would give it a volume.
     tmpfs: ["/etcd-data"]
     deploy: {resources: {limits: {memory: 1G, pids: 200}}}
-    # It is healthy while it runs: without the cluster, it serves the data that it has.
+    # Unhealthy if its login fails. During an outage of the cluster it stays healthy, and serves the data that it has.
     healthcheck:
-      test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=http://127.0.0.1:9611"]
+      test: [CMD, /usr/local/bin/etcd, healthcheck, "--endpoint=http://127.0.0.1:9611", --path=/faults]
+      retries: 3

@@ -13,6 +13,8 @@ include: [monitoring.yml]
 x-members: &members http://etcd0:2379,http://etcd1:2379,http://etcd2:2379,http://etcd3:2379,http://etcd4:2379,http://etcd5:2379
 
 x-serving: &serving
+  # The programs print this at the start of the commands that they suggest.
+  ETCDCOMPOSE_COMMAND: &compose docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-sites} -f compose/sites.yml
   ETCD_LEARNER_SERVES_CLIENTS: ${ETCD_LEARNER_SERVES_CLIENTS:-true}
 
 x-east: &east
@@ -29,50 +31,83 @@ x-west: &west
   ETCD_JOIN_USER: ${ETCD_JOIN_USER:-${ETCD_ROOT_PASSWORD:+root:${ETCD_ROOT_PASSWORD:-}}}
   ETCD_JOIN: http://etcd0:2380,http://etcd1:2380,http://etcd2:2380,http://etcd3:2380,http://etcd4:2380,http://etcd5:2380
 
-# No service depends on another, so that each site starts and stops alone.
+# No member and no proxy depends on another service, so that each site starts and stops alone.
 services:
-  etcd0: {extends: {file: common.yml, service: etcd0}, environment: *east}
-  etcd1: {extends: {file: common.yml, service: etcd1}, environment: *east}
-  etcd2: {extends: {file: common.yml, service: etcd2}, environment: *east}
+  etcd0:
+    extends: {file: common.yml, service: member}
+    hostname: etcd0
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD0_PORT:-12379}:2379"]
+    volumes: ["etcd0:/etcd-data"]
+    environment:
+      <<: *east
+      ETCD_NAME: etcd0
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd0:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd0:2380
+      ETCD_LEADER_PRIORITY: ${ETCD0_LEADER_PRIORITY:-0}
+
+  etcd1:
+    extends: {file: common.yml, service: member}
+    hostname: etcd1
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD1_PORT:-22379}:2379"]
+    volumes: ["etcd1:/etcd-data"]
+    environment:
+      <<: *east
+      ETCD_NAME: etcd1
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd1:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd1:2380
+      ETCD_LEADER_PRIORITY: ${ETCD1_LEADER_PRIORITY:-0}
+
+  etcd2:
+    extends: {file: common.yml, service: member}
+    hostname: etcd2
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD2_PORT:-32379}:2379"]
+    volumes: ["etcd2:/etcd-data"]
+    environment:
+      <<: *east
+      ETCD_NAME: etcd2
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd2:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
+      ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
   etcd3:
     extends: {file: common.yml, service: member}
     hostname: etcd3
-    volumes: ["etcd3:/etcd-data"]
     ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD3_PORT:-42379}:2379"]
+    volumes: ["etcd3:/etcd-data"]
     environment:
       <<: *west
       ETCD_NAME: etcd3
-      ETCD_LEADER_PRIORITY: ${ETCD3_LEADER_PRIORITY:-0}
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd3:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd3:2380
+      ETCD_LEADER_PRIORITY: ${ETCD3_LEADER_PRIORITY:-0}
 
   etcd4:
     extends: {file: common.yml, service: member}
     hostname: etcd4
-    volumes: ["etcd4:/etcd-data"]
     ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD4_PORT:-52379}:2379"]
+    volumes: ["etcd4:/etcd-data"]
     environment:
       <<: *west
       ETCD_NAME: etcd4
-      ETCD_LEADER_PRIORITY: ${ETCD4_LEADER_PRIORITY:-0}
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd4:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd4:2380
+      ETCD_LEADER_PRIORITY: ${ETCD4_LEADER_PRIORITY:-0}
 
   etcd5:
     extends: {file: common.yml, service: member}
     hostname: etcd5
-    volumes: ["etcd5:/etcd-data"]
     ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD5_PORT:-62379}:2379"]
+    volumes: ["etcd5:/etcd-data"]
     environment:
       <<: *west
       ETCD_NAME: etcd5
-      ETCD_LEADER_PRIORITY: ${ETCD5_LEADER_PRIORITY:-0}
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd5:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd5:2380
+      ETCD_LEADER_PRIORITY: ${ETCD5_LEADER_PRIORITY:-0}
 
   proxy:
     extends: {file: common.yml, service: proxy}
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
     command:
       - /usr/local/bin/etcd-proxy
       - grpc
@@ -82,6 +117,15 @@ services:
       - --metrics-addr=http://0.0.0.0:2381
       - --advertise-client-url=
 
+  # These two only report the state of the cluster: `up` fails if the members cannot start, and `up --wait` waits until a write works.
+  startup-check:
+    extends: {file: common.yml, service: startup-check}
+    environment: {ETCDCTL_ENDPOINTS: *members}
+  cluster-ready:
+    extends: {file: common.yml, service: cluster-ready}
+    command: [/usr/local/bin/etcd-proxy, gateway, "--listen-addr=127.0.0.1:2379", --retry-delay=1s, --endpoints, *members]
+    depends_on: {startup-check: {condition: service_healthy}}
+
   # `site takeover` and `site rejoin` need the members' own addresses, which resolve only in the project's network.
   etcdctl:
     extends: {file: common.yml, service: program}
@@ -90,12 +134,12 @@ services:
     healthcheck: {disable: true}
     entrypoint: [/usr/local/bin/etcdctl]
     command: [--help]
-    environment: &client
-      - ETCDCTL_ENDPOINTS=http://etcd0:2379,http://etcd1:2379,http://etcd2:2379,http://etcd3:2379,http://etcd4:2379,http://etcd5:2379
-      - ETCDCOMPOSE_IGNORED=
-      - ETCDCOMPOSE_ROOT_PASSWORD=${ETCD_ROOT_PASSWORD:-}
-      # This is set only if it has a value; backup.yml explains the form.
-      - ${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}
+    environment:
+      ETCDCOMPOSE_COMMAND: *compose
+      ETCDCOMPOSE_IGNORED: ""
+      ETCDCOMPOSE_ROOT_PASSWORD: ${ETCD_ROOT_PASSWORD:-}
+      ETCDCTL_ENDPOINTS: *members
+      ETCDCTL_USER: ${ETCDCTL_USER:-}
     # Its files outlive the container, in the folder that `admin` reads. They belong to root, unless `run` gets --user.
     user: "0:0"
     cap_add: [DAC_OVERRIDE]
@@ -114,7 +158,7 @@ services:
       - --data-dirs=/members
       - --no-wal-dir
       - --owner=${ETCD_OWNER:-65532:65532}
-    environment: *client
+    environment: {ETCDCTL_ENDPOINTS: *members}
     volumes: ["etcd4:/members/etcd4", "etcd5:/members/etcd5"]
 
   backup: {extends: {file: backup.yml, service: backup}, profiles: [backup], environment: {ETCD_BACKUP_ENDPOINTS: *members}}
@@ -132,4 +176,12 @@ services:
       - --listen=0.0.0.0:8080
       - --listen_manage=0.0.0.0:9611
 
-volumes: {etcd0: , etcd1: , etcd2: , etcd3: , etcd4: , etcd5: , backup: , confd: }
+volumes:
+  etcd0:
+  etcd1:
+  etcd2:
+  etcd3:
+  etcd4:
+  etcd5:
+  backup:
+  confd:

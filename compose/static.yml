@@ -1,37 +1,86 @@
-# A cluster of three members that know each other's addresses, behind one port. A fourth waits until it is added:
+# A cluster of three members that know each other's addresses, behind one port. A fourth member waits until it is added.
 #
-#   docker compose -f compose/static.yml up --detach
+#   docker compose up --detach --wait
 #   etcdctl --endpoints=http://127.0.0.1:2379 put hello world
 #
-# The console is at http://127.0.0.1:2379/ui.
-#
-# The variables in compose/.env or the environment change the ports, the image and the limits. docs/start/compose.md says how the fourth member joins, and
-# how members are restored.
-#
-# In a swarm the volumes stay on the machine where a member first ran, so each service needs a placement constraint there. A swarm publishes
-# ports on all addresses. If you export COMPOSE_PROJECT_NAME, export an empty PROXY_STARTS_MEMBERS too:
-#
-#   docker compose -f compose/static.yml config | sed '/^name:/d; /host_ip:/d; /published:/s/"//g' | docker stack deploy --compose-file - etcd
+# The console is at http://127.0.0.1:2379/ui. The variables come from compose/.env or the shell, and common.yml has the settings that all members
+# share. For a short file that you can copy into your own project, see the folder examples. The manual is docs/start/compose.md.
 name: ${ETCD_PROJECT:-etcd}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
-# Only a member without data reads these.
-x-founding: &founding
+# Only a member without data reads the bootstrap settings.
+x-bootstrap: &bootstrap
   ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380}
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 services:
-  # .env explains the variable.
-  proxy: {extends: {file: common.yml, service: "${PROXY_STARTS_MEMBERS:+cluster-}proxy"}}
-  etcd0: {extends: {file: common.yml, service: etcd0}, environment: *founding}
-  etcd1: {extends: {file: common.yml, service: etcd1}, environment: *founding}
-  etcd2: {extends: {file: common.yml, service: etcd2}, environment: *founding}
-  etcd3: {extends: {file: common.yml, service: "${ETCD_MEMBER_IMAGE:+optional-}etcd3"}}
+  etcd0:
+    extends: {file: common.yml, service: member}
+    hostname: etcd0
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD0_PORT:-12379}:2379"]
+    volumes: ["etcd0:/etcd-data"]
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd0
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd0:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd0:2380
+      ETCD_LEADER_PRIORITY: ${ETCD0_LEADER_PRIORITY:-0}
+
+  etcd1:
+    extends: {file: common.yml, service: member}
+    hostname: etcd1
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD1_PORT:-22379}:2379"]
+    volumes: ["etcd1:/etcd-data"]
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd1
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd1:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd1:2380
+      ETCD_LEADER_PRIORITY: ${ETCD1_LEADER_PRIORITY:-0}
+
+  etcd2:
+    extends: {file: common.yml, service: member}
+    hostname: etcd2
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD2_PORT:-32379}:2379"]
+    volumes: ["etcd2:/etcd-data"]
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd2
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd2:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
+      ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
+
+  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  etcd3:
+    extends: {file: common.yml, service: waiting-member}
+    hostname: etcd3
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD3_PORT:-42379}:2379"]
+    volumes: ["etcd3:/etcd-data"]
+    environment:
+      ETCD_NAME: etcd3
+      ETCD_ADVERTISE_CLIENT_URLS: http://etcd3:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd3:2380
+      ETCD_LEADER_PRIORITY: ${ETCD3_LEADER_PRIORITY:-0}
+      ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=http://etcd0:2380,etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380}
+      ETCD_INITIAL_CLUSTER_STATE: existing
+      ETCD_JOIN_WHEN_ADDED: "true"
+
+  # The one address for clients.
+  proxy:
+    extends: {file: common.yml, service: proxy-after-members}
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
+
+  # These two only report the state of the cluster: `up` fails if the members cannot start, and `up --wait` waits until a write works.
+  startup-check: {extends: {file: common.yml, service: startup-check}}
   cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
+
+  # Runs only on request, with the volumes of all members: `docker compose run --rm admin --help`.
   admin:
     extends: {file: common.yml, service: admin}
     profiles: [admin]
-    # backup.yml explains this form.
-    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}"]
 
-volumes: {etcd0: , etcd1: , etcd2: , etcd3: }
+volumes:
+  etcd0:
+  etcd1:
+  etcd2:
+  etcd3:

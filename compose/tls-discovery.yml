@@ -7,39 +7,152 @@
 name: ${ETCD_PROJECT:-etcd}-tls
 include: [monitoring.yml]
 
-# Only a member without data reads these.
-x-founding: &founding
-  ETCD_DISCOVERY: ${ETCD_DISCOVERY-https://discovery:8087/etcd-swift}
-  # The authority of the service's certificate. `etcd --discovery` has no flag for it.
+# The programs print this at the start of the commands that they suggest.
+x-advice: &advice
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-tls} -f compose/tls-discovery.yml
+
+# Only a member without data reads the bootstrap settings.
+x-bootstrap: &bootstrap
+  <<: *advice
+  ETCD_DISCOVERY: &token ${ETCD_DISCOVERY-https://discovery:8087/etcd-swift}
+  # The CA of the service's certificate. `etcd --discovery` has no flag for it.
   SSL_CERT_FILE: /etc/etcd/ca.pem
   ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-}
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
+x-member: &member
+  extends: {file: common.yml, service: tls-member}
+  depends_on: {certificates: {condition: service_completed_successfully}}
+
 services:
+  certificates: {extends: {file: common.yml, service: certificates}}
+
   discovery:
-    extends: {file: common.yml, service: discovery}
+    extends: {file: common.yml, service: program}
     depends_on: {certificates: {condition: service_completed_successfully}}
+    command: [/usr/local/bin/etcd-discovery]
+    volumes: ["discovery:/etcd-data", "certificates:/etc/etcd:ro"]
     environment:
       DISCOVERY_LISTEN_URLS: https://0.0.0.0:8087
+      DISCOVERY_DATA_DIR: /etcd-data
+      DISCOVERY_TOKENS: etcd-swift=3
       DISCOVERY_CERT_FILE: /etc/etcd/discovery.pem
       DISCOVERY_KEY_FILE: /etc/etcd/discovery-key.pem
-    healthcheck: {test: ["CMD", "/usr/local/bin/etcd", "healthcheck", "--endpoint=https://127.0.0.1:8087"]}
-    volumes: ["certificates:/etc/etcd:ro"]
+    healthcheck: {test: [CMD, /usr/local/bin/etcd, healthcheck, "--endpoint=https://127.0.0.1:8087"]}
 
-  certificates: {extends: {file: common.yml, service: certificates}}
-  proxy: {extends: {file: common.yml, service: tls-proxy}, depends_on: [discovery]}
-  backup: {extends: {file: tls.yml, service: backup}, profiles: [backup]}
-  confd: {extends: {file: tls.yml, service: confd}, profiles: [confd]}
-  metad: {extends: {file: tls.yml, service: metad}, profiles: [metad]}
-  etcd0: {extends: {file: common.yml, service: tls-etcd0}, environment: *founding}
-  etcd1: {extends: {file: common.yml, service: tls-etcd1}, environment: *founding}
-  etcd2: {extends: {file: common.yml, service: tls-etcd2}, environment: *founding}
-  etcd3: {extends: {file: common.yml, service: "${ETCD_MEMBER_IMAGE:+optional-}tls-etcd3"}}
-  cluster-ready: {extends: {file: common.yml, service: tls-cluster-ready}}
+  etcd0:
+    <<: *member
+    hostname: etcd0
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD0_PORT:-12379}:2379"]
+    volumes: ["etcd0:/etcd-data", "certificates:/etc/etcd:ro"]
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd0
+      ETCD_ADVERTISE_CLIENT_URLS: https://etcd0:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd0:2380
+      ETCD_CERT_FILE: /etc/etcd/etcd0.pem
+      ETCD_KEY_FILE: /etc/etcd/etcd0-key.pem
+      ETCD_PEER_CERT_FILE: /etc/etcd/etcd0.pem
+      ETCD_PEER_KEY_FILE: /etc/etcd/etcd0-key.pem
+      ETCD_LEADER_PRIORITY: ${ETCD0_LEADER_PRIORITY:-0}
+
+  etcd1:
+    <<: *member
+    hostname: etcd1
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD1_PORT:-22379}:2379"]
+    volumes: ["etcd1:/etcd-data", "certificates:/etc/etcd:ro"]
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd1
+      ETCD_ADVERTISE_CLIENT_URLS: https://etcd1:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd1:2380
+      ETCD_CERT_FILE: /etc/etcd/etcd1.pem
+      ETCD_KEY_FILE: /etc/etcd/etcd1-key.pem
+      ETCD_PEER_CERT_FILE: /etc/etcd/etcd1.pem
+      ETCD_PEER_KEY_FILE: /etc/etcd/etcd1-key.pem
+      ETCD_LEADER_PRIORITY: ${ETCD1_LEADER_PRIORITY:-0}
+
+  etcd2:
+    <<: *member
+    hostname: etcd2
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD2_PORT:-32379}:2379"]
+    volumes: ["etcd2:/etcd-data", "certificates:/etc/etcd:ro"]
+    environment:
+      <<: *bootstrap
+      ETCD_NAME: etcd2
+      ETCD_ADVERTISE_CLIENT_URLS: https://etcd2:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd2:2380
+      ETCD_CERT_FILE: /etc/etcd/etcd2.pem
+      ETCD_KEY_FILE: /etc/etcd/etcd2-key.pem
+      ETCD_PEER_CERT_FILE: /etc/etcd/etcd2.pem
+      ETCD_PEER_KEY_FILE: /etc/etcd/etcd2-key.pem
+      ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
+
+  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  etcd3:
+    extends: {file: common.yml, service: tls-waiting-member}
+    hostname: etcd3
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD3_PORT:-42379}:2379"]
+    volumes: ["etcd3:/etcd-data", "certificates:/etc/etcd:ro"]
+    depends_on: {certificates: {condition: service_completed_successfully}}
+    environment:
+      <<: *advice
+      ETCD_NAME: etcd3
+      ETCD_ADVERTISE_CLIENT_URLS: https://etcd3:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd3:2380
+      ETCD_CERT_FILE: /etc/etcd/etcd3.pem
+      ETCD_KEY_FILE: /etc/etcd/etcd3-key.pem
+      ETCD_PEER_CERT_FILE: /etc/etcd/etcd3.pem
+      ETCD_PEER_KEY_FILE: /etc/etcd/etcd3-key.pem
+      ETCD_LEADER_PRIORITY: ${ETCD3_LEADER_PRIORITY:-0}
+      ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-etcd0=https://etcd0:2380,etcd1=https://etcd1:2380,etcd2=https://etcd2:2380,etcd3=https://etcd3:2380}
+      ETCD_INITIAL_CLUSTER_STATE: existing
+      ETCD_JOIN_WHEN_ADDED: "true"
+
+  # The one address for clients.
+  proxy:
+    extends: {file: common.yml, service: tls-proxy}
+    ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
+    # The proxy also starts if a member fails.
+    depends_on:
+      certificates: {condition: service_completed_successfully}
+      discovery: {condition: service_started}
+      etcd0: &optional {condition: service_started, required: false}
+      etcd1: *optional
+      etcd2: *optional
+      etcd3: *optional
+
+  # These two only report the state of the cluster: `up` fails if the members cannot start, and `up --wait` waits until a write works.
+  startup-check:
+    extends: {file: common.yml, service: tls-startup-check}
+    # The check runs again whenever Compose recreates a member.
+    depends_on:
+      certificates: {condition: service_completed_successfully}
+      etcd0: &restart {condition: service_started, required: false, restart: true}
+      etcd1: *restart
+      etcd2: *restart
+  cluster-ready:
+    extends: {file: common.yml, service: tls-cluster-ready}
+    depends_on: {startup-check: {condition: service_healthy}}
+
+  # Runs only on request, with the volumes of all members: `docker compose -f compose/tls-discovery.yml run --rm admin --help`.
   admin:
     extends: {file: common.yml, service: tls-admin}
     profiles: [admin]
-    # backup.yml explains this form.
-    environment: ["${ETCDCTL_USER:+ETCDCTL}_USER=${ETCDCTL_USER:-}", "ETCD_DISCOVERY=${ETCD_DISCOVERY-https://discovery:8087/etcd-swift}"]
+    # A restored cluster gets the same token.
+    environment: {ETCD_DISCOVERY: *token}
 
-volumes: {etcd0: , etcd1: , etcd2: , etcd3: , certificates: , authority: , backup: , confd: , discovery: }
+  backup: {extends: {file: tls.yml, service: backup}, profiles: [backup]}
+  confd: {extends: {file: tls.yml, service: confd}, profiles: [confd]}
+  metad: {extends: {file: tls.yml, service: metad}, profiles: [metad]}
+
+volumes:
+  etcd0:
+  etcd1:
+  etcd2:
+  etcd3:
+  certificates:
+  authority:
+  backup:
+  confd:
+  discovery:

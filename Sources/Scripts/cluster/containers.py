@@ -17,7 +17,8 @@ from past import KEPT, Past
 from topology import ROOT, Place, Topology
 
 # Of all files that these verbs know, beside those of the members. Another project of the same name may have more.
-SERVICES: tuple[str, ...] = ("proxy", "admin", "backup", "certificates", "cluster-ready", "confd", "discovery", "dns", "grafana", "metad", "prometheus")
+SERVICES: tuple[str, ...] = (
+    "proxy", "admin", "backup", "certificates", "cluster-ready", "confd", "discovery", "dns", "grafana", "metad", "prometheus", "startup-check")
 VOLUMES: tuple[str, ...] = ("authority", "certificates", "confd", "discovery", "grafana", "prometheus")
 # A member that has failed at each start for so long is reported.
 FAILING_SECONDS_MAX: int = 15
@@ -210,7 +211,7 @@ class Containers:
         """`image` is that of the members, if it is another than the proxy's."""
         if image:
             also = ["compose/official.yml"] if self.topology.scheme == "https" else []
-            self.compose("up", "--detach", variables={"ETCD_MEMBER_IMAGE": image}, also=also)
+            self._up(variables={"ETCD_MEMBER_IMAGE": image}, also=also)
         else:
             present = self._user(self.topology.image, "image")
             others = [place.name for place in self.running() if self._user(self.container(place)) != present]
@@ -223,9 +224,16 @@ class Containers:
             # The engine waits up to a minute before it tries a failing member again, and `up` leaves that to it. The cause may be gone.
             for place in self._states("restarting"):
                 self.stop(place)
-            self.compose("up", "--detach")
+            self._up()
         if self.topology.scheme == "https":
             self.collect_certificates()
+
+    def _up(self, **options: Any) -> None:
+        """Compose only says that the startup check has failed. The reason is in its log."""
+        status = self.compose("up", "--detach", check=False, **options).returncode
+        if status != 0:
+            quietly(["docker", "logs", "--tail=5", f"{self.topology.project}-startup-check-1"])
+            sys.exit(status)
 
     def start(self, place: Place) -> None:
         """With the present image, and the data that it has."""

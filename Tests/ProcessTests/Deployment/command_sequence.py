@@ -14,6 +14,7 @@ from etcdtest.topology import WAYS
 from etcdtest.waiting import until
 
 PASSWORD = "pa$s #w:rd"
+MISTAKES = [("ETCD_QUOTA_BACKEND_BYTES", "8GB"), ("ETCD_LOG_LEVEL", "verbose"), ("ETCD_AUTO_COMPACTION_RETENTION", "1day")]
 NOT_SERVING = r"make up|no majority|deadline exceeded|no leader|is not running|unhealthy cluster|timed out|not found|no such host|refused|in sync"
 
 
@@ -30,14 +31,15 @@ class CommandSequence:
         self.fourth = None
         self.is_whole = False
         self.operations_max = None
+        self.has_backup_service = False
         if has_password:
             checkout.set(ETCD_ROOT_PASSWORD=PASSWORD, ETCD_BCRYPT_COST=4)
 
     def run(self, count):
         steps = [self.up, self.down, self.delete, self.delete, self.kill, self.add, self.promote, self.second_story, self.second_story, self.save,
-                 self.restore, self.restore, self.restore_member, self.other_verb, self.change_setting, self.interrupt_start]
+                 self.restore, self.restore, self.restore_member, self.other_verb, self.change_setting, self.mistype_setting, self.interrupt_start]
         if self.checkout.engine:
-            steps += [self.stop, self.restart, self.other_bootstrap]
+            steps += [self.stop, self.restart, self.other_bootstrap, self.start_backups, self.add_password]
         drawn = self.random.choices(steps, k=count)
         self.up()
         for step in drawn:
@@ -126,6 +128,22 @@ class CommandSequence:
             self.checkout.do(transaction(self.operations_max))
             assert "too many operations" in self.checkout.refused(transaction(self.operations_max + 1))
 
+    def check_backups(self):
+        """A backup service that runs either saves the newest revision, or is unhealthy because it lacks the password."""
+        container = f"etcd{'-tls' * self.has_tls}-backup-1"
+        if not self.has_backup_service or container not in self.running():
+            return
+        revision = json.loads(self.ask("get key -w json")[0])["header"]["revision"]
+
+        def is_honest():
+            state = json.loads(self.checkout.do(f"docker inspect {container}"))[0]
+            lacks_password = self.has_password and "ETCD_BACKUP_PASSWORD=" in state["Config"]["Env"] and not self.has_tls
+            if lacks_password:
+                return state["State"]["Health"]["Status"] == "unhealthy"
+            return f"revision-{revision}.db" in self.checkout.do(f"docker exec {container} etcd-backup list")
+
+        until(is_honest, self.checkout.logs, pause=1)
+
     def running(self):
         return self.checkout.do("docker ps --format '{{.Names}}'" if self.checkout.engine else "make status")
 
@@ -138,6 +156,7 @@ class CommandSequence:
         self.is_whole = True
         self.check()
         self.check_settings()
+        self.check_backups()
 
     def down(self, of_compose="down", of_make="down"):
         self.succeeds(self.either(of_compose, of_make))
@@ -237,6 +256,28 @@ class CommandSequence:
     def change_setting(self):
         self.operations_max = self.random.randint(10, 100)
         self.checkout.set(ETCD_MAX_TXN_OPS=self.operations_max)
+        self.up()
+
+    def mistype_setting(self):
+        name, value = self.random.choice(MISTAKES)
+        self.checkout.set(**{name: value})
+        # Given with -f, discovery.yml has no dependencies, so that only --wait can fail.
+        command = self.either("up --detach" + " --wait" * (self.way == "discovery"), "up")
+        done = self.type(command)
+        assert done.returncode != 0, done.stdout
+        logs = "" if command.startswith("make") else f"{self.compose} logs"
+        until(lambda: name in done.stdout + self.checkout.run(logs).stdout, done.stdout, pause=1)
+        self.checkout.set(**{name: ""})
+        self.up()
+
+    def start_backups(self):
+        self.checkout.set(ETCD_BACKUP_INTERVAL="10s")
+        self.has_backup_service = True
+        self.up(f"{self.compose} --profile backup up --detach --wait --force-recreate")
+
+    def add_password(self):
+        self.checkout.set(ETCD_ROOT_PASSWORD=PASSWORD, ETCD_BCRYPT_COST=4)
+        self.has_password = True
         self.up()
 
     def interrupt_start(self):

@@ -345,6 +345,17 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="etcdBackupServiceMissing", alertstate="firing", job="ended", severity="critical"}', value: 1}
 
+  - name: one member reports split brain
+    interval: 1m
+    input_series:
+      - {series: 'etcd_swift_split_brain{job="etcd", instance="a"}', values: 1x5}
+      - {series: 'etcd_swift_split_brain{job="etcd", instance="b"}', values: 0x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="etcdSplitBrain", instance="a"}', value: 1}
+
   - name: one member is fenced, and one serves
     interval: 1m
     input_series:

@@ -7,12 +7,20 @@ import subprocess
 
 import pytest
 
-from etcdtest import paths
-from etcdtest.waiting import until
-from test_connect_page import example
+from etcdtest import paths, releases
+from etcdtest.waiting import throughout, until
 from user_checkout import Checkout
 
 only_long = pytest.mark.skipif(not os.environ.get("ALL_WAYS"), reason="it starts several clusters, so only `make test-long` runs it")
+
+APPLICATION = """
+include: [etcd-swift/compose/static.yml]
+services:
+  app:
+    image: etcd-swift
+    command: etcdctl --endpoints=proxy:2379 put greeting hello
+    depends_on: {proxy: {condition: service_healthy}}
+"""
 
 
 @pytest.fixture
@@ -26,7 +34,7 @@ def services(checkout, compose):
 
 
 def test_an_application_gets_a_cluster_with_the_settings_of_the_file(checkout, tmp_path):
-    (tmp_path / "compose.yaml").write_text("name: app\n" + example("yaml"))
+    (tmp_path / "compose.yaml").write_text("name: app\n" + APPLICATION)
     checkout.set(ETCD1_LOG_FORMAT="console", ETCD_DATA_DIR="/tmp", ETCD_LOG_LEVL="debug")
     assert "\nOK\n" in checkout.do("cd .. && docker compose run --rm app")
     notice = until(lambda: checkout.do("docker logs app-proxy-1 2>/dev/null"), "the notice")
@@ -59,7 +67,21 @@ def test_no_setting_for_all_members_splits_the_cluster_or_takes_the_log_out_of_i
 def test_the_fourth_member_of_another_image_starts_only_when_asked_for(checkout):
     checkout.set(ETCD_MEMBER_IMAGE="other")
     assert "etcd3" not in services(checkout, "docker compose")
-    assert "etcd3" in services(checkout, "docker compose --profile learner")
+    variables = services(checkout, "docker compose --profile learner")["etcd3"]["environment"]
+    # Upstream etcd rejects an empty variable alongside its flag. Docker removes a variable without a value.
+    assert variables["ETCD_FORCE_NEW_CLUSTER"] is None and variables["ETCD_WAL_DIR"] is None
+
+
+@pytest.mark.bounded(900)
+def test_up_fails_if_no_member_can_start_but_not_if_one_cannot(checkout):
+    checkout.set(ETCD_QUOTA_BACKEND_BYTES="8GB")
+    assert "startup-check" in checkout.refused("docker compose up --detach").splitlines()[-1]
+    assert 'invalid value "8GB" for ETCD_QUOTA_BACKEND_BYTES' in checkout.do("docker compose logs startup-check")
+    checkout.set(ETCD_QUOTA_BACKEND_BYTES="", ETCD1_QUOTA_BACKEND_BYTES="8GB")
+    checkout.do("docker compose up --detach")
+    until(lambda: checkout.do("etcdctl put hello world"), checkout.logs, pause=1)
+    (checkout.folder / "compose.override.yaml").write_text("services: {etcd2: {environment: {ETCD_LOG_LEVEL: verbose}}}\n")
+    checkout.refused("docker compose -f compose.yaml -f compose.override.yaml up --detach")
 
 
 def test_make_deletes_nothing_of_another_project_or_clone(engine, checkout, tmp_path):
@@ -80,8 +102,9 @@ def test_make_deletes_nothing_of_another_project_or_clone(engine, checkout, tmp_
 @only_long
 @pytest.mark.bounded(1500)
 @pytest.mark.parametrize("way", ["static", "tls-dns"])
-def test_a_cluster_of_the_files_with_a_profile_for_the_learner_comes_up_whole(checkout, tmp_path, way):
-    subprocess.run(f"git -C {paths.ROOT} archive f0bf9c66 compose | tar -x -C {tmp_path}", shell=True, check=True)
+@pytest.mark.parametrize("release", ["earlier-deployment", "last"])
+def test_a_cluster_of_earlier_files_comes_up_whole(checkout, tmp_path, way, release):
+    subprocess.run(f"git -C {paths.ROOT} archive {releases.COMMITS[release]} compose | tar -x -C {tmp_path}", shell=True, check=True)
     compose = f"docker compose -f compose/{way}.yml"
     for words in ("up -d --wait", "run --rm admin add-learner etcd3", "up -d etcd3", "run --rm admin promote etcd3", "exec etcd0 etcdctl put a b"):
         checkout.do(f"cd .. && {compose} {words}")
@@ -102,9 +125,8 @@ def test_the_services_sign_in_with_the_password_and_up_ends_a_long_outage(checko
     until(lambda: "value" in checkout.run("curl --silent --noproxy '*' http://127.0.0.1:9611/v1/data").stdout, checkout.logs, pause=1)
     until(lambda: "value" in checkout.run(f"{compose} cp confd:/var/lib/confd/web.conf -").stdout, checkout.logs, pause=1)
     checkout.do(f"{compose} stop etcd0 etcd1")
-    failed_checks = "docker inspect --format '{{.State.Health.FailingStreak}}' $(docker ps --quiet --filter name=cluster-ready)"
-    until(lambda: int(checkout.do(failed_checks)) > 3, checkout.logs, deadline=180, pause=2)
-    assert "(healthy)" in checkout.do("docker ps --filter name=proxy")
+    until(lambda: "the cluster has no leader" in checkout.do(f"{compose} logs etcd2"), checkout.logs, pause=2)
+    throughout(60, lambda: "unhealthy" not in checkout.do("docker ps"), checkout.logs, pause=2)
     checkout.do(f"{compose} up --detach --wait && {compose} exec etcd0 etcdctl put a b")
 
 

@@ -1,4 +1,4 @@
-"""The programs of docs/applications/connect.md. `test_compose_project` runs its Compose file."""
+"""The programs of docs/applications/connect.md. `test_compose_examples` runs its Compose file."""
 
 import os
 import pathlib

@@ -195,6 +195,18 @@ def test_a_file_for_the_official_image_keeps_its_defaults(project):
     assert '"listen-client-urls":["http://localhost:2379"]' in project.log()
 
 
+def test_a_new_or_restored_directory_has_a_current_db_file_and_an_existing_one_stays_as_it_is(project):
+    database = "/var/lib/etcd/default.etcd/member/snap/db"
+    project.up(etcd={"volumes": ["data:/var/lib/etcd"]})
+    project.inside("etcd", "etcdctl", "put", "k", "v")
+    project.inside("etcd", "sh", "-c", f"cp {database} copy.db && etcdutl snapshot status -w json copy.db | grep '\"revision\":2'")
+    project.inside("etcd", "sh", "-c", "etcdutl snapshot restore copy.db --skip-hash-check --data-dir new && test -s new/member/snap/db")
+    for environment in ({"ETCD_KEEP_BBOLT": "false"}, {}):
+        project.up(etcd={"volumes": ["data:/var/lib/etcd"], "environment": environment})
+        assert project.inside("etcd", "etcdctl", "get", "k") == "k\nv\n"
+        assert project.engine.run("docker", "exec", "etcd", "test", "-e", database).returncode == 1
+
+
 def test_the_command_and_the_health_check_of_milvus_on_a_folder_with_other_files(project):
     (project.directory / "volumes").mkdir()
     (project.directory / "volumes/README").write_text("the data of etcd")

@@ -75,9 +75,8 @@ def test_the_readmes_stories(engine, shell, way):
         if "down" in command.split():
             until(lambda: all_four_agree(engine, shell, compose), "all four members agree", pause=1)
             if way == "static":
-                follow(shell, "docs/start/compose.md", "Backups and monitoring")
                 follow(shell, "docs/start/compose.md", "confd and metad")
-                shell("docker compose rm --stop --force backup confd metad && docker volume rm etcd_backup etcd_confd")
+                shell("docker compose rm --stop --force confd metad && docker volume rm etcd_confd")
         printed = shell(command.replace("docker compose", compose))
         assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
     assert engine.docker("ps", "--all", "--quiet") == "" and engine.docker("volume", "ls", "--quiet") == ""
@@ -185,7 +184,7 @@ def test_a_bare_docker_compose_gives_the_services_the_variables_of_the_env_file(
     assert {name: service["environment"] for name, service in bare.items() if "environment" in service} == {
         name: service["environment"] for name, service in named.items() if "environment" in service}
     for service, name in (("admin", "ETCDCTL_USER"), ("backup", "AWS_REGION"), ("confd", "CONFD_PREFIX")):
-        assert bare[service]["environment"].get(name) == given.get(name)
+        assert bare[service]["environment"][name] == given.get(name, "")
 
 
 @pytest.mark.bounded(900)

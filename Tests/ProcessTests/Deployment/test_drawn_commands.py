@@ -29,7 +29,7 @@ def run(checkout, seed):
 
 @pytest.mark.bounded(1500)
 # This seed draws the second story, a deletion and a changed setting.
-@pytest.mark.parametrize("seed", seeds([276]))
+@pytest.mark.parametrize("seed", seeds([19728]))
 def test_in_containers(engine, tmp_path, seed):
     run(Checkout(tmp_path, engine), seed)
 

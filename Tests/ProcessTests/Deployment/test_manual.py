@@ -6,6 +6,7 @@ import signal
 import pytest
 
 import manual
+import test_compose_machines
 from etcdtest import paths
 
 SETTINGS = "cluster.md#settings-of-a-member"
@@ -101,7 +102,8 @@ def test_the_procedures_work(scenario):
 
 
 def test_every_procedure_is_in_a_scenario():
-    assert set(manual.procedures()) == {step for steps in SCENARIOS.values() for step in steps if "$ " not in step}
+    with_docker = {f"{test_compose_machines.PAGE}#{section}" for section in test_compose_machines.SECTIONS}
+    assert set(manual.procedures()) == with_docker | {step for steps in SCENARIOS.values() for step in steps if "$ " not in step}
 
 
 def test_no_two_pages_have_the_same_file_name():

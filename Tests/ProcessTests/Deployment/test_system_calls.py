@@ -13,7 +13,7 @@ import sys
 
 import pytest
 
-from etcdtest import paths, utl
+from etcdtest import manifest, paths, utl
 from etcdtest.rpc import Client
 
 # Units that people have copied have these lines, and no `SystemCallErrorNumber=`: a forbidden call ends the member.
@@ -62,7 +62,7 @@ def test_the_code_has_no_call_that_the_unit_forbids():
     own = imported(objects - of_admin - of_confd - of_chart) | (imported(of_admin) - {"lchown"}) | (imported(of_confd) - {"fchown"})
     own |= imported(of_chart) - {"chown"}
     by_number = {name for file in sources.glob("CLibraries/*/*.h") for name in re.findall(r"\bSYS_(\w+)", file.read_text())}
-    linked = {name for file in sources.glob("CLibraries/*/module.modulemap") for name in re.findall(r'link "(\w+)"', file.read_text())}
+    linked = manifest.linked_libraries()
     archives = [subprocess.check_output(["clang", f"-print-file-name=lib{name}.a"], text=True).strip() for name in linked | {"re2"}]
     runtime = pathlib.Path(shutil.which("swiftc")).resolve().parents[1] / "lib/swift_static/linux"
     libraries = imported([*archives, runtime / "libswiftCore.a", runtime / "libswift_Concurrency.a"])

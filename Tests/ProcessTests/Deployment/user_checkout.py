@@ -12,6 +12,7 @@ from etcdtest.server import free_port
 from etcdtest.waiting import until
 
 COMMAND_SECONDS_MAX = 400
+CTRL_C_REPEAT_SECONDS = 30
 
 
 class Checkout:
@@ -53,13 +54,22 @@ class Checkout:
             try:
                 if ctrl_c:
                     until(lambda: process.poll() is not None or ctrl_c(printed()), printed, deadline=COMMAND_SECONDS_MAX)
-                    with contextlib.suppress(ProcessLookupError):
-                        os.killpg(process.pid, signal.SIGINT)
+                    self._interrupt(process, repeats=command.endswith(" up") and command.startswith("docker compose"))
                 process.wait(COMMAND_SECONDS_MAX)
             finally:
                 if process.poll() is None:
                     os.killpg(process.pid, signal.SIGKILL)
             return subprocess.CompletedProcess(command, process.returncode, printed())
+
+    @staticmethod
+    def _interrupt(process, repeats) -> None:
+        """While an attached `up` of Compose 2.26 is still starting containers, it exits only at the third Ctrl-C."""
+        for _ in range(3 if repeats else 1):
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGINT)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(CTRL_C_REPEAT_SECONDS if repeats else 0)
+                return
 
     def do(self, command) -> str:
         done = self.run(command)

@@ -111,7 +111,7 @@ def commands() -> tuple[set[Name], set[Name]]:
 
 
 def compose_variables() -> set[Name]:
-    text = "".join(path.read_text() for path in [paths.ROOT / "compose.yaml", *(paths.ROOT / "compose").glob("*.y*ml")])
+    text = "".join(path.read_text() for path in [paths.ROOT / "compose.yaml", *(paths.ROOT / "compose").rglob("*.y*ml")])
     text = re.sub(r"(?m)^\s*#.*", "", text)
     replaced = re.findall(r"(?<!\$)\$\{?([A-Z]\w*)", text)
     # A variable without a value is passed on to the container.

@@ -1,0 +1,108 @@
+"""The commands of docs/start/compose-machines.md, on three Docker engines whose network namespaces share a bridge."""
+
+import concurrent.futures
+import contextlib
+import shutil
+import subprocess
+
+import pytest
+
+import dockerengine
+import manual
+from etcdtest import paths
+from etcdtest.waiting import until
+from user_checkout import Checkout
+
+PAGE = "compose-machines.md"
+NAMES = ["m1", "m2", "m3"]
+# The headings whose commands the tests below run.
+SECTIONS = ["name-the-members", "start-the-members", "move-a-cluster-from-one-machine", "restore-a-snapshot", "replace-or-add-a-machine", "add-tls"]
+
+
+def further_engine():
+    engine = dockerengine.Engine()
+    try:
+        engine.build("etcd-swift:latest")
+    except BaseException:
+        engine.close()
+        raise
+    return engine
+
+
+@pytest.fixture(scope="module")
+def engines(engine):
+    with contextlib.ExitStack() as stack:
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            starts = [pool.submit(further_engine) for _ in NAMES[1:]]
+        started = [stack.enter_context(contextlib.closing(start.result())) for start in starts if not start.exception()]
+        assert len(started) == len(starts), [start.exception() for start in starts]
+        # The bridge has its own namespace, because an engine's firewall rules would drop the frames that it forwards.
+        script = "ip link add switch up type bridge && echo ready && read"
+        switch = stack.enter_context(
+            subprocess.Popen(["unshare", "--net", "bash", "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        assert switch.stdout.readline() == "ready\n"
+        found = dict(zip(NAMES, [engine, *started], strict=True))
+        for name, one in found.items():
+            one.do("ip", "link", "add", "lan", "up", "type", "veth", "peer", "name", name, "netns", switch.pid)
+            one.do("ip", "address", "add", f"{manual.ADDRESSES[name]}/24", "dev", "lan")
+            subprocess.run(["nsenter", f"--net=/proc/{switch.pid}/ns/net", "ip", "link", "set", name, "up", "master", "switch"], check=True)
+        yield found
+
+
+@pytest.fixture
+def machines(engines, tmp_path):
+    """Each machine's commands run in a folder that has only the copied file. The clone is next to that folder."""
+    with contextlib.ExitStack() as stack:
+        found = {}
+        for name, engine in engines.items():
+            found[name] = stack.enter_context(contextlib.closing(Checkout(tmp_path / name / "etcd-swift", engine)))
+            found[name].folder = tmp_path / name / "etcd-member"
+            found[name].folder.mkdir()
+            shutil.copy(paths.ROOT / "compose/examples/machine.yml", found[name].folder / "compose.yaml")
+        yield found
+
+
+def follow(machines, *sections):
+    def is_done(command, machine):
+        return command.accepts(machine.do(f"{{ {command.text}\n}} 2> ../errors.txt || {{ cat ../errors.txt; false; }}"))
+
+    for section in sections:
+        for command in manual.procedures()[f"{PAGE}#{section}"]:
+            for machine in map(machines.get, command.machines):
+                if manual.REPEATABLE.search(command.text):
+                    until(lambda command=command, machine=machine: is_done(command, machine), machine.logs, pause=1)
+                else:
+                    assert is_done(command, machine), command.text
+
+
+def read(machine, key):
+    return until(lambda: machine.do(f"docker compose exec etcd etcdctl get {key} --print-value-only 2>/dev/null"), machine.logs, pause=1).strip()
+
+
+@pytest.mark.bounded(1200)
+def test_a_cluster_moves_from_one_machine_to_three_and_survives_the_loss_of_one(machines):
+    first = machines["m1"]
+    first.do("cd ../etcd-swift && docker compose up --detach --wait && etcdctl put moved yes")
+    follow(machines, "name-the-members", "move-a-cluster-from-one-machine")
+    for name in NAMES[1:]:
+        shutil.copy(first.folder / "backup.db", machines[name].folder)
+    follow(machines, "restore-a-snapshot", "start-the-members")
+    assert [read(machine, "moved") for machine in machines.values()] == ["yes"] * 3
+    follow(machines, "replace-or-add-a-machine")
+    first.do("docker compose kill")
+    until(lambda: machines["m2"].do("etcdctl --endpoints 10.0.0.1:2379,10.0.0.3:2379 put after loss"), machines["m3"].logs, pause=1)
+    assert read(machines["m3"], "moved") == "yes"
+
+
+@pytest.mark.bounded(1200)
+def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
+    hosts = ",".join(manual.ADDRESSES[name] for name in NAMES)
+    machines["m1"].do(f"etcdutl certificates --dir {tmp_path}/certificates --hosts {hosts},127.0.0.1,localhost --clients root m1 m2 m3")
+    follow(machines, "name-the-members")
+    for machine in machines.values():
+        shutil.copytree(tmp_path / "certificates", machine.folder / "certificates", ignore=shutil.ignore_patterns("ca-key.pem"))
+        with open(machine.folder / ".env", "a") as file:
+            file.write("ETCD_ROOT_PASSWORD='pa$s word'\n")
+    follow(machines, "add-tls", "start-the-members")
+    assert read(machines["m3"], "hello") == "world"
+    machines["m1"].refused("etcdctl --endpoints https://10.0.0.2:2379 --cacert certificates/ca.pem --command-timeout 1s get hello")

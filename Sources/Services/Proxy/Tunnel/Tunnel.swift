@@ -41,7 +41,9 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
         client = TunnelEnd(descriptor, self, server.loop)
     }
 
-    var occupant: Occupant { Occupant(connections: host.connections, hasAsked: hasAnswer, isServed: awaitsMember, since: lastByteAt) }
+    /// Before the first answer, a tunnel is not treated as being served. Otherwise an incomplete request would outrank a client that has only just
+    /// connected.
+    var occupant: Occupant { Occupant(connections: host.connections, hasAsked: hasAnswer, isServed: hasAnswer && awaitsMember, since: lastByteAt) }
 
     /// The client has sent nothing yet, though it speaks first in all protocols of etcd, or one side takes nothing of what waits for it.
     func isOverdue(_ limits: HTTPLimits) -> Bool {

@@ -104,6 +104,8 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     private var pending: [Watcher] = []
     /// When the first of several refusals for want of a leader came; nil after a member has created a watch.
     private var leaderlessSince: Instant?
+    /// The number of streams that members without a leader have closed since a watch was last created.
+    private var leaderlessRefusals: Int = 0
 
     private var pollsProgress: Bool = false
     private var backoff = Backoff(first: .milliseconds(50), limit: .seconds(1))
@@ -271,8 +273,18 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         let isPassing =
             status.code == GRPCCode.unavailable || status.code == GRPCCode.internal || status.isOK
             || channel.isRefusedByLearner(status, call.connection)
+        if status.message == GRPCError.noLeader.text { backOffWithChannel() }
         if isPassing, !isLeaderlessTooLong(status) { return createLater() }
         fail(affected, status)
+    }
+
+    /// Skips the rapid first retries if other calls have already found the cluster without a leader. Each endpoint is still tried quickly once,
+    /// because only one member may be cut off.
+    private func backOffWithChannel() {
+        leaderlessRefusals += 1
+        let outage: Interval = channel.leaderOutage.noteRefusal(now: Clock.now)
+        let hasTriedAllEndpoints: Bool = leaderlessRefusals >= channel.links.count
+        if hasTriedAllEndpoints { backoff.catchUp(withOutageOf: outage) }
     }
 
     private func fail(_ ending: [Watcher], _ status: GRPCStatus) {
@@ -309,6 +321,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
 
     private func created(_ response: Etcdserverpb.WatchResponse, on stream: Stream) {
         leaderlessSince = nil
+        leaderlessRefusals = 0
         guard let watcher = stream.creating.take(), !watcher.isOver else {
             if !response.canceled { stream.send(.cancelRequest(.with { $0.watchID = response.watchID })) }
             return createNext()

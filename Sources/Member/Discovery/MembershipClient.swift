@@ -68,6 +68,18 @@ package struct MembershipClient: MembershipCalls {
         }
     }
 
+    /// Returns whether the cluster accepts this password for root. If it does, `newPassword` replaces it.
+    package func logInAsRoot(_ password: String, newPassword: String?) throws(DiscoveryError) -> Bool {
+        do throws(ClientError) {
+            try client.authenticate(user: "root", password: password)
+            if let newPassword { _ = try client.userChangePassword("root", newPassword) }
+            return true
+        } catch {
+            guard error.isLoginRejected else { throw DiscoveryError("logging in as root: \(error.message)") }
+            return false
+        }
+    }
+
     package func close() { client.close() }
 
     private func explained<R>(_ action: String, _ call: () throws(ClientError) -> R) throws(DiscoveryError) -> R {

@@ -103,7 +103,8 @@ package final class Member {
             flags.listenPeerURLs, security.peers, "peer traffic", flag: "listen-peer-urls", listensAtOnce: false)
         let listeners = try openListeners(flags.listenClientURLs, security.clients, "client requests", flag: "listen-client-urls")
         let httpListeners = try openListeners(flags.listenClientHTTPURLs, security.clients, "HTTP requests", flag: "listen-client-http-urls")
-        let metricsListeners = try openListeners(flags.listenMetricsURLs, security.clients, "metrics", flag: "listen-metrics-urls")
+        let metricsListeners =
+            try pod?.livenessServer?.listeners ?? openListeners(flags.listenMetricsURLs, security.clients, "metrics", flag: "listen-metrics-urls")
         let processors = Processors.count
         let clientThreads = flags.clientThreads ?? ClientLoop.threads(processors: processors)
         let configuration = try ReplicaConfiguration(starting: flags, logger: logger)
@@ -113,6 +114,7 @@ package final class Member {
             flags: flags, peers: HTTPRemotePeers(dialer: security.dialer), replicaConfiguration: configuration, logger: logger, probe: probe,
             pod: pod
         ).run(now: Clock.now)
+        pod?.livenessServer?.stop()
         metrics.register(found.memberID, quotaBytes: configuration.quotaBytes, features: flags.featureGates)
         security.register(in: metrics.registry)
         if let settings = flags.tracing { try startTracing(settings) }

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Pods
 
-/// docs/develop/explorer.md describes the model, and lists the known violations.
+/// docs/develop/explorer.md describes the model, and its limits.
 struct PodModelTests {
     private static let crashes = PodEvent.each(PodEvent.crash) + PodEvent.each(PodEvent.deletePod)
     private static let lostVolumes = PodEvent.each(PodEvent.loseVolume)
@@ -15,6 +15,7 @@ struct PodModelTests {
     private static let allEvents = allButOutdating + outdatedVolumes
     /// The first pod makes every new cluster.
     private static let firstPodFaults: [PodEvent] = [.crash(0), .loseVolume(0), .delay(0), .loseAnswer(0), .failWrite(0), .staleReadiness]
+    private static let copyFaults = firstPodFaults + [.startWithoutAPI(1)]
 
     private static let majorityLost: [PodEvent] = [.loseVolume(0), .loseVolume(1)]
     private static let recovery: [[PodEvent]] = [majorityLost, [.request(.lostCluster)]]
@@ -22,6 +23,14 @@ struct PodModelTests {
     private static let smallerRestart: [[PodEvent]] = [[.scale(0)], [.scale(1)]]
     private static let growthAfterForce = smallerRestart + [[.scale(3)]]
     private static let oneInFullRun = Repetitions.count(1, few: 0)
+
+    private static func happening(
+        _ events: [PodEvent], after opening: [[PodEvent]], replicas: Int = 3, backups: PodScenario.Backups = .off, name: String
+    ) -> PodScenario {
+        PodScenario(name: name, replicas: replicas, backups: backups, opening: opening, events: events, eventsMax: events.count)
+    }
+
+    private static let startsWithoutAPI: [PodEvent] = [.startWithoutAPI(1), .startWithoutAPI(2)]
 
     static let scenarios: [PodScenario] = [
         PodScenario(name: "first install of one pod", replicas: 1, isInstalled: false, events: allEvents, eventsMax: 1),
@@ -48,6 +57,16 @@ struct PodModelTests {
         PodScenario(name: "restore of two members", replicas: 2, backups: .on, opening: restore, events: allButOutdating, eventsMax: 1),
         PodScenario(name: "restore of three members", backups: .on, opening: restore, events: firstPodFaults, eventsMax: oneInFullRun),
         PodScenario(name: "restore while growing", replicas: 1, backups: .on, opening: [[.scale(3)]], events: restore[0], eventsMax: oneInFullRun),
+        PodScenario(name: "copied volumes", opening: [[.copyVolumes, .loseRecord]], events: copyFaults, eventsMax: oneInFullRun),
+        PodScenario(name: "copied volumes and record", opening: [[.outdateVolume(0), .copyVolumes]]),
+        PodScenario(name: "one copied volume", opening: [[.outdateVolume(2), .copyVolumes, .loseRecord] + majorityLost]),
+        happening([.outdateVolume(0)], after: smallerRestart, name: "survivor outdated before its start"),
+        happening([.outdateVolume(0)], after: [[.scale(1)]], replicas: 2, name: "last voter outdated after shrinking"),
+        happening([.outdateVolume(0)], after: [[.scale(2)]], replicas: 1, name: "only voter outdated while growing"),
+        happening([.loseRecord], after: growthAfterForce, name: "record lost after a forced start"),
+        happening([.loseRecord], after: restore, backups: .on, name: "record lost during a restore"),
+        happening(startsWithoutAPI, after: growthAfterForce, name: "no API server after a forced start"),
+        happening(startsWithoutAPI, after: restore, backups: .on, name: "no API server during a restore"),
     ]
 
     @Test(arguments: scenarios) func `the rules keep the invariants in every reachable state`(scenario: PodScenario) {
@@ -64,10 +83,12 @@ struct PodModelTests {
         case .takesSilenceForEmptyVolume: ("lost record of a stopped cluster", .noEmptyCluster)
         case .ignoresRecordedCluster: ("all volumes lost", .noEmptyCluster)
         case .restoresWhileEarlierClusterRuns: ("restore of three members", .oneCluster)
-        case .startsRemovedMember: ("growing after a forced start", .oneCluster)
+        case .startsRemovedMember: ("restore of three members", .oneCluster)
         case .forcesSmallerClusterWithoutProof: ("stopping during writes", .noUnrequestedForce)
         case .keepsUnusedRequest: ("unused request", .noUnrequestedForce)
         case .keepsRemovedMembersData: ("growing on old volumes", .wayOut)
+        case .startsCopy: ("copied volumes", .oneCluster)
+        case .restoresAnyCopy: ("copied volumes and record", .noUnrequestedForce)
         case .restartsForcedMember: ("restarting with one pod", .wayOut)
         }
     }
@@ -78,29 +99,11 @@ struct PodModelTests {
         #expect(PodSearch(scenario, mistake: mistake).violations.first?.invariant == exposure.invariant)
     }
 
-    // MARK: Known violations
+    // MARK: The known limit
 
-    private static func happening(
-        _ events: [PodEvent], after opening: [[PodEvent]], replicas: Int = 3, backups: PodScenario.Backups = .off, name: String
-    ) -> PodScenario {
-        PodScenario(name: name, replicas: replicas, backups: backups, opening: opening, events: events, eventsMax: events.count)
-    }
-
-    private static let startsWithoutAPI: [PodEvent] = [.startWithoutAPI(1), .startWithoutAPI(2)]
-
-    /// The cheapest searches come first. When a rule is corrected, its scenario moves to `scenarios`.
-    static let knownViolations: [(PodScenario, PodInvariant)] = [
-        (happening([.outdateVolume(0)], after: smallerRestart, name: "survivor outdated before its start"), .noUnrequestedForce),
-        (happening([.outdateVolume(0)], after: [[.scale(1)]], replicas: 2, name: "last voter outdated after shrinking"), .noUnrequestedForce),
-        (happening([.outdateVolume(0)], after: [[.scale(2)]], replicas: 1, name: "only voter outdated while growing"), .wayOut),
-        (happening([.loseRecord], after: growthAfterForce, name: "record lost after a forced start"), .oneCluster),
-        (happening([.loseRecord], after: restore, backups: .on, name: "record lost during a restore"), .oneCluster),
-        (happening(startsWithoutAPI, after: growthAfterForce, name: "no API server after a forced start"), .oneCluster),
-        (happening(startsWithoutAPI, after: restore, backups: .on, name: "no API server during a restore"), .oneCluster),
-    ]
-
-    @Test(arguments: Repetitions.of(knownViolations, few: 4))
-    func `the search finds each violation that is documented`(scenario: PodScenario, invariant: PodInvariant) {
-        #expect(PodSearch(scenario).violations.first?.invariant == invariant)
+    /// The pods that missed the forced start have nobody to ask. To prevent this, no member could start while the API server is down.
+    @Test func `removed members form a cluster if both the survivor and the API server are down`() {
+        let scenario = PodScenario(opening: Self.smallerRestart + [[.crash(0), .scale(3)] + Self.startsWithoutAPI])
+        #expect(PodSearch(scenario).violations.first?.invariant == .oneCluster)
     }
 }

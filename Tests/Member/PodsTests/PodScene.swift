@@ -63,8 +63,11 @@ struct PodScene {
     mutating func step(_ number: Int) -> PodStep? {
         for _ in 0..<5 {
             let step = pods[number].map { PodRules(set: state, own: $0).next }
-            guard case .write(let record) = step else { return step }
-            state.record = record
+            switch step {
+            case .write(let record): state.record = record
+            case .markSuperseded(let isSuperseded): pods[number]?.isMarkedSuperseded = isSuperseded
+            default: return step
+            }
         }
         return nil
     }

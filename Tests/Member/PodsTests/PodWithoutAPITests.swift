@@ -27,6 +27,15 @@ struct PodWithoutAPITests {
         #expect(try rules(scene.pods[0], after: .seconds(35)).isReady)
     }
 
+    @Test func `members stop one after the other, within the notice of a spot node`() throws {
+        var scene = PodScene(serving: 9)
+        for number in [0, 1] { scene.pods[number]?.terminatedFor = .seconds(2) }
+        #expect(try rules(scene.pods[0], after: .zero).stopsMember)
+        #expect(try !rules(scene.pods[1], after: .zero).stopsMember)
+        scene.pods[8]?.terminatedFor = .seconds(20)
+        #expect(try rules(scene.pods[8], after: .zero).stopsMember)
+    }
+
     @Test func `a member that the majority needs stops only for an uninstall`() throws {
         var scene = PodScene(serving: 3)
         scene.terminate(0)

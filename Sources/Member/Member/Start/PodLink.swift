@@ -25,6 +25,7 @@ package final class PodLink: Sendable {
     private let cluster: EtcdConfiguration.RunningCluster
     private let settings: PodSettings
     private let logger: Logger
+    let livenessServer: LivenessServer?
     private let state: Mutex<State> = Mutex(State())
 
     /// Nil if the member runs by its flags alone.
@@ -32,6 +33,7 @@ package final class PodLink: Sendable {
         guard case .cluster(let cluster) = flags.discovery, let name = cluster.statefulSet else { return nil }
         var settings = try PodSettings(statefulSet: name, name: flags.name, peerURLs: flags.advertisePeerURLs, dataDirectory: flags.dataDirectory)
         settings.hasForceFlag = flags.forceNewCluster
+        settings.rootPassword = flags.rootPassword.map { String(decoding: $0.bytes, as: UTF8.self) }
         if let obstacle = flags.walDirectory == nil ? settings.obstacle : "--wal-dir is set" {
             logger.warn("--join-stateful-set has no effect", ["reason": .string(obstacle)])
             return nil
@@ -40,6 +42,7 @@ package final class PodLink: Sendable {
         self.cluster = cluster
         self.settings = settings
         self.logger = logger
+        livenessServer = try LivenessServer.startAfterRestart(flags, logger: logger)
     }
 
     /// Starts the agent, and returns the settings with which it lets the member start.
@@ -117,10 +120,13 @@ extension PodLink: PodMember {
             guard try WALReader.exists(log) else { return try Files.kind(snap) == nil || Files.list(snap).isEmpty ? nil : .unreadable }
             let found = FoundLog(try WALReader.recover(log, snapshots: SnapFiles(snap), use: .inspection, acceptsLoss: true) { _ in })
             // The log's commit index lags, so all its entries count.
-            let voters: [MemberID] = found.membership.sorted.filter { !$0.isLearner }.map(\.id)
+            let members: [ClusterMember] = found.members
+            let voters: [MemberID] = members.filter { !$0.isLearner }.map(\.id)
             var data = VolumeData(cluster: found.clusterID, member: found.memberID, voters: Set(voters))
             data.term = (found.entries.last?.term ?? found.base.term).rawValue
             data.index = (found.entries.last?.index ?? found.base.index).rawValue
+            let ownURLs: [String] = members.first { $0.id == found.memberID }?.peerURLs ?? []
+            data.isCopy = settings.isCopy(ownURLs: ownURLs, all: members.flatMap(\.peerURLs))
             return data
         } catch { return .unreadable }
     }
@@ -157,6 +163,13 @@ extension PodLink: PodMember {
         defer { client.close() }
         _ = try client.remove(member)
         logger.info("removed a member that is beyond the StatefulSet's scale", ["member-id": .string(member.hex)])
+    }
+
+    package func logInAsRoot(_ password: String, at host: String, newPassword: String?) throws -> Bool {
+        let urls: [String] = flags.advertiseClientURLs.map { "\($0.scheme.rawValue)://\(host):\($0.port)" }
+        let client = try MembershipClient(urls, flags, cluster)
+        defer { client.close() }
+        return try client.logInAsRoot(password, newPassword: newPassword)
     }
 
     package func setObjectionToReadiness(_ objection: String?) { state.withLock { $0.objection = objection } }

@@ -6,6 +6,8 @@ import EtcdBase
 enum PodAction: Hashable {
     case write(record: Int)
     case replaceCluster(with: PodWorld.Staged, record: Int)
+    case restoreCopy(as: PodWorld.Staged, record: Int)
+    case markSuperseded(Bool)
     case useStaged(record: Int)
     case moveDataAside
     case start(PodWorld.Start, record: Int)
@@ -15,8 +17,8 @@ enum PodAction: Hashable {
 
     var writesRecord: Bool {
         switch self {
-        case .write, .replaceCluster, .useStaged, .start: true
-        case .moveDataAside, .restart, .remove, .stop: false
+        case .write, .replaceCluster, .restoreCopy, .useStaged, .start: true
+        case .markSuperseded, .moveDataAside, .restart, .remove, .stop: false
         }
     }
 }
@@ -115,6 +117,10 @@ final class PodDecisions {
             let staged = PodWorld.Staged(cluster: view.nextCluster, content: choice == nil ? .empty : .backup)
             let record = rules.record.replacingAll(with: ClusterID(UInt64(staged.cluster)))
             return .replaceCluster(with: staged, record: index(of: record, writtenBy: view))
+        case .restoreCopy:
+            let record = rules.record.replacingAll(with: ClusterID(UInt64(view.nextCluster)))
+            return .restoreCopy(as: .init(cluster: view.nextCluster, content: .backup), record: index(of: record, writtenBy: view))
+        case .markSuperseded(let isSuperseded): return .markSuperseded(isSuperseded)
         case .useStaged: return .useStaged(record: index(of: rules.reporting(.running), writtenBy: view))
         case .moveDataAside: return .moveDataAside
         case .start(let start): return .start(Self.modelStart(start), record: index(of: rules.reporting(.running), writtenBy: view))

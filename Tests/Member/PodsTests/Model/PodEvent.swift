@@ -1,3 +1,5 @@
+import EtcdBase
+
 @testable import Pods
 
 /// A fault, or an action of an operator or a client. A scenario limits the number of events.
@@ -10,6 +12,8 @@ enum PodEvent: Equatable {
     /// The pod is replaced, and its volume is reset to an earlier copy.
     case outdateVolume(Int)
     case loseRecord
+    /// All pods are replaced by pods in another namespace, with copies of the volumes.
+    case copyVolumes
     case scale(Int)
     /// The operator sets a recovery value to the cluster's present name.
     case request(StatefulSetState.Request)
@@ -22,7 +26,7 @@ enum PodEvent: Equatable {
     case loseAnswer(Int)
     /// The agent has staged a cluster, but its write of the record fails.
     case failWrite(Int)
-    /// The container restarts and cannot reach the API server, so its member starts by its flags.
+    /// The container restarts and cannot reach the API server, so `PodRulesWithoutAPI` decides.
     case startWithoutAPI(Int)
 
     static func each(_ event: (Int) -> PodEvent) -> [PodEvent] { PodWorld.podNumbers.map(event) }
@@ -41,6 +45,11 @@ extension PodModel {
         case .loseRecord:
             world.store(record: 0)
             for number in PodWorld.podNumbers { world.pods[number].hasReported = false }
+        case .copyVolumes:
+            for number in PodWorld.podNumbers {
+                world.pods[number].disk?.isCopy = true
+                world.removePod(number)
+            }
         case .scale(let count): world.scale(to: count)
         case .request(let request): make(request, &world)
         case .clientWrite: world.commit()
@@ -56,7 +65,10 @@ extension PodModel {
             world.pods[number].process.delayed = nil
         case .startWithoutAPI(let number):
             guard world.pods[number].exists, !world.pods[number].isTerminating else { return }
-            world.pods[number].process = PodWorld.Process(start: .asConfigured)
+            world.pods[number].process = PodWorld.Process()
+            let rules = PodRulesWithoutAPI(
+                own: PodView(of: number, in: world).own, failure: .denied, wasWaiting: false, unansweredFor: .seconds(60), unchangedFor: .zero)
+            if rules.startsMember { world.pods[number].process.start = .asConfigured }
         }
     }
 
@@ -67,6 +79,7 @@ extension PodModel {
 
     private func replaceVolume(of number: Int, with disk: PodWorld.Disk?, _ world: inout PodWorld) {
         world.pods[number].disk = disk
+        world.pods[number].isMarkedSuperseded = false
         world.pods[number].staged = nil
         world.pods[number].hasClaim = disk != nil
         world.removePod(number)

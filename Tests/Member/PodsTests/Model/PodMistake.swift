@@ -10,6 +10,8 @@ enum PodMistake: CaseIterable {
     case keepsUnusedRequest
     case keepsRemovedMembersData
     case restartsForcedMember
+    case startsCopy
+    case restoresAnyCopy
 
     /// Nil where the mistake makes no difference.
     func step(inPlaceOf rules: PodRules) -> PodStep? {
@@ -30,13 +32,17 @@ enum PodMistake: CaseIterable {
             return step == .moveDataAside && own.staged == nil ? .start(.withData) : nil
         case .forcesSmallerClusterWithoutProof:
             guard isWaitingIdle, let data = own.data, rules.set.lacksMajorityByScale(of: data.voters) else { return nil }
-            return .write(rules.record.forcing(data.member))
+            return .write(rules.record.forcing(data))
         case .keepsUnusedRequest:
             guard case .write(var record) = step, own.status?.role == .leader else { return nil }
             record.generation = rules.record.generation
             return record == rules.record ? .nothing : .write(record)
         case .keepsRemovedMembersData:
             return step == .moveDataAside ? .nothing : nil
+        case .startsCopy:
+            return isWaitingIdle && own.data?.isCopy == true ? .start(.withData) : nil
+        case .restoresAnyCopy:
+            return isWaitingIdle && own.data?.isCopy == true && own.data.map(rules.record.relation) == .current ? .restoreCopy : nil
         case .restartsForcedMember:
             return own.start == .forced ? .restart : nil
         }

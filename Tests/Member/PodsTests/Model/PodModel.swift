@@ -5,7 +5,7 @@ import EtcdBase
 enum PodInvariant {
     /// An empty cluster replaces a cluster that had data only at the operator's request, or if no record, volume or backup of that cluster is left.
     case noEmptyCluster
-    /// At most one group of members has a leader at any time.
+    /// At most one group of members has a leader at any time, and no member starts with copied data.
     case oneCluster
     /// A forced start that the operator has not requested keeps every acknowledged write.
     case noUnrequestedForce
@@ -146,11 +146,18 @@ final class PodModel {
             world.pods[number].staged = staged
             world.facts.endPermissions()
             write(record, by: number, &world)
+        case .restoreCopy(let staged, let record):
+            let losesWrites = world.facts.acknowledged & ~(world.pods[number].disk?.log ?? 0) != 0
+            if losesWrites, !world.facts.mayForce { world.violation = .noUnrequestedForce }
+            take(.replaceCluster(with: staged, record: record), by: number, &world)
+        case .markSuperseded(let isSuperseded): world.pods[number].isMarkedSuperseded = isSuperseded
         case .useStaged(let record):
             let isRestore = world.pods[number].staged?.content == .backup
             world.installStaged(number)
             if !isRestore { take(.start(.founding, record: record), by: number, &world) }
-        case .moveDataAside: world.pods[number].disk = nil
+        case .moveDataAside:
+            world.pods[number].disk = nil
+            world.pods[number].isMarkedSuperseded = false
         case .start(let start, let record):
             write(record, by: number, &world)
             if start == .forced { world.force(number) }

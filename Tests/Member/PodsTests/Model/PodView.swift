@@ -21,6 +21,7 @@ struct PodView: Hashable {
     private let ready: Int
     private let claims: Int
     private let disk: PodWorld.Disk?
+    private let isMarkedSuperseded: Bool
     private let staged: Int?
     private let start: PodWorld.Start?
     private let isLeader: Bool
@@ -40,6 +41,7 @@ struct PodView: Hashable {
         ready = world.staleReadiness ?? world.readyPods
         claims = world.podSet { $0.hasClaim }
         disk = pod.disk
+        isMarkedSuperseded = pod.isMarkedSuperseded
         staged = pod.staged?.cluster
         start = pod.process.start
         isLeader = world.leader == number
@@ -70,6 +72,7 @@ struct PodView: Hashable {
         own.status = status
         own.data = own.status?.data ?? inspectedData
         own.staged = staged.map { ClusterID(UInt64($0)) }
+        own.isMarkedSuperseded = isMarkedSuperseded
         own.start = podStart
         own.terminatedFor = terminating.has(number) ? Self.terminationTime : nil
         return own
@@ -79,6 +82,7 @@ struct PodView: Hashable {
     var inspectedData: VolumeData? {
         guard let disk else { return nil }
         var data = VolumeData(cluster: ClusterID(UInt64(disk.cluster)), member: Self.id(disk.member), voters: Set(disk.voters.elements.map(Self.id)))
+        data.isCopy = disk.isCopy
         data.term = 1
         data.index = UInt64(Int.bitWidth - disk.log.leadingZeroBitCount)
         return data

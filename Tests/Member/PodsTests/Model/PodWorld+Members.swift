@@ -15,13 +15,14 @@ extension PodWorld {
         leader = nil
         let running = podSet { $0.runningDisk != nil }
         var candidates = podSet { $0.runningDisk?.isVoter == true }
+        if podSet(where: { $0.runningDisk?.isCopy == true }) != 0 { violation = .oneCluster }
         var led = 0
         while let candidate = newestLog(among: candidates, order), let disk = pods[candidate].disk {
             let followers = running & ~led & podSet { $0.disk?.canFollow(disk) == true }
             let votes = followers & podSet { disk.voters.has($0.disk?.member ?? 0) }
             candidates &= ~Int.only(candidate)
             let wins = votes.nonzeroBitCount * 2 > disk.voters.nonzeroBitCount
-            guard wins else { continue }
+            guard wins, !isFenced(candidate) else { continue }
             if leader != nil { violation = .oneCluster }
             leader = candidate
             led |= followers
@@ -29,6 +30,14 @@ extension PodWorld {
             replicate(disk, to: followers)
         }
         for number in Self.podNumbers { pods[number].process.hasLeader = led.has(number) }
+    }
+
+    /// Stands in for `Evidence.missedRecovery`: a member that is not in service yields to a running voter that was forced without it.
+    private func isFenced(_ number: Int) -> Bool {
+        guard let own = pods[number].disk, !pods[number].process.hasLeader else { return false }
+        return pods.compactMap(\.runningDisk).contains { other in
+            other.cluster == own.cluster && other.history > own.history && own.voters.has(other.member) && other.removed.has(own.member)
+        }
     }
 
     private func newestLog(among candidates: Int, _ order: [Int]) -> Int? {

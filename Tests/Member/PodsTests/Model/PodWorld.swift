@@ -15,6 +15,8 @@ struct PodWorld: Hashable {
         var voters: Int
         var learners = 0
         var removed = 0
+        /// The members' addresses belong to another StatefulSet, whose cluster may still run.
+        var isCopy = false
 
         var members: Int { voters | learners }
         var isVoter: Bool { voters.has(member) }
@@ -65,6 +67,7 @@ struct PodWorld: Hashable {
         var process = Process()
         var hasClaim = false
         var disk: Disk?
+        var isMarkedSuperseded = false
         var staged: Staged?
         /// The number of members that have been created at this pod's address.
         var membersCreated = 0

@@ -1,0 +1,52 @@
+import EtcdBase
+import Testing
+
+@testable import Pods
+
+struct PodAdviceTests {
+    @Test(arguments: [PodScene(empty: 3), PodScene(logs: [nil, nil, nil])])
+    func `pods that cannot start with an outdated template are to be deleted, and the data is kept`(start: PodScene) {
+        var scene = start
+        for number in [0, 1] { scene.state.pods[number] = .init(uid: "broken", isOutdated: true, hasWaitingContainer: true) }
+        #expect(scene.reason(2).hasSuffix("kubectl delete pod etcd-0 etcd-1"))
+        #expect(!scene.reason(2).contains("recovery."))
+    }
+
+    @Test func `one pod names the step for a lost node`() {
+        var scene = PodScene(serving: 3)
+        scene.state.pods[0] = .init(uid: "new", isUnschedulable: true)
+        let advice = scene.pods.mapValues { PodRules(set: scene.state, own: $0).adviceForOtherPods }
+        #expect(advice[1]?[0]?.contains("kubectl delete persistentvolumeclaim data-etcd-0") == true)
+        #expect(advice[2] == [:])
+    }
+
+    @Test func `with other ordinals no cluster is bootstrapped and no member is removed`() {
+        for var scene in [PodScene(empty: 3), PodScene(serving: 3)] {
+            scene.state.firstOrdinal = 1
+            scene.state.replicas = 2
+            #expect(scene.reason(0).contains("spec.ordinals.start"))
+        }
+    }
+
+    @Test func `a password is generated only for data that is known to have none`() {
+        #expect(PodScene(empty: 3).state.allowsNewPassword(hasOwnData: false))
+        #expect(!PodScene(empty: 3).state.allowsNewPassword(hasOwnData: true))
+        var scene = PodScene(serving: 1)
+        #expect(scene.state.allowsNewPassword(hasOwnData: true))
+        scene.pods[0]?.hasRootPassword = true
+        #expect(scene.step(0) == .nothing)
+        #expect(!scene.state.allowsNewPassword(hasOwnData: false))
+    }
+
+    @Test func `only the data of another Service or namespace is a copy`() throws {
+        let own = "http://etcd-0.etcd-headless.new.svc.cluster.local:2380"
+        let settings = try PodSettings(statefulSet: "etcd", name: "etcd-0", peerURLs: [TransportURL(own)], dataDirectory: "data")
+        for other in ["http://etcd-0.etcd-headless.old.svc.cluster.local:2380", "http://my-etcd-0.my-etcd-headless.new.svc:2380"] {
+            #expect(settings.isCopy(ownURLs: [other], all: [other]))
+            #expect(!settings.isCopy(ownURLs: [other], all: [other, own]))
+        }
+        for same in [own, "https://etcd-0.etcd-headless.new.svc:2380", "http://10.0.0.1:2380", "http://etcd-0.example.com:2380"] {
+            #expect(!settings.isCopy(ownURLs: [same], all: [same]))
+        }
+    }
+}

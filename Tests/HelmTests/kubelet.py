@@ -81,7 +81,7 @@ class Pod:
     def __init__(self, node: Node, name: str, spec: dict, place: int):
         self.node, self.name, self.spec, self.container = node, name, spec, spec["containers"][0]
         self.namespace, self.address = node.network.namespaces[place], node.network.addresses[place]
-        self.fields = {"metadata.name": name, "metadata.uid": str(uuid.uuid4())}
+        self.fields = {"metadata.name": name, "metadata.namespace": "default", "metadata.uid": str(uuid.uuid4())}
         self.directory = node.directory / f"{name}-{self.fields['metadata.uid']}"
         self.root = self.directory / "root"
         shutil.copytree(node.image, self.root, copy_function=os.link)
@@ -120,7 +120,9 @@ class Pod:
                 case {"value": text}:
                     made[variable["name"]] = expand(text, made)
                 case {"valueFrom": {"secretKeyRef": secret}}:
-                    made[variable["name"]] = self.node.secrets[secret["name"]][secret["key"]].decode()
+                    stored = self.node.secrets[secret["name"]]
+                    if secret["key"] in stored or not secret.get("optional"):
+                        made[variable["name"]] = stored[secret["key"]].decode()
                 case _:
                     made[variable["name"]] = self.fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
         return made

@@ -6,6 +6,7 @@ from chart import Refused, render
 
 RESTORE = {"startFromSnapshot.enabled": True, "backup.enabled": True}
 NO_ROLE = {"rbac.create": False}
+RECORD = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "etcd-cluster"}, "data": {"cluster": "c1-1"}}
 
 
 def over(objects: list[dict], *settings: dict):
@@ -27,7 +28,27 @@ def test_without_the_role_a_drawn_password_stays_until_another_is_given():
 
 def test_no_password_is_drawn_for_data_that_has_one():
     with pytest.raises(Refused, match="keeps its root password"):
-        over([claim("data-etcd-0")])
+        over([claim("data-etcd-0"), RECORD])
+    with pytest.raises(Refused, match="keeps its root password"):
+        over([claim("data-etcd-0")], NO_ROLE)
+
+
+def test_the_claims_of_a_failed_install_do_not_prevent_the_next_install():
+    assert not over([claim("data-etcd-0")]).all("Secret")
+
+
+@pytest.mark.parametrize("is_installed", [False, True])
+def test_a_given_password_does_not_overwrite_the_only_copy_of_another(is_installed):
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "etcd"}, "data": {"etcd-root-password": "b2xk"}}
+    upgraded = over([secret, *(render() if is_installed else [])], {"auth.rbac.rootPassword": "abc"})
+    assert upgraded.one("Secret")["data"] == {"etcd-root-password": "YWJj", "previous-root-passwords": "b2xk"}
+    assert over(upgraded, {"auth.rbac.rootPassword": "other"}).one("Secret")["data"]["previous-root-passwords"] == "b2xk"
+
+
+def test_objects_restored_from_another_namespace_do_not_name_it_and_can_be_upgraded():
+    original = render({"backup.enabled": True}, namespace="original")
+    assert "original" not in str([original.pod(), original.pod("Deployment")])
+    assert over([original.one("StatefulSet")]).one("StatefulSet")
 
 
 def test_members_without_the_role_are_stopped_only_all_together_or_after_their_removal():

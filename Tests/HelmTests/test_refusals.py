@@ -56,6 +56,7 @@ def test_the_schema_refuses(name, value):
     ({"backup.s3.url": "s3://b", "backup.persistence.existingClaim": "x"}, "not both"),
     ({"extraEnvVars": [{"name": "ETCD_DATA_DIR", "value": "/tmp"}]}, "ETCD_DATA_DIR would replace"),
     ({"extraEnvVars": [{"name": "ETCD_FORCE_NEW_CLUSTER", "value": "true"}]}, "ETCD_FORCE_NEW_CLUSTER would replace"),
+    ({"ordinals.start": 1}, "must be numbered from 0"),
     ({"podAnnotations.initial-cluster-state": "new"}, "on the running pod"),
     (RESTORE, "or the place of the backups"),
     (RESTORE | {"startFromSnapshot.existingClaim": "x"}, "needs startFromSnapshot.snapshotFilename"),

@@ -8,6 +8,8 @@ updateStrategy: {}
 # The Role with which the pods run the cluster. Without it you bootstrap, shrink and update by hand.
 rbac:
   create: true
+  # true: you supply the Roles and their bindings, and the pods keep running the cluster. This takes precedence over create.
+  useExisting: false
 serviceAccount:
   create: true
   # By default that of the StatefulSet.

@@ -3,6 +3,7 @@
 {{- $auth := .Values.auth }}
 {{- $own := list . "$(POD_NAME)" -}}
 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+- {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
 - {name: ETCD_NAME, value: $(POD_NAME)}
 {{- /* The volume's first folder is open to the pod's group. The bitnami chart has the data in the same place. */}}
 - {name: ETCD_DATA_DIR, value: /etcd-data/data}
@@ -29,6 +30,14 @@
 {{- if $auth.rbac.create }}
 - {name: ETCD_ROOT_PASSWORD, valueFrom: {{ include "etcd-swift.rootPassword" . }}}
 - {name: ETCD_JOIN_USER, value: "root:$(ETCD_ROOT_PASSWORD)"}
+{{- $secret := include "etcd-swift.fullname" . | quote }}
+{{- if and $hasRole (not $auth.rbac.existingSecret) }}
+- {name: POD_PREVIOUS_PASSWORDS, valueFrom: {secretKeyRef: {name: {{ $secret }}, key: previous-root-passwords, optional: true}}}
+{{- end }}
+{{- if include "etcd-swift.drawsPassword" . }}
+- {name: POD_RELEASE, value: {{ quote .Release.Name }}}
+- {name: POD_SECRET, value: {{ $secret }}}
+{{- end }}
 {{- end }}
 {{- if eq $auth.token.type "jwt" }}
 - {name: ETCD_AUTH_TOKEN, value: "jwt,priv-key=/etc/etcd/token/key.pem,sign-method={{ $auth.token.signMethod }},ttl={{ $auth.token.ttl }}"}

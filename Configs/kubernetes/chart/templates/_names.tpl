@@ -19,8 +19,9 @@ than 52 characters. A name that has to be changed ends in a hash, so that two re
 {{- end }}
 {{- end }}
 
+{{/* The pod supplies the namespace, so that objects which are restored into another namespace do not point at the original cluster. */}}
 {{- define "etcd-swift.domain" -}}
-{{ include "etcd-swift.fullname" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{ include "etcd-swift.fullname" . }}-headless.$(POD_NAMESPACE).svc.{{ .Values.clusterDomain }}
 {{- end }}
 
 {{/* These two take the chart's context and a pod's name. */}}
@@ -35,7 +36,7 @@ than 52 characters. A name that has to be changed ends in a hash, so that two re
 {{- end }}
 
 {{- define "etcd-swift.firstPeerURL" -}}
-{{ include "etcd-swift.peerURL" (list . (print (include "etcd-swift.fullname" .) "-0")) }}
+{{ include "etcd-swift.peerURL" (list . (print (include "etcd-swift.fullname" .) "-0")) | replace "$(POD_NAMESPACE)" .Release.Namespace }}
 {{- end }}
 
 {{/* Takes the chart's context and a component: etcd, backup or restore. */}}

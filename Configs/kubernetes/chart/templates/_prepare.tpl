@@ -20,6 +20,8 @@ env:
   {{- end }}
   {{- if $drawsPassword }}
   {{- $secret := include "etcd-swift.fullname" . | quote }}
+  - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
   - {name: POD_RELEASE, value: {{ quote .Release.Name }}}
   - {name: POD_SECRET, value: {{ $secret }}}
   - {name: POD_PASSWORD, valueFrom: {secretKeyRef: {name: {{ $secret }}, key: etcd-root-password, optional: true}}}

@@ -2,7 +2,7 @@
 
 {{/* Not empty if the pods may call the API server. */}}
 {{- define "etcd-swift.hasRole" -}}
-{{- if ne (toString (.Values.rbac).create) "false" }}true{{ end }}
+{{- if or (.Values.rbac).useExisting (ne (toString (.Values.rbac).create) "false") }}true{{ end }}
 {{- end }}
 
 {{/* Not empty if the first pod draws the root password. */}}
@@ -50,6 +50,7 @@ startEmpty: etcd-swift/start-empty
 {{- define "etcd-swift.statefulSetAnnotations" -}}
 {{- $recovery := .Values.recovery | default dict -}}
 etcd-swift/first-peer-url: {{ include "etcd-swift.firstPeerURL" . | quote }}
+etcd-swift/labels: {{ (include "etcd-swift.metadata" (dict "root" . "component" "etcd") | fromYaml).labels | toJson | quote }}
 {{- range $value, $annotation := include "etcd-swift.requests" . | fromYaml }}
 {{- with get $recovery $value }}
 {{ $annotation }}: {{ quote . }}

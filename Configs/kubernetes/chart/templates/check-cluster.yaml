@@ -4,6 +4,8 @@
 
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $url := dig "metadata" "annotations" "etcd-swift/first-peer-url" "" . }}
+{{- /* A StatefulSet that was restored from another namespace still has the original's annotation. */}}
+{{- $url = regexReplaceAllLiteral "-headless[.][^.]+[.]svc[.]" $url (printf "-headless.%s.svc." $.Release.Namespace) }}
 {{- $running := int .spec.replicas }}
 {{- $cluster := lookup "v1" "ConfigMap" $.Release.Namespace (print $name "-cluster") | dig "data" "cluster" "" }}
 {{- /* Pods of an earlier release, or without the Role, keep no record and remove no member. */}}

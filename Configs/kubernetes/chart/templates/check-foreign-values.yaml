@@ -23,6 +23,10 @@
 {{- if $value }}{{ $faults = append $faults (printf "%s is a value of the bitnami chart only: %s" $name $advice) }}{{ end }}
 {{- end }}
 
+{{- with ($v.ordinals).start }}
+{{- $faults = append $faults (printf "ordinals.start is %v, but the pods must be numbered from 0: remove the value" .) }}
+{{- end }}
+
 {{- /* Each row: a value, its name, and what it has to be. */}}
 {{- range list
   (list ($v.containerPorts).client "containerPorts.client" 2379)

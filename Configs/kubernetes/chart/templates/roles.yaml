@@ -1,6 +1,7 @@
 {{- /* Each right is for named objects, except that to report an event. Takes `root`, `component`, `suffix`, `account` and `rules`. */}}
 {{- define "etcd-swift.role" }}
 {{- $name := include "etcd-swift.fullname" .root }}
+{{- if not (.root.Values.rbac).useExisting }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -17,6 +18,7 @@ metadata:
   {{- include "etcd-swift.metadata" . | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ print $name .suffix | quote }}}
 subjects: [{kind: ServiceAccount, name: {{ quote .account }}, namespace: {{ quote .root.Release.Namespace }}}]
+{{- end }}
 {{- end }}
 
 {{- define "etcd-swift.memberRules" }}

@@ -5,13 +5,16 @@
 {{- $present := lookup "v1" "Secret" .Release.Namespace $name }}
 {{- /* An upgrade from another chart deletes that chart's Secret. */}}
 {{- $isDeleted := and $isDrawnByPod .Release.IsUpgrade (ne (dig "metadata" "annotations" "helm.sh/resource-policy" "" $present) "keep") }}
-{{- $password := $rbac.rootPassword | default "" | b64enc | default (dig "data" "etcd-root-password" "" $present) }}
+{{- $stored := dig "data" "etcd-root-password" "" $present }}
+{{- $password := $rbac.rootPassword | default "" | b64enc | default $stored }}
+{{- $members := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- if not $password }}
 {{- $hasClaim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name) }}
-{{- /* Then logins are being turned on, or no pod has started yet. */}}
-{{- $isInstalled := and $isDrawnByPod (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
-{{- if or .Values.startFromSnapshot.enabled (and $hasClaim (not $isInstalled)) }}
-{{- fail "data that exists keeps its root password, so the chart cannot draw one: give it in auth.rbac.rootPassword or auth.rbac.existingSecret" }}
+{{- $cluster := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "cluster" "" }}
+{{- /* A failed install leaves empty claims, and an upgrade may be enabling authentication. In those cases the pod decides, which sees the data. */}}
+{{- $isDecidedByPod := and $isDrawnByPod (or $members (not $cluster)) }}
+{{- if or .Values.startFromSnapshot.enabled (and $hasClaim (not $isDecidedByPod)) }}
+{{- fail "data that exists keeps its root password, so the chart cannot generate one: give it in auth.rbac.rootPassword or auth.rbac.existingSecret" }}
 {{- end }}
 {{- end }}
 {{- if or (not $isDrawnByPod) (and $password $isDeleted) }}
@@ -23,5 +26,12 @@ metadata:
 type: Opaque
 data:
   etcd-root-password: {{ $password | default (randAlphaNum 32 | b64enc) | quote }}
+  {{- /* A password that is replaced is kept here, unless the release's history has it. The pods use it to give root the new password. */}}
+  {{- $previous := dig "data" "previous-root-passwords" "" $present | b64dec | splitList "\n" }}
+  {{- $isOnlyCopy := or (not $members) (contains "POD_SECRET" (toJson $members)) }}
+  {{- if and $isOnlyCopy (ne $stored $password) }}{{ $previous = append $previous (b64dec $stored) }}{{ end }}
+  {{- with compact $previous | uniq }}
+  previous-root-passwords: {{ join "\n" . | b64enc | quote }}
+  {{- end }}
 {{- end }}
 {{- end }}

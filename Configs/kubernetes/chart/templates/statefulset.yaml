@@ -72,7 +72,8 @@ spec:
           # A member that waits for its cluster has not started yet. It must not be ended for that.
           startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 43200}
           # Alive, not "has a majority": to end members that lack one would keep them from ever finding it.
-          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+          # A hung member ignores SIGTERM, so the probe has a shorter grace period than the pod.
+          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6, terminationGracePeriodSeconds: 30}
           readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 5}
           terminationMessagePolicy: FallbackToLogsOnError
           resources: {{ .Values.resources | default dict | toJson }}

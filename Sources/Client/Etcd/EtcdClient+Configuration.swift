@@ -149,7 +149,7 @@ extension EtcdClient.TLS {
         // Messages name a text where they would name its file.
         func place(_ part: String, _ file: String?, _ text: String?) throws(EtcdError) -> String? {
             guard let text else { return file }
-            if let file { throw EtcdError(.invalidArgument, "the TLS settings have the \(part) as a text and as the file \(file): give one") }
+            if let file { throw EtcdError(.invalidArgument, "the TLS settings specify the \(part) both inline and as the file \(file): give one") }
             security.texts["the text of the \(part)"] = text
             return "the text of the \(part)"
         }

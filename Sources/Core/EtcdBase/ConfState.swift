@@ -28,7 +28,7 @@ package struct ConfState: Sendable, Hashable {
         if voters.isEmpty && !all.isEmpty { return "no voters" }
         if learners.contains(where: { voters.contains($0) || votersOutgoing.contains($0) }) { return "a member is voter and learner" }
         if learnersNext.contains(where: { !votersOutgoing.contains($0) || voters.contains($0) }) {
-            return "a member is to become a learner that is no outgoing voter"
+            return "a member that is to become a learner is not an outgoing voter"
         }
         return nil
     }

@@ -14,7 +14,7 @@ package enum FileAccess: Hashable, Sendable {
         let isKnown = unsafe stat(obstacle, &status) == 0
         let owner = isKnown ? " (owner \(status.st_uid), group \(status.st_gid), mode \(String(status.st_mode & 0o7777, radix: 8)))" : ""
         let (user, needs) = (geteuid(), "permission to \(need) \(obstacle)\(owner)")
-        let waysOut = "Give it that with chown or chmod, or run it as another user (in a container: --user)"
+        let waysOut = "Grant that access with chown or chmod, or run it as another user (in a container: --user)"
         guard user != 0 else {
             return "This program runs as user 0 and still lacks \(needs): its capabilities may be dropped, or SELinux or a file server restricts it. "
                 + "\(waysOut)."

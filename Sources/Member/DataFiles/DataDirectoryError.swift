@@ -30,7 +30,7 @@ package enum DataDirectoryError: Error, Hashable, Sendable, CustomStringConverti
             return "data directory: \(path) holds the folders snap and wal, as the folder `member` of a data directory does. Name the directory "
                 + "above it with --data-dir, or move them into \(path)/member."
         case .unfinishedRestore(let path):
-            return "data directory: \(path) is of a restore that is still running or was interrupted. Wait for it, or run it again."
+            return "data directory: \(path) belongs to a restore that is still running or was interrupted. Wait for it, or run it again."
         case .locked(let path):
             return "data directory: \(path) is locked by another process. Stop the other member that uses this directory, or choose another one."
         case .unknownLayout(let path, let found):

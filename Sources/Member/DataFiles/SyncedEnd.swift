@@ -61,7 +61,7 @@ final class SyncedEndFile {
         try file.sync()
         let map = unsafe mmap(nil, SyncedEnd.byteCount, PROT_READ | PROT_WRITE, MAP_SHARED, file.descriptor, 0)
         guard let map = unsafe map, unsafe map != MAP_FAILED else { throw FileError("map", path, code: errno) }
-        let line = LastLine.format.withLock { $0("\(path) cannot be written: its disk has failed or has no space left, or the file was cut") }
+        let line = LastLine.format.withLock { $0("\(path) cannot be written: its disk has failed or has no space left, or the file was truncated") }
         unsafe words = map.assumingMemoryBound(to: UInt64.self)
         mapped = unsafe MappedFile(map, byteCount: SyncedEnd.byteCount, line: line)
         self.file = file

@@ -50,8 +50,8 @@ struct FoundersInDNS {
         }
         guard own.count == 1 else {
             throw Problem(
-                text: "\(own.count) SRV records are for this member (\(own.map(\.url.text).joined(separator: ", "))), and the others take them for "
-                    + "\(own.count) members: keep one of them")
+                text: "\(own.count) SRV records are for this member (\(own.map(\.url.text).joined(separator: ", "))), and the other members treat "
+                    + "them as \(own.count) members: keep one of them")
         }
         guard schemes.contains(me.url.scheme) else {
             throw Problem(
@@ -68,8 +68,8 @@ struct FoundersInDNS {
             for founder in founders where founder.url.isTLS && founder.url.host.lowercased() != domain {
                 guard !founder.url.host.lowercased().hasSuffix("." + domain) else { continue }
                 throw Problem(
-                    text: "\(founder.url.host) is not a host of \(domain), so that a forged record could name it; name the members' authority "
-                        + "with --peer-trusted-ca-file")
+                    text: "\(founder.url.host) is not a host in \(domain), so it could come from a forged record; specify the members' CA with "
+                        + "--peer-trusted-ca-file")
             }
         }
         return founders.map { EtcdConfiguration.Member(name: $0 == me ? name : "", peerURLs: [$0.url]) }

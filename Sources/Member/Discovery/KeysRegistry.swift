@@ -30,8 +30,8 @@ struct KeysRegistry: FounderRegistry {
         do throws(KeysError) { size = try ask(.get("/_config/size", quorum: true)) } catch {
             guard error.code != KeysError.keyNotFound else {
                 throw .final(
-                    "discovery: size key not found at \(place): there is no such token, or it has ended. Make a new one, for example with "
-                        + "curl <service>/new?size=3, and give it to all members")
+                    "discovery: size key not found at \(place): there is no such token, or it has expired. Create a new one, for example with curl "
+                        + "<service>/new?size=3, and give it to all members")
             }
             throw failure(error)
         }

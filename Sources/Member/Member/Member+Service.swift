@@ -21,7 +21,9 @@ extension Member {
             // A file that somebody is writing may be empty for a moment.
             if new.settings?.isFileEmpty == true, latestSettings?.isFileEmpty == false { throw UsageError("the file sets nothing any more") }
         } catch {
-            return logger.error("the settings cannot be used any more; those in force stay", ["error": .string(error.message)])
+            return logger.error(
+                "the settings cannot be used any more, so the reload failed; keeping the previously loaded settings",
+                ["error": .string(error.message)])
         }
         guard let started = flags.settings, let latest = latestSettings, let settings = new.settings else { return }
         let different = settings.differences(from: latest)
@@ -40,10 +42,10 @@ extension Member {
         logger.level = min(logger.level, new.log.level)
         logger.info("read the settings again", ["changed": .strings(changed)])
         if !earlierValues.isEmpty {
-            logger.warn("these settings are not in force until their TLS files can be used", ["flags": .strings(earlierValues.keys.ordered())])
+            logger.warn("these settings do not take effect until their TLS files can be used", ["flags": .strings(earlierValues.keys.ordered())])
         }
         if !later.isEmpty { logger.warn("these settings have changed too, and need a restart", ["flags": .strings(later)]) }
-        if new.rootPassword != flags.rootPassword { logger.warn("ETCD_ROOT_PASSWORD has changed too, and is only read at a start") }
+        if new.rootPassword != flags.rootPassword { logger.warn("ETCD_ROOT_PASSWORD has changed too, and is only read at startup") }
         logger.level = new.log.level
     }
 

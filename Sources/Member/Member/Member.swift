@@ -303,7 +303,7 @@ package final class Member {
 
     private static func keep(_ memory: Sitepb.Memory, in directory: DataDirectory, _ control: Mailbox<Control>, _ logger: Logger) -> Bool {
         do throws(FileError) { try directory.write(memory) } catch {
-            logger.error("what this member knows of a takeover cannot be saved; it tries again", ["error": .error(error)])
+            logger.error("failed to save this member's forced failover state; retrying", ["error": .error(error)])
             return false
         }
         if memory.rejoinSeconds != 0 { control.post(.rejoins) }
@@ -412,8 +412,8 @@ package final class Member {
         guard !isStopping else { return }
         logger.warn("server error", ["error": .string("the member has been permanently removed from the cluster")])
         logger.warn(
-            "this data directory cannot run in its cluster again. Remove it only if that cluster is healthy: otherwise it may hold the last copy of "
-                + "the data, of which --force-new-cluster makes a new cluster", ["data-dir": .string(flags.dataDirectory)])
+            "this data directory cannot run in its cluster again. Remove it only if that cluster is healthy: otherwise it may hold the last copy "
+                + "of the data, from which --force-new-cluster can create a new cluster", ["data-dir": .string(flags.dataDirectory)])
         stop()
     }
 
@@ -426,7 +426,7 @@ package final class Member {
     private func failed(_ reason: String) {
         guard failure == nil else { return }
         failure = reason
-        logger.error("the member cannot go on", ["error": .string(RecoveryAdvice(flags: flags).addingComposeCommand(to: reason))])
+        logger.error("the member cannot continue", ["error": .string(RecoveryAdvice(flags: flags).addingComposeCommand(to: reason))])
         loop.stop()
     }
 
@@ -435,9 +435,9 @@ package final class Member {
         guard !hasLostFile else { return }
         (hasLostFile, isStopping) = (true, true)
         let reason =
-            "\(what). No start would find what is written from now on. Put the files back and start again. If only the log is lost, etcdutl snapshot "
-            + "restore --skip-hash-check takes member/snap/lmdb. \(Advice.replaceMember)"
-        logger.error("the member cannot go on", ["error": .string(reason)])
+            "\(what). No start would find what is written from now on. Put the files back and start again. If only the log is lost, etcdutl "
+            + "snapshot restore --skip-hash-check can restore from member/snap/lmdb. \(Advice.replaceMember)"
+        logger.error("the member cannot continue", ["error": .string(reason)])
         service.tell(.stopping)
         replicaInbox.post(.handOver)
         close()

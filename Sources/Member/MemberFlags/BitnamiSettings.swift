@@ -78,8 +78,9 @@ struct BitnamiSettings {
         }
         if !Self.isYes(variables[Self.allowNone]), !hasPassword {
             let fault = "\(RootPassword.variable) is empty or not set"
-            guard isOwnCommand else { throw UsageError("\(fault): set it, or set \(Self.allowNone)=yes to serve everybody without a login") }
-            settings.warn("\(fault), and the container has a command of its own: everybody is served until authentication is enabled")
+            guard isOwnCommand else { throw UsageError("\(fault): set it, or set \(Self.allowNone)=yes to serve all clients without a login") }
+            settings.warn(
+                "\(fault), and the container has a command of its own: all clients are served without a login until authentication is enabled")
         }
         takeOwnVariables(from: &variables, &settings)
         try completeInitialCluster(in: &variables)
@@ -181,9 +182,9 @@ struct BitnamiSettings {
         guard let snapshot, !Self.exists(directory + "/member") else { return }
         guard !isOwnCommand else { return settings.warn("ETCD_START_FROM_SNAPSHOT has no effect: the container has a command of its own") }
         throw UsageError(
-            "ETCD_START_FROM_SNAPSHOT is set, and \(directory) holds no member. The member does not restore a snapshot by itself: run "
-                + "`etcdutl snapshot restore \(snapshot) --data-dir \(directory)` once in this container, for a cluster with --name, "
-                + "--initial-cluster and --initial-advertise-peer-urls")
+            "ETCD_START_FROM_SNAPSHOT is set, and \(directory) holds no member. The member does not restore a snapshot automatically: run `etcdutl "
+                + "snapshot restore \(snapshot) --data-dir \(directory)` once in this container. For a cluster, add --name, --initial-cluster and "
+                + "--initial-advertise-peer-urls")
     }
 
     /// The keys below `client-transport-security` may be written with `CLIENT_` or without.

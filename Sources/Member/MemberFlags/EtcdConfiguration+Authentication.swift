@@ -22,11 +22,11 @@ extension EtcdConfiguration {
         case "simple": signedTokens = nil
         case "":
             acceptsPasswords = false
-            note("auth-token", flags, "turns logins with a password off, as in etcd; set it to simple to allow them")
+            note("auth-token", flags, "disables password logins, as in etcd; set it to simple to allow them")
         case "jwt":
             let options = parts.dropFirst().filter { option in ["sign-method=", "pub-key=", "priv-key=", "ttl="].contains { option.hasPrefix($0) } }
             if options.count < parts.count - 1 {
-                note("auth-token", flags, "has unknown options, which are ignored; there are sign-method, pub-key, priv-key and ttl")
+                note("auth-token", flags, "has unknown options, which are ignored; the valid options are sign-method, pub-key, priv-key and ttl")
             }
             signedTokens = try SignedTokenSettings(options: options[...], origin: flags.describe("auth-token"))
         default: throw UsageError("\(flags.describe("auth-token")): authentication tokens are of the kind simple or jwt")

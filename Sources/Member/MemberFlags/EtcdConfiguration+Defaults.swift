@@ -28,14 +28,14 @@ extension EtcdConfiguration {
 
     /// The time of a flag for which etcd treats a negative value as zero.
     mutating func time(_ flag: String, _ flags: FlagSettings) -> Interval {
-        if flags.duration(flag) < .zero { note(flag, flags, "is negative and counts as 0") }
+        if flags.duration(flag) < .zero { note(flag, flags, "is negative and is treated as 0") }
         return max(flags.duration(flag), .zero)
     }
 
     /// The number of a flag, limited to what fits into 32 bits and is not negative.
     mutating func count(_ flag: String, _ flags: FlagSettings, zeroMeans builtIn: Int) -> Int {
         let value = Int(max(Int32(clamping: flags.int(flag)), 0))
-        if value != flags.int(flag) { note(flag, flags, "is out of range and counts as \(value)") }
+        if value != flags.int(flag) { note(flag, flags, "is out of range and is treated as \(value)") }
         return value == 0 ? builtIn : value
     }
 
@@ -55,7 +55,7 @@ extension EtcdConfiguration {
             return
         }
         guard let interval = Interval(text: text) else { throw UsageError("\(flags.describe(flag)): expected hours, or a duration such as 30m") }
-        if interval < .zero { note(flag, flags, "is negative and counts as 0") }
+        if interval < .zero { note(flag, flags, "is negative and is treated as 0") }
         guard interval > .zero else { return }
         guard mode == "revision" else { return autoCompaction = .periodic(interval) }
         autoCompaction = .revision(interval.nanoseconds)

@@ -103,8 +103,8 @@ extension EtcdConfiguration {
         initialCluster = [Member(name: name, peerURLs: advertisePeerURLs)]
         if initialClusterState == .existing, flags.text("discovery-srv").isEmpty, flags.list("join").isEmpty, !hasLog {
             throw UsageError(
-                "\(flags.describe("initial-cluster-state")): a token is for the members that found a cluster; to join one, announce the member "
-                    + "(etcdctl member add) and give it --initial-cluster")
+                "\(flags.describe("initial-cluster-state")): a token is for the members that bootstrap a cluster; to join an existing cluster, add "
+                    + "the member (etcdctl member add) and give it --initial-cluster")
         }
     }
 
@@ -112,7 +112,7 @@ extension EtcdConfiguration {
         let text = flags.text("discovery")
         do throws(TransportURLError) {
             guard !(try WebAddress(text, allowsSockets: true)).path.isEmpty else {
-                throw TransportURLError(reason: "the token is missing behind the host; a new one comes from <service>/new?size=3")
+                throw TransportURLError(reason: "the token is missing after the host; get a new token from <service>/new?size=3")
             }
         } catch { throw UsageError("\(flags.describe("discovery")): \(error.reason)") }
         let proxy = flags.text("discovery-proxy")

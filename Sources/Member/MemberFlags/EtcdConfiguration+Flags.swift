@@ -114,8 +114,8 @@ extension EtcdConfiguration {
         spareAfter = flags.duration("spare-after")
         guard spareAfter == .zero || spareAfter.milliseconds / 2 >= electionTimeout.milliseconds else {
             throw UsageError(
-                "\(flags.describe("spare-after")): must be at least two election timeouts (--election-timeout is \(electionTimeout.milliseconds) ms), or 0 "
-                    + "for no spare. Choose more than a restart of a machine takes, such as 5m")
+                "\(flags.describe("spare-after")): must be at least two election timeouts (--election-timeout is \(electionTimeout.milliseconds) "
+                    + "ms), or 0 for no spare. Choose a time longer than a reboot, such as 5m")
         }
     }
 
@@ -181,7 +181,7 @@ extension EtcdConfiguration {
         // A request with its overhead in the log must fit into 32-bit lengths too.
         let bytes = flags.uint("max-request-bytes")
         if bytes > 0 { maxRequestBytes = Int(min(bytes, 1 << 30)) }
-        if maxRequestBytes != bytes { note("max-request-bytes", flags, "is not from 1 byte to 1 GiB and counts as \(maxRequestBytes)") }
+        if maxRequestBytes != bytes { note("max-request-bytes", flags, "is not between 1 byte and 1 GiB and is treated as \(maxRequestBytes)") }
     }
 
     private static let clientThreadsMax: UInt64 = 64
@@ -193,7 +193,7 @@ extension EtcdConfiguration {
         enableGRPCGateway = flags.bool("enable-grpc-gateway")
         logsInJSONByCertificate = flags.bool("json-cert-auth")
         guard !logsInJSONByCertificate || flags.bool("client-cert-auth") else {
-            throw UsageError("\(flags.describe("json-cert-auth")) needs --client-cert-auth: without it no certificate names a user")
+            throw UsageError("\(flags.describe("json-cert-auth")) needs --client-cert-auth: without it, certificates do not identify users")
         }
         enableV2 = flags.bool("enable-v2")
         isV2Open = enableV2 && flags.isSet("enable-v2")

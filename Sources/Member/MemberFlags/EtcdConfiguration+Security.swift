@@ -119,11 +119,11 @@ extension EtcdConfiguration {
             }
             if security.identity != nil, security.isAutomatic { warnings.append("ignoring auto TLS since certs are given") }
             if !security.isVerifiable, security.requiresClientCertificate || security.authoritiesFile != nil {
-                warnings.append("\(flag) and trusted authorities have no effect with auto TLS: such certificates are not signed by an authority")
+                warnings.append("\(flag) and trusted CAs have no effect with auto TLS: such certificates are not signed by a CA")
             }
             let hasRules = !security.allowedNames.isEmpty || !security.allowedHosts.isEmpty || security.revocationsFile != nil
             if security.identity != nil, hasRules, !security.requiresClientCertificate, security.authoritiesFile == nil {
-                warnings.append("those who connect are held to no allowed names and no revocation list without \(flag): no certificate is asked for")
+                warnings.append("allowed names and the revocation list are not enforced without \(flag), because no certificate is requested")
             }
         }
         for name in clientSecurity.cipherSuites where CipherSuites.meaning(of: name) == .withdrawn {

@@ -30,7 +30,7 @@ extension EtcdConfiguration {
         if urls.isEmpty, ["listen-peer-urls", "listen-client-urls"].contains(flag) { throw UsageError("\(origin): no valid URLs given") }
         for url in urls {
             if url.isUnix || url.host == "localhost" || EtcdConfiguration.isAddress(url.host) { continue }
-            throw UsageError("\(origin): expected IP in URL for binding (\(url.text)); names are for the advertise flags")
+            throw UsageError("\(origin): expected IP in URL for binding (\(url.text)); use host names only in the advertise flags")
         }
     }
 

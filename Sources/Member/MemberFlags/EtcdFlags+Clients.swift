@@ -3,50 +3,66 @@ import CommandLine
 /// The flags about clients, the log, and what watches a member.
 extension EtcdFlags {
     static let clients: [FlagDefinition] = [
-        .init("max-txn-ops", .uint, "128", "Clients", "Operations allowed in one transaction."),
-        .init("max-request-bytes", .uint, "1572864", "Clients", "Largest client request, in bytes."),
-        .init("max-concurrent-streams", .uint32, "4294967295", "Clients", "Calls that one client connection may have open (0: any)."),
-        .init("client-threads", .uint, "0", "Clients", "Threads that serve clients (0: by the number of processors); not in etcd."),
+        .init("max-txn-ops", .uint, "128", "Clients", "Maximum number of operations in a transaction."),
+        .init("max-request-bytes", .uint, "1572864", "Clients", "Maximum size of a client request, in bytes."),
         .init(
-            "busy-poll-time", .duration, "100µs", "Clients", "How long a thread looks for the next request before it sleeps (0: never); not in etcd."),
-        .init("shared-turns", .bool, "true", "Clients", "Let one thread do all the work of a lone request, which is faster; not in etcd."),
-        .init("grpc-keepalive-min-time", .duration, "5s", "Clients", "Clients that ping more often are disconnected."),
-        .init("grpc-keepalive-interval", .duration, "2h0m0s", "Clients", "Time between pings to clients (0: 2h, and 20s for the answer)."),
-        .init("grpc-keepalive-timeout", .duration, "20s", "Clients", "Time that a client has to answer a ping (0: 20s, and pings every 2h)."),
+            "max-concurrent-streams", .uint32, "4294967295", "Clients", "Maximum number of concurrent calls on one client connection (0: no limit)."),
+        .init("client-threads", .uint, "0", "Clients", "Number of threads that serve clients (0: based on the CPU count). Only in etcd-swift."),
+        .init(
+            "busy-poll-time", .duration, "100µs", "Clients",
+            "How long a thread polls for the next request before it sleeps (0: no polling). Only in etcd-swift."),
+        .init(
+            "shared-turns", .bool, "true", "Clients",
+            "When only one request is in progress, handle it entirely on one thread, which is faster. Only in etcd-swift."),
+        .init(
+            "grpc-keepalive-min-time", .duration, "5s", "Clients",
+            "Minimum interval between a client's pings. Clients that ping more often are disconnected."),
+        .init("grpc-keepalive-interval", .duration, "2h0m0s", "Clients", "Time between pings to clients (0: 2h, with a timeout of 20s)."),
+        .init("grpc-keepalive-timeout", .duration, "20s", "Clients", "Time that a client has to answer a ping (0: 20s, with a ping every 2h)."),
         .init("watch-progress-notify-interval", .duration, "0s", "Clients", "Time between progress notifications (0: 10m)."),
-        .init("enable-grpc-gateway", .bool, "true", "Clients", "Serve JSON over HTTP under /v3/, beside gRPC."),
+        .init("enable-grpc-gateway", .bool, "true", "Clients", "Serve JSON over HTTP under /v3/, alongside gRPC."),
         .init(
             "json-cert-auth", .bool, "false", "Clients",
-            "With client-cert-auth, a certificate's common name is also the user of JSON requests, except those of other sites' pages; not in etcd."),
+            """
+            With --client-cert-auth, also authenticate JSON requests by the certificate's common name, unless they come from a page of another \
+            website. Only in etcd-swift.
+            """),
         .init(
             "enable-v2", .bool, "true", "Clients",
-            "Serve the v2 API under /v2/. Given explicitly, it stays open when authentication is enabled for v3 alone."),
+            "Serve the v2 API under /v2/. If this flag is set explicitly, the API stays open when authentication is enabled only for v3."),
         .init(
-            "experimental-enable-v2v3", .string, "", "Clients", "Refused with enable-v2: v2 keys are kept apart from those of v3 here."),
+            "experimental-enable-v2v3", .string, "", "Clients",
+            "Rejected if used with --enable-v2, because v2 keys are stored separately from v3 keys here."),
     ]
 
     static let web: [FlagDefinition] = [
         .init(
             "cors", .strings, "*", "Clients",
-            "Web pages' origins that may send requests and read the answers (not given: all, except for /v2 and with refuse-foreign-sites)."),
+            """
+            Web origins that may send requests and read the responses. If not given, all origins are allowed, except on /v2 or when \
+            --refuse-foreign-sites is set.
+            """),
         .init(
             "host-whitelist", .strings, "*", "Clients",
-            "Host names that HTTP requests without TLS may be sent to (not given: all, except with refuse-foreign-sites)."),
+            "Host names accepted in HTTP requests without TLS. If not given, all names are accepted unless --refuse-foreign-sites is set."),
         .init(
             "refuse-foreign-sites", .bool, "false", "Clients",
-            "Refuse web pages and public host names that cors and host-whitelist do not name; enable-ui does so for browsers; not in etcd."),
-        .init("enable-ui", .bool, "false", "Clients", "Serve the console for browsers at /ui on the client URLs; not in etcd."),
-        .init("ui-read-only", .bool, "false", "Clients", "Refuse all changes made in the console; the API is not affected; not in etcd."),
+            """
+            Reject web origins and public host names that are not listed in --cors and --host-whitelist. --enable-ui applies the same check to \
+            browsers. Only in etcd-swift.
+            """),
+        .init("enable-ui", .bool, "false", "Clients", "Serve the web console at /ui on the client URLs. Only in etcd-swift."),
+        .init("ui-read-only", .bool, "false", "Clients", "Reject all changes made in the console. The API is not affected. Only in etcd-swift."),
         .init(
             "auth-token", .string, "simple", "Users",
-            "Tokens of logins: simple, or signed: jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m."),
-        .init("auth-token-ttl", .uint, "300", "Users", "Seconds that a simple token lives after its last use (0: 300)."),
-        .init("bcrypt-cost", .uint, "10", "Users", "Cost of the hash of a password, 4 to 31; each step doubles the time."),
-        .init("min-password-length", .uint, "0", "Users", "Fewest bytes that a new password may have; not in etcd."),
-        .init("audit-log", .string, "", "Users", "File for one line of JSON about each call of a client, without values; not in etcd."),
+            "Type of authentication token: simple, or a signed token such as jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m."),
+        .init("auth-token-ttl", .uint, "300", "Users", "Seconds that a simple token stays valid after its last use (0: 300)."),
+        .init("bcrypt-cost", .uint, "10", "Users", "Cost factor for password hashing, from 4 to 31. Each step doubles the time."),
+        .init("min-password-length", .uint, "0", "Users", "Minimum length of a new password, in bytes. Only in etcd-swift."),
+        .init("audit-log", .string, "", "Users", "File in which each client call is logged as one line of JSON, without values. Only in etcd-swift."),
         .init(
             "audit-log-rotation-config-json", .string, rotation(files: 5), "Users",
-            "When the audit log is full and what becomes of it, as for log-rotation-config-json; not in etcd."),
+            "Rotation settings for the audit log, in the format of --log-rotation-config-json. Only in etcd-swift."),
     ]
 
     private static func rotation(files: Int) -> String {
@@ -54,29 +70,31 @@ extension EtcdFlags {
     }
 
     static let logging: [FlagDefinition] = [
-        .init("log-level", .string, "info", "Logging", "Least important level logged: debug, info, warn, error, panic or fatal."),
-        .init("log-outputs", .strings, "default", "Logging", "stderr, stdout, systemd/journal or files, separated by commas."),
-        .init("log-format", .string, "json", "Logging", "json or console."),
-        .init("enable-log-rotation", .bool, "false", "Logging", "Begin a new log file when the one in log-outputs is full."),
+        .init("log-level", .string, "info", "Logging", "Minimum log level: debug, info, warn, error, panic or fatal."),
+        .init("log-outputs", .strings, "default", "Logging", "Comma-separated log destinations: stderr, stdout, systemd/journal or file paths."),
+        .init("log-format", .string, "json", "Logging", "Log format: json or console."),
+        .init("enable-log-rotation", .bool, "false", "Logging", "Rotate the file in --log-outputs when it reaches its maximum size."),
         .init(
             "log-rotation-config-json", .string, rotation(files: 0), "Logging",
-            "When a log file is full (MB), how many earlier ones are kept for how long (days), and whether they are compressed (0: no limit)."),
-        .init("logger", .oneOf(["zap"]), "zap", "Logging", "Only structured logs exist."),
+            "Log rotation settings: maximum file size (MB), how many old files to keep and for how many days (0: no limit), and compression."),
+        .init("logger", .oneOf(["zap"]), "zap", "Logging", "Only structured logging is supported."),
     ]
 
     static let monitoring: [FlagDefinition] = [
-        .init("metrics", .string, "basic", "Monitoring", "Detail of the metrics: basic, or extensive, which adds the time of each gRPC call."),
-        .init("warning-apply-duration", .duration, "100ms", "Monitoring", "Log requests that keep the member busy for longer."),
-        .init("warning-unary-request-duration", .duration, "0s", "Monitoring", "Log calls whose clients wait longer for the answer (0: 300ms)."),
+        .init(
+            "metrics", .string, "basic", "Monitoring", "Level of detail of the metrics: basic, or extensive, which adds the duration of gRPC calls."),
+        .init("warning-apply-duration", .duration, "100ms", "Monitoring", "Log requests that keep the member busy for longer than this."),
+        .init("warning-unary-request-duration", .duration, "0s", "Monitoring", "Log calls whose response takes longer than this (0: 300ms)."),
     ]
 
     static let tracing: [FlagDefinition] = [
-        .init("enable-distributed-tracing", .bool, "false", "Tracing", "Send the times of clients' calls to a collector (OpenTelemetry, gRPC)."),
-        .init("distributed-tracing-address", .string, "localhost:4317", "Tracing", "The collector's host and port; it is asked without TLS."),
-        .init("distributed-tracing-service-name", .string, "etcd", "Tracing", "Name of the cluster in traces; the same on all members."),
+        .init("enable-distributed-tracing", .bool, "false", "Tracing", "Send traces of client calls to an OpenTelemetry collector over gRPC."),
+        .init(
+            "distributed-tracing-address", .string, "localhost:4317", "Tracing", "Host and port of the collector. The connection does not use TLS."),
+        .init("distributed-tracing-service-name", .string, "etcd", "Tracing", "Name of the cluster in traces. Use the same name on all members."),
         .init("distributed-tracing-instance-id", .string, "", "Tracing", "Name of this member in traces."),
         .init(
             "distributed-tracing-sampling-rate", .int, "0", "Tracing",
-            "Calls in a million that begin a trace. Those that belong to a client's trace are sent if the client says so."),
+            "Number of calls per million that start a trace. Calls that are part of a client's trace follow the client's sampling decision."),
     ]
 }

@@ -6,14 +6,16 @@ extension EtcdFlags {
     static let proxy: [FlagDefinition] = [
         .init(
             "proxy", .oneOf(["off", "readonly", "on"]), "off", section,
-            "Pass the requests of clients on to the members of --initial-cluster, or let only reads pass. etcd-proxy can do more."),
-        .init("proxy-dial-timeout", .uint, "1000", section, "Milliseconds in which a member has to take a connection."),
-        .init("proxy-read-timeout", .uint, "0", section, "Milliseconds in which a member has to answer (0: any time, as long polls need it)."),
-        .init("proxy-write-timeout", .uint, "5000", section, "Milliseconds in which a member has to take a request."),
-        .init("proxy-refresh-interval", .uint, "30000", section, "Milliseconds between questions about the members."),
+            "Forward client requests to the members in --initial-cluster: either all requests or only reads. etcd-proxy has more features."),
+        .init("proxy-dial-timeout", .uint, "1000", section, "Timeout for connecting to a member, in milliseconds."),
+        .init(
+            "proxy-read-timeout", .uint, "0", section,
+            "Timeout for a member's response, in milliseconds (0: no timeout, which long polling requires)."),
+        .init("proxy-write-timeout", .uint, "5000", section, "Timeout for sending a request to a member, in milliseconds."),
+        .init("proxy-refresh-interval", .uint, "30000", section, "Milliseconds between refreshes of the member list."),
         .init(
             "proxy-failure-wait", .uint, "5000", section, "",
-            support: .withoutEffect("members are asked twice a second how they are, and get requests again as soon as they answer")),
+            support: .withoutEffect("members are checked twice a second, and receive requests again as soon as they respond")),
     ]
 
     private static let section = "Proxy"

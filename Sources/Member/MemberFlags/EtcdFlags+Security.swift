@@ -5,46 +5,56 @@ extension EtcdFlags {
     static let tls: [FlagDefinition] = [
         .init(
             "cert-file", .string, "", "TLS for clients",
-            "Certificate of the addresses for clients and metrics, followed by its intermediate certificates (PEM)."),
-        .init("key-file", .string, "", "TLS for clients", "Private key of cert-file."),
+            "Server certificate for the client and metrics URLs, followed by its intermediate certificates (PEM)."),
+        .init("key-file", .string, "", "TLS for clients", "Private key for --cert-file."),
         .init(
-            "trusted-ca-file", .string, "", "TLS for clients", "Authorities that sign clients' certificates; if given, every client needs one."),
+            "trusted-ca-file", .string, "", "TLS for clients", "CA certificates used to verify clients. If set, every client needs a certificate."),
         .init(
             "client-cert-auth", .bool, "false", "TLS for clients",
-            "Every client needs a certificate, and its common name is the user of the client's gRPC calls."),
-        .init("client-cert-allowed-cn", .strings, "", "TLS for clients", "Clients' certificates must have one of these common names; not in etcd."),
-        .init("client-cert-allowed-hostname", .strings, "", "TLS for clients", "Clients' certificates must be valid for one of these hosts."),
-        .init("client-crl-file", .string, "", "TLS for clients", "Revocation list: clients with such a certificate are refused (PEM or DER)."),
+            "Require a certificate from every client, and use its common name as the user for gRPC calls."),
+        .init(
+            "client-cert-allowed-cn", .strings, "", "TLS for clients", "Client certificates must have one of these common names. Only in etcd-swift."),
+        .init("client-cert-allowed-hostname", .strings, "", "TLS for clients", "Client certificates must be valid for one of these hosts."),
+        .init(
+            "client-crl-file", .string, "", "TLS for clients",
+            "Certificate revocation list (PEM or DER). Clients with a revoked certificate are rejected."),
         .init(
             "client-cert-file", .string, "", "TLS for clients",
-            "Client certificate for `etcd healthcheck`, the console and --proxy; empty means cert-file."),
-        .init("client-key-file", .string, "", "TLS for clients", "Private key of client-cert-file."),
-        .init("auto-tls", .bool, "false", "TLS for clients", "Make a certificate at the first start; clients cannot verify it."),
+            "Client certificate for `etcd healthcheck`, the console and --proxy; empty means --cert-file."),
+        .init("client-key-file", .string, "", "TLS for clients", "Private key for --client-cert-file."),
+        .init("auto-tls", .bool, "false", "TLS for clients", "Generate a self-signed certificate at the first start. Clients cannot verify it."),
         .init(
             "peer-cert-file", .string, "", "TLS between members",
-            "This member's certificate towards other members, followed by its intermediate certificates (PEM)."),
-        .init("peer-key-file", .string, "", "TLS between members", "Private key of peer-cert-file."),
+            "Certificate that this member presents to other members, followed by its intermediate certificates (PEM)."),
+        .init("peer-key-file", .string, "", "TLS between members", "Private key for --peer-cert-file."),
         .init(
             "peer-trusted-ca-file", .string, "", "TLS between members",
-            "Authorities that sign members' certificates; if given, every member that connects needs one."),
+            "CA certificates used to verify other members. If set, every member that connects needs a certificate."),
         .init("peer-client-cert-auth", .bool, "false", "TLS between members", "Every member that connects needs a certificate."),
         .init(
-            "peer-client-cert-file", .string, "", "TLS between members", "Certificate for connections to other members; empty means peer-cert-file."),
-        .init("peer-client-key-file", .string, "", "TLS between members", "Private key of peer-client-cert-file."),
+            "peer-client-cert-file", .string, "", "TLS between members", "Certificate for connections to other members; empty means --peer-cert-file."
+        ),
+        .init("peer-client-key-file", .string, "", "TLS between members", "Private key for --peer-client-cert-file."),
         .init("peer-cert-allowed-cn", .strings, "", "TLS between members", "Members' certificates must have one of these common names."),
         .init("peer-cert-allowed-hostname", .strings, "", "TLS between members", "Members' certificates must be valid for one of these hosts."),
-        .init("peer-crl-file", .string, "", "TLS between members", "Revocation list: members with such a certificate are refused (PEM or DER)."),
+        .init(
+            "peer-crl-file", .string, "", "TLS between members",
+            "Certificate revocation list (PEM or DER). Members with a revoked certificate are rejected."),
         .init(
             "peer-skip-client-san-verification", .bool, "false", "TLS between members",
             "Do not compare a connecting member's address with the hosts in its certificate."),
-        .init("peer-auto-tls", .bool, "false", "TLS between members", "Make a certificate at the first start; other members cannot verify it."),
-        .init("self-signed-cert-validity", .uint, "1", "TLS, both", "Years for which a certificate of auto-tls and peer-auto-tls is valid."),
+        .init(
+            "peer-auto-tls", .bool, "false", "TLS between members",
+            "Generate a self-signed peer certificate at the first start. Other members cannot verify it."),
+        .init(
+            "self-signed-cert-validity", .uint, "1", "TLS, both", "Validity in years of the certificates generated by --auto-tls and --peer-auto-tls."
+        ),
         .init(
             "key-passphrase-file", .string, "", "TLS, both",
-            "File with the passphrases of encrypted private keys, one on each line, also for auth-token; not in etcd."),
-        .init("cipher-suites", .strings, "", "TLS, both", "Cipher suites for TLS 1.2 by their names in the RFCs; empty: the secure ones."),
-        .init("tls-min-version", .string, "TLS1.2", "TLS, both", "Lowest version to speak: TLS1.2 or TLS1.3."),
-        .init("tls-max-version", .string, "", "TLS, both", "Highest version to speak; empty means the highest there is."),
+            "File with the passphrases of encrypted private keys, one per line. It also applies to the key in --auth-token. Only in etcd-swift."),
+        .init("cipher-suites", .strings, "", "TLS, both", "Cipher suites for TLS 1.2, by their RFC names; empty means the secure suites."),
+        .init("tls-min-version", .string, "TLS1.2", "TLS, both", "Minimum TLS version: TLS1.2 or TLS1.3."),
+        .init("tls-max-version", .string, "", "TLS, both", "Maximum TLS version; empty means the highest supported version."),
     ]
 }
 

@@ -56,23 +56,23 @@ package enum EtcdInvocation: Sendable {
         Usage:
           etcd [flags]      run a member
           etcd --config-file FILE
-                            the same with the settings of a YAML file
-          etcd healthcheck  ask a running member whether it is alive
+                            run a member with the settings in a YAML file
+          etcd healthcheck  check whether a running member is alive
           etcd --version    print the version
           etcd --help       print this text
 
         Every flag can be given as an environment variable: --snapshot-count is ETCD_SNAPSHOT_COUNT. If both are set, they must agree.
-        SIGHUP has the member read --config-file or --environment-file again: log-level, quota-backend-bytes and the flags about TLS change at
-        once, and the log names what needs a restart.
-        With ETCD_ROOT_PASSWORD or ETCD_ROOT_PASSWORD_FILE the member adds the user root, enables authentication, and serves nobody without a login.
+        On SIGHUP, the member reloads --config-file or --environment-file. Changes to log-level, quota-backend-bytes and the TLS flags apply
+        immediately, and the log lists the changes that need a restart.
+        With ETCD_ROOT_PASSWORD or ETCD_ROOT_PASSWORD_FILE, the member adds the user root, enables authentication, and requires clients to log in.
 
         Examples:
           etcd --data-dir /var/lib/etcd
-                            a member alone, for clients of this machine
+                            a single member, for clients on this machine
           etcd --name m1 --data-dir /var/lib/etcd --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380 \\
               --listen-peer-urls http://10.0.0.1:2380 --initial-advertise-peer-urls http://10.0.0.1:2380 \\
               --listen-client-urls http://10.0.0.1:2379 --advertise-client-urls http://10.0.0.1:2379
-                            the first of three members that bootstrap a cluster; the others likewise
+                            the first of three members that bootstrap a cluster; start the others in the same way
 
         """ + EtcdFlags.set.help
     }

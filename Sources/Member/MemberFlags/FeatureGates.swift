@@ -41,7 +41,7 @@ package struct FeatureGates: Sendable, Equatable {
             switch self {
             case .stopServiceOnDefragmentation: "a member goes on serving while it defragments"
             case .sharedTransactionBuffer: "transactions have no buffer to share"
-            case .fastLeaseKeepAlive: "leases are renewed in one way only"
+            case .fastLeaseKeepAlive: "there is only one lease renewal mechanism"
             case .priorityRequest: "requests have no priorities"
             default: nil
             }

@@ -10,18 +10,18 @@ package final class MetricsV2: Sendable {
 
     /// `method`: `QGET` for a read through the cluster.
     func received(_ method: String) {
-        registry.counter("etcd_http_received_total", help: "Requests of the v2 API for keys.", labels: [("method", method)]).add()
+        registry.counter("etcd_http_received_total", help: "Key requests received by the v2 API.", labels: [("method", method)]).add()
     }
 
     func answered(_ method: String, status: Int, after time: Interval) {
         guard status >= 400 else {
             return registry.histogram(
-                "etcd_http_successful_duration_seconds", help: "Time that clients of the v2 API wait for an answer.",
+                "etcd_http_successful_duration_seconds", help: "Response time of successful v2 API requests.",
                 bounds: Histogram.exponential(start: 0.0005, factor: 2, count: 13), labels: [("method", method)]
             ).observe(time.seconds)
         }
         registry.counter(
-            "etcd_http_failed_total", help: "Requests of the v2 API for keys that were refused.",
+            "etcd_http_failed_total", help: "Key requests rejected by the v2 API.",
             labels: [("code", "\(status)"), ("method", method)]
         ).add()
     }

@@ -88,7 +88,7 @@ package final class Gateway: RequestGate {
         return routes.calls(name.span)?.translation(bytesAreText: Gateway.wantsText(target))
     }
 
-    private static let noStream = "this call has one answer and no WebSocket: send it by POST"
+    private static let noStream = "this call has a single response and does not support WebSocket: send it by POST"
 
     /// A request without TLS must name one of the allowed hosts.
     package func refusal(ofHostOf head: borrowing RequestHead, isSecure: Bool) -> PlainAnswer? {

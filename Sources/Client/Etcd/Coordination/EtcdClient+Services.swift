@@ -13,7 +13,7 @@ extension EtcdClient {
         _ body: nonisolated(nonsending) () async throws -> Result
     ) async throws -> Result {
         guard !service.byteString.isEmpty, !address.isEmpty else {
-            throw EtcdError(.invalidArgument, "the name or the address of a service is empty: give both")
+            throw EtcdError(.invalidArgument, "the service name or address is empty: specify both")
         }
         let registration = Registration(
             client: try forLeases(), key: "\(service.byteString)/\(address)", value: ServiceInstance(address: address, metadata: metadata).stored,

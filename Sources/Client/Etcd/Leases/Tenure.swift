@@ -38,7 +38,9 @@ final class Tenure: LoopActivity, TimerHandler, @unchecked Sendable {
         guard state.loss == nil else { return state.loss }
         // In this order, a delay between the two readings cannot look like a suspension.
         let (elapsed, now) = (Interval(began.continuous.duration(to: .now)), Clock.now)
-        if elapsed - (now - began.running) > suspensionMax { state.loss = .lost("the machine was suspended, and the lease \(lease) may have ended") }
+        if elapsed - (now - began.running) > suspensionMax {
+            state.loss = .lost("the machine was suspended, and the lease \(lease) may have expired")
+        }
         if now >= state.safeUntil { state.loss = .lost("the lease \(lease) could not be renewed in time") }
         return state.loss
     }

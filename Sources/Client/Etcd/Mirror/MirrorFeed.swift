@@ -116,7 +116,7 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
 
     private func take(_ error: EtcdError) {
         guard creation == nil else { return error.isTransient && Clock.now < deadline ? () : abort(error) }
-        if !isFailing { engine.log(.warning, "a mirror keeps its state of revision \(state.snapshot.revision): \(error)") }
+        if !isFailing { engine.log(.warning, "a mirror cannot be updated and stays at revision \(state.snapshot.revision): \(error)") }
         isFailing = true
         if error.isOfCredentials {
             let since: Instant = refusedSince ?? Clock.now
@@ -135,7 +135,7 @@ final class MirrorFeed: CancellableActivity, TimerHandler, @unchecked Sendable {
             state.confirmedAt = confirmedAt ?? state.confirmedAt
             return state
         }
-        if isFailing { engine.log(.info, "a mirror follows the cluster again, at revision \(revision)") }
+        if isFailing { engine.log(.info, "a mirror is following the cluster again, at revision \(revision)") }
         (isFailing, refusedSince) = (false, nil)
         for (key, waiter) in waiters where waiter.isAwaited(state) {
             waiters[key] = nil

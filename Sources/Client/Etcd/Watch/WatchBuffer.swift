@@ -172,7 +172,7 @@ final class WatchBuffer: WatchReceiver, TimerHandler, CancellableActivity, @unch
     private func waitsForCredentials(after error: EtcdError) -> Bool {
         let since: Instant = refusedSince ?? Clock.now
         guard error.isOfCredentials, Clock.now < since + EtcdError.credentialsPatience else { return false }
-        if refusedSince == nil { engine.log(.warning, "a watch waits for other credentials: \(error)") }
+        if refusedSince == nil { engine.log(.warning, "a watch is waiting for new credentials: \(error)") }
         refusedSince = since
         resume(after: .seconds(1))
         return true

@@ -6,8 +6,9 @@ package struct VerdictTexts {
     private let members: [ClusterMember]
 
     private static let restoreAlike: String =
-        "Keep all data directories and snapshots, and decide which data is the right one. Then either stop all members and restore the same snapshot "
-        + "on each into a new directory, or, if a majority has the right data, remove the others from the cluster and add them again with empty directories"
+        "Keep all data directories and snapshots, and decide which data is correct. Then either stop all members and restore the same snapshot on "
+        + "each into a new directory, or, if a majority has the correct data, remove the others from the cluster and add them again with empty "
+        + "directories"
 
     package init(_ own: MemberHistory, among members: [ClusterMember]) {
         self.own = own
@@ -20,15 +21,15 @@ package struct VerdictTexts {
             "this member was restored and serves no clients, because \(place(of: peer)) still runs with the cluster's earlier data. To finish the "
                 + "restore, stop that member, and restore it too. To keep the earlier data, stop this member, and replace it"
         case .peerHasData(let peer):
-            "this member \(own.isBlank ? "is empty" : "began anew") and serves no clients, because \(place(of: peer)) has the cluster's data. "
-                + "To keep that data, stop this member, and replace it. To go on without that data, stop that member"
+            "this member \(own.isBlank ? "is empty" : "began anew") and serves no clients, because \(place(of: peer)) has the cluster's data. To "
+                + "keep that data, stop this member, and replace it. To continue without that data, stop that member"
         case .recoveryAnswers(let peer):
             "this member serves no clients, because a restored or forced cluster answers at the address of \(place(of: peer)). To keep that "
                 + "cluster, stop this member, and replace it. To keep this member's data, stop the process at that address"
         case .leftOver(let peer):
-            "member \(peer.hex) has another data directory than before, and works in a cluster without this member: that cluster was founded anew, and "
-                + "this data directory is left from the earlier one. To join the new cluster, move the directory away, and add this member as a new "
-                + "one. Keep the directory if the earlier cluster's data is needed: it may hold the last copy"
+            "member \(peer.hex) has a different data directory than before, and runs in a cluster without this member: that cluster was "
+                + "bootstrapped again, and this data directory is left from the earlier one. To join the new cluster, move the directory away, and "
+                + "add this member as a new one. Keep the directory if the earlier cluster's data is needed: it may hold the last copy"
         case .lostData(let text): text
         case .notRestored(let strangers):
             "\(difference(strangers)). Restore the same snapshot for this member too, into a new data directory. \(Self.restoreAlike)"
@@ -71,8 +72,9 @@ package struct VerdictTexts {
         var charge: String = "its data contradicts that of this member"
         if case .removed = refusal.answer { charge = "it says that this member was removed" }
         return
-            "\(place(of: refusal.peer.id)) disputes this member's place in the cluster: \(charge). This member ends only if a quorum agrees. If it "
-            + "goes on with a leader, the other one has the wrong data, perhaps of an earlier cluster: stop that one, and replace it. \(Advice.keepData)"
+            "\(place(of: refusal.peer.id)) disputes this member's place in the cluster: \(charge). This member exits only if a quorum agrees. If "
+            + "it keeps running and has a leader, the other member has the wrong data, perhaps from an earlier cluster: stop that member, and "
+            + "replace it. \(Advice.keepData)"
     }
 
     private func place(of id: MemberID) -> String {

@@ -44,9 +44,9 @@ package enum FoundingCheck {
         }
         guard answer.clusterID == cluster else {
             return .otherCluster(
-                "\(answer.url) still belongs to cluster \(answer.clusterID.hex), and this member is to found cluster \(cluster.hex) with it. To "
-                    + "join the other cluster instead, stop this member, add it there with etcdctl member add, and start it with an empty "
-                    + "--data-dir and --wal-dir, and --initial-cluster-state=existing")
+                "\(answer.url) still belongs to cluster \(answer.clusterID.hex), and this member is configured to bootstrap cluster \(cluster.hex) "
+                    + "with it. To join the other cluster instead, stop this member, add it there with etcdctl member add, and start it with an "
+                    + "empty --data-dir and --wal-dir, and --initial-cluster-state=existing")
         }
         guard known != nil else {
             return .refusal(

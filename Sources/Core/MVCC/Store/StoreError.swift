@@ -42,7 +42,7 @@ extension StoreError: CustomStringConvertible {
         switch self {
         case .malformed(let error): "the request cannot be decoded: \(error)"
         case .damaged(let revision):
-            "the database has no readable row for revision \(revision.main).\(revision.sub), which the key index names"
+            "the database has no readable row for revision \(revision.main).\(revision.sub), which the key index refers to"
         default: status?.text ?? ""
         }
     }

@@ -33,7 +33,7 @@ extension RaftError: CustomStringConvertible {
         case .leadershipTransferInProgress(let to): "leadership is being transferred to member \(to.hex); try again"
         case .uncommittedSizeLimit(let bytes, let max):
             "\(bytes) bytes of proposals wait to be committed, \(max) are allowed; try again when the cluster has caught up"
-        case .notMember: "this member leads but was removed from the cluster; ask another member"
+        case .notMember: "this member is the leader but was removed from the cluster; ask another member"
         case .configurationChangePending(let index):
             "a membership change at log index \(index) is not yet applied; try again after it"
         case .configurationIsJoint: "the last membership change is not finished (joint configuration); try again after it"
@@ -41,11 +41,11 @@ extension RaftError: CustomStringConvertible {
         case .invalidConfigurationChange(let why): "the membership change is not possible: \(why)"
         case .malformedConfigurationChange(let why): "a membership change could not be decoded: \(why)"
         case .tooManyReads(let max): "\(max) linearizable reads are already waiting; try again"
-        case .fenceNotApplied(let index): "the fence at log index \(index) is not yet applied; try again after it"
+        case .fenceNotApplied(let index): "the barrier entry at log index \(index) is not yet applied; try again after it"
         case .recoveredEntriesNotConsecutive(let expected, let found):
             "the log has entry \(found) where \(expected) should be; restore this member from its peers or from a backup"
         case .recoveredTermsDescend(let index):
-            "the log's term goes down at entry \(index); restore this member from its peers or from a backup"
+            "the log's term decreases at entry \(index); restore this member from its peers or from a backup"
         case .recoveredCommitBeyondLog(let commit, let last):
             "the log ends at entry \(last), but entry \(commit) was known to be committed: entries were lost. "
                 + Advice.replaceMember

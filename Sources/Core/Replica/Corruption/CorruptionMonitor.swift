@@ -235,15 +235,18 @@ struct CorruptionMonitor {
             + "that of \(mismatches.map(\.hex).joined(separator: ", ")). "
         let silent = answers.filter { $0.report?.compactRevision != own.compactRevision }.map(\.member)
         if !membership.voters.contains(where: { mismatches.contains($0.id) }) || membership.hasQuorum(without: mismatches + silent) {
-            effects.errors.append(text + "No majority is against this member, which goes on. Replace the others. " + Advice.keepData)
+            effects.errors.append(
+                text + "No majority disagrees with this member, so it keeps serving. Replace the members whose hash differs. " + Advice.keepData)
         } else if membership.hasQuorum(without: mismatches) {
-            effects.errors.append(text + "It serves no clients until enough voters answer to tell who is right. Start those that are down")
+            effects.errors.append(
+                text + "It serves no clients until enough voters respond to determine which data is correct. Start the voters that are down")
             (isInitialDue, isContested) = (true, true)
             nextInitial = now + configuration.patience
         } else {
             effects.fatal =
                 text
-                + "If the others agree with each other, remove this member from the cluster and add it anew with an empty data directory and --wal-dir. "
+                + "If the others agree with each other, remove this member from the cluster and add it again with an empty data directory and "
+                + "--wal-dir. "
                 + Advice.keepData
         }
     }

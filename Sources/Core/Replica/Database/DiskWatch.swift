@@ -64,7 +64,7 @@ extension Replica {
         guard disk.isStalled, isBehind, raft.isLeader, raft.transferee == .zero, handOver(), disk.handsOverIn != raft.term else { return }
         disk.handsOverIn = raft.term
         effects.warnings.append(
-            "this member's disk stalls: the others have entry \(raft.committed), and its log is durable up to \(raft.durable). It hands the "
-                + "leadership over to member \(raft.transferee.hex)")
+            "this member's disk stalls: the others have entry \(raft.committed), and its log is durable up to \(raft.durable). It is transferring "
+                + "leadership to member \(raft.transferee.hex)")
     }
 }

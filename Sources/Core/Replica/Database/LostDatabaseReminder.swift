@@ -30,12 +30,13 @@ extension Replica {
         let urls = published.joined.first { $0.id == me }?.peerURLs ?? []
         let wait =
             raft.leader == .zero
-            ? "no leader is known. One is elected when a majority of the members runs with their databases"
-            : "member \(raft.leader.hex) leads and is asked for it. A Go etcd sends one after the next write, or perhaps only when another member leads (etcdctl move-leader)"
+            ? "no leader is known. A leader is elected once a majority of the members are running with intact databases"
+            : "member \(raft.leader.hex) is the leader and has been asked for a copy. Upstream etcd sends the copy after the next write, or "
+                + "perhaps only when another member becomes the leader (etcdctl move-leader)"
         effects.warnings.append(
-            "this member has lost its database and waits for a copy from the leader: \(wait). To replace the member by hand, "
-                + "with --endpoints of another one: etcdctl member remove \(me.hex); etcdctl member add \(configuration.name) "
-                + "--peer-urls=\(urls.joined(separator: ",")); then start it with an empty --data-dir and --wal-dir, --initial-cluster-state=existing "
-                + "and the --initial-cluster that the second command prints. " + Advice.keepData)
+            "this member has lost its database and waits for a copy from the leader: \(wait). To replace the member by hand, with --endpoints set "
+                + "to another member: etcdctl member remove \(me.hex); etcdctl member add \(configuration.name) "
+                + "--peer-urls=\(urls.joined(separator: ",")); then start it with an empty --data-dir and --wal-dir, "
+                + "--initial-cluster-state=existing and the --initial-cluster that the second command prints. " + Advice.keepData)
     }
 }

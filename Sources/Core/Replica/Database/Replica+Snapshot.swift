@@ -133,8 +133,8 @@ extension Replica {
         let text = state.v2Snapshot(bytesMax: isWithoutV2 ? 0 : configuration.sentV2SnapshotBytesMax)
         if !text.hasKeys, !isWithoutV2, state.isV2TextNeeded, state.v2.hasClientData {
             effects.warnings.append(
-                "the text of the v2 keys is longer than \(configuration.sentV2SnapshotBytesMax) bytes, and left out of the snapshot for member "
-                    + "\(message.to.hex). A Go etcd then lacks these keys, and should be replaced by this implementation")
+                "the text of the v2 keys is longer than \(configuration.sentV2SnapshotBytesMax) bytes, and is left out of the snapshot for member "
+                    + "\(message.to.hex). If that member runs upstream etcd, it lacks these keys, and should be replaced by etcd-swift")
         }
         let snapshot = RaftSnapshot(
             index: metadata.index, term: metadata.term, configuration: metadata.confState, data: text.bytes)
@@ -223,7 +223,9 @@ extension Replica {
         guard !snapshots.receiving.hasOffered else {
             // It cannot be known which of the two is the leader's. If neither counts, it sends another.
             raft.forgetOfferedSnapshot()
-            return warnOfPeer("ignored two databases in the name of member \(message.from.hex): one may be somebody else's", into: &effects)
+            return warnOfPeer(
+                "ignored two databases that both claim to come from member \(message.from.hex): one of them may come from a different sender",
+                into: &effects)
         }
         snapshots.receiving.offered = (position, file)
         raft.step(message, isConfirmed: false)
@@ -286,8 +288,8 @@ extension Replica {
             forgetFences(into: &effects)
             if hadV2Keys, !state.v2.hasClientData {
                 effects.warnings.append(
-                    "the leader's snapshot has no keys of the v2 API, and this member has lost its own: a Go etcd of 3.6 or later leads. Replace this "
-                        + "member when one leads that has the keys (`etcdctl move-leader`)")
+                    "the leader's snapshot has no keys of the v2 API, and this member has lost its own v2 keys: the leader runs upstream etcd 3.6 "
+                        + "or later. Replace this member once the leader is a member that has the keys (`etcdctl move-leader`)")
             }
         case .failed(let reason):
             effects.fatal = "the leader's database at log index \(snapshot.index) could not be installed: \(reason)"

@@ -50,7 +50,9 @@ struct QuotaLedger {
             guard QuotaRule.isRuleKey(key) else { return false }
             guard let row else { return true }
             guard known.count < QuotaRule.countMax else {
-                warn("there are more than \(QuotaRule.countMax) prefix quotas, and the last ones have no effect; see etcdctl quota list", now: now)
+                warn(
+                    "there are more than \(QuotaRule.countMax) prefix quotas, and those beyond this limit have no effect; see etcdctl quota list",
+                    now: now)
                 return false
             }
             let prefix = Array(key.array.dropFirst(QuotaRule.keyPrefix.count))
@@ -184,7 +186,7 @@ struct QuotaLedger {
         let count = earlier + 1
         warningsOfInterval = (count, until)
         if count <= Self.warningsPerInterval { warnings.append(text) }
-        if count == Self.warningsPerInterval { warnings.append("further warnings about prefix quotas are left out for up to a minute") }
+        if count == Self.warningsPerInterval { warnings.append("further warnings about prefix quotas are suppressed for up to a minute") }
     }
 }
 

@@ -154,16 +154,16 @@ extension SiteTracking {
         }
         guard isShutOut else {
             return effects.errors.append(
-                "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To go on with the others, replace this member: "
-                    + "etcdctl member remove, etcdctl member add, and a start with an empty --data-dir and --wal-dir, and --initial-cluster-state=existing. "
-                    + "To go on with this member's data, stop all others, and start it with --force-new-cluster. "
-                    + "See docs/recover/histories.md, \"A member is fenced\""
+                "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To keep the other members' data, replace "
+                    + "this member: etcdctl member remove, etcdctl member add, then start it with an empty --data-dir and --wal-dir, and "
+                    + "--initial-cluster-state=existing. To keep this member's data, stop all others, and start it with --force-new-cluster. See "
+                    + "docs/recover/histories.md, \"A member is fenced\""
             )
         }
         let cause: String = known.last.map { "site \($0.site) has taken over" } ?? "its takeover was interrupted, and the cluster went on without it"
         effects.errors.append(
-            "this member is shut out and serves nothing: \(cause). Its writes after revision \(memory.sharedRevision) may be in no other "
-                + "place. Run etcdctl site rejoin --output lost-writes.json, which saves them and makes this member a learner")
+            "this member is shut out and serves nothing: \(cause). Its writes after revision \(memory.sharedRevision) may exist nowhere else. Run "
+                + "etcdctl site rejoin --output lost-writes.json, which saves them and makes this member a learner")
     }
 }
 

@@ -62,7 +62,7 @@ extension FoundLog {
             isExplained = entries.reversed().contains { $0.data.count >= written.count && $0.data.array.contains(written) }
             return false
         }
-        return isExplained ? nil : "the database has revision \(last.main), which the log's entries have not made"
+        return isExplained ? nil : "the database has revision \(last.main), which the log's entries did not create"
     }
 
     /// Whether this member founded its cluster, and a database at this position is still as it was then. The first leader has term 2.

@@ -49,7 +49,7 @@ package struct DatabaseLoader: Sendable {
         let backend = try explained { () throws(BackendError) in try Backend(engine) }
         let index = backend.appliedIndex
         guard index <= snapshot.index else {
-            throw RecoveryError("it holds the effect of log entry \(index), and was sent as that of entry \(snapshot.index)")
+            throw RecoveryError("it holds the effect of log entry \(index), but was sent as the snapshot at entry \(snapshot.index)")
         }
         let state = try ReplicatedState(configuration, consuming: backend, after: snapshot, hashSeed: hashSeed, now: now, loadsKeys: false)
         guard state.membership[configuration.memberID] != nil else { throw RecoveryError("member \(configuration.memberID.hex) is not in it") }

@@ -46,7 +46,8 @@ extension Replica {
         if let obstacle = v2Obstacle { return refuseV2(request.ticket, obstacle, responses) }
         // A Go member that joins later would end at this entry.
         if !configuration.isV2Open, let version = state.membership.version, version >= Version(3, 7) {
-            let reason = "in a cluster at 3.7, a v2 write would end the Go members that join later; start the members with --enable-v2 to allow it"
+            let reason =
+                "in a cluster at 3.7, a v2 write would crash upstream members that join later; start the members with --enable-v2 to allow it"
             return refuseV2(request.ticket, V2Error(.raftInternal, reason), responses)
         }
         guard !isApplyingLate, !proposals.isFull else { throw .grpc(.requestTooManyRequests) }

@@ -64,12 +64,15 @@ extension Replica {
         guard let member = obstacle?.id else {
             return silentForV2.map {
                 V2Error(
-                    .raftInternal, "member \($0.id.hex) does not answer, and may run a Go etcd of 3.6 or later, which would end; start or remove it")
+                    .raftInternal,
+                    "member \($0.id.hex) does not answer, and may run upstream etcd 3.6 or later, which would crash on a v2 write; start or "
+                        + "remove it")
             }
         }
         return V2Error(
             .raftInternal,
-            "member \(member.hex) runs a Go etcd of 3.6 or later, which has no v2 API and would end; the v2 keys can only be read until it is replaced"
+            "member \(member.hex) runs a Go etcd of 3.6 or later, which has no v2 API and would crash on a v2 write; the v2 keys are read-only "
+                + "until that member is replaced"
         )
     }
 

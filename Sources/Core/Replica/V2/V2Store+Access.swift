@@ -18,7 +18,8 @@ extension V2Store {
 
     static let refusalV2: String = "Insufficient credentials"
     private static let closedV2: String =
-        "the v2 API is closed since authentication was enabled for v3: start the members with --enable-v2 to open it, then enable its own (PUT /v2/auth/enable)"
+        "the v2 API is closed since authentication was enabled for v3: start the members with --enable-v2 to open it, then enable v2 "
+        + "authentication (PUT /v2/auth/enable)"
 
     var isV2LoginRequired: Bool { file(V2Path("/2/enabled"))?.value == Array("true".utf8) }
 

@@ -34,12 +34,12 @@ extension BackendError: CustomStringConvertible {
     package var description: String {
         switch self {
         case .foreignBoltDatabase(let path):
-            "\(path) is the database of a Go etcd member and has not been imported into this member's store; start the member "
-                + "on this data directory, which imports it"
+            "\(path) is the database of an upstream member and has not been imported into this member's store; start the member on this data "
+                + "directory, which imports it"
         case .notOurs(let path, let reason):
-            "\(path) is not a store of this etcd (\(reason)); move it away, or name the right data directory"
+            "\(path) is not an etcd-swift database (\(reason)); move it away, or specify the correct data directory"
         case .newerFormat(let path, let found, let known):
-            "\(path) has format \(found), this release knows up to \(known); start the release that wrote it, or restore a snapshot"
+            "\(path) has format \(found), but this release supports formats up to \(known); start the release that wrote it, or restore a snapshot"
         case .corrupt(let path, let reason):
             "\(path) is damaged: \(reason); start the member, which replaces the database if the cluster or its log has all of the data, or "
                 + "restore a backup"
@@ -56,7 +56,7 @@ extension BackendError: CustomStringConvertible {
     /// For a member that has to end because of this error.
     package var reasonToEnd: String {
         guard case .corrupt(let path, let reason) = self else { return description }
-        return "\(path) is damaged: \(reason). The member ends now, so that it serves no wrong data. Its next start replaces the database by itself "
-            + "if the cluster or the log has all of the data"
+        return "\(path) is damaged: \(reason). The member ends now, so that it serves no wrong data. Its next start replaces the database "
+            + "automatically if the cluster or the log has all of the data"
     }
 }

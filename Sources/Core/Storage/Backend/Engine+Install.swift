@@ -15,7 +15,7 @@ extension Engine {
         closingBy closer: @escaping FileCloser = closeFile, receiver: (any RowReceiver)? = nil
     ) throws(BackendError) -> Engine {
         // Opening would make an empty one.
-        guard isStore(at: temporary) else { throw .system(path: temporary, operation: "installing", reason: "it is missing or no database") }
+        guard isStore(at: temporary) else { throw .system(path: temporary, operation: "installing", reason: "it is missing or is not a database") }
         let environment = try LMDBEnvironment(
             path: temporary, mapBytes: mapBytes, besideBolt: true, shownAs: path, closingBy: closer, receiver: receiver)
         try raisePosition(of: .lmdb(LMDBStore(environment)), to: snapshot)

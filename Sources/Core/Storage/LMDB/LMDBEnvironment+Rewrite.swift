@@ -60,7 +60,7 @@ extension LMDBEnvironment {
         guard free >= 0, free < bytes else { return }
         throw .system(
             path: path, operation: "writing the database anew",
-            reason: "the new file needs \(bytes) bytes beside the old one, and the disk has \(free) free; free some space and try again")
+            reason: "the new file needs \(bytes) bytes in addition to the old file, and the disk has \(free) free; free some space and try again")
     }
 
     /// LMDB keeps what a transaction writes in memory until it is committed.

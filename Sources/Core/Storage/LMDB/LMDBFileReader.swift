@@ -56,12 +56,12 @@ package struct LMDBFileReader {
                 guard rowBytesLeft >= 0 else { throw damage("the row at byte \(long.offset) overlaps others") }
                 let row = try read(try self.place(of: UInt64(long.firstPage), long.byteCount), long.byteCount)
                 guard LongRow.sum(key, row.span) == long.sum else {
-                    throw damage("the value at byte \(long.offset), in bucket \(bucket.name), does not have its checksum")
+                    throw damage("the value at byte \(long.offset), in bucket \(bucket.name), does not match its checksum")
                 }
                 return try body(key, row.span, long.offset)
             }
             guard !hasSums || LMDBSum.isRight(bucket, key, stored: stored) else {
-                throw damage("the value at byte \(place), in bucket \(bucket.name), does not have its checksum")
+                throw damage("the value at byte \(place), in bucket \(bucket.name), does not match its checksum")
             }
             let value = stored._extracting(unchecked: 0, count: stored.byteCount - (hasSums ? LMDBSum.byteCount : 0))
             guard key.byteCount == LMDBKey.cutBytes else { return try body(key, value, place) }
@@ -143,7 +143,7 @@ package struct LMDBFileReader {
         let listEnd = Int(bytes.span.loadLittleEndian16(at: 12))
         let count = (listEnd - LMDBFormat.headerBytes) / 2
         guard bytes.span.loadLittleEndian64(at: 0) == number, kind == .leaf || kind == .branch, count > 0, listEnd <= bytes.count else {
-            throw damage("page \(number) is no page of a tree")
+            throw damage("page \(number) is not a tree page")
         }
         return Page(number: number, bytes: bytes, isLeaf: kind == .leaf, count: count)
     }

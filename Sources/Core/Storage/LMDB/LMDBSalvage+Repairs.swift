@@ -51,7 +51,8 @@ extension LMDBSalvage {
         var found: [(bucket: Bucket, key: [UInt8], value: [UInt8], note: String)] = []
         let enabled: [UInt8] = Array("authEnabled".utf8)
         if incomplete.contains(Bucket.auth.name), !has(.auth, enabled), has(.authUsers, Array("root".utf8)) {
-            found.append((.auth, enabled, [1], "whether authentication was on is lost, so it is on now; etcdctl auth disable turns it off"))
+            found.append(
+                (.auth, enabled, [1], "the record of whether authentication was on is lost, so it is on now; etcdctl auth disable turns it off"))
         }
         guard incomplete.contains(Bucket.lease.name) else { return found }
         let known: Set<[UInt8]> = Set(all.filter { $0.bucket == .lease }.map(\.key))

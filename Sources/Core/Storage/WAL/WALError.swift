@@ -104,8 +104,9 @@ extension WALError.Problem: CustomStringConvertible {
         case .conflictingMetadata:
             return "wal: conflicting metadata found: segments of different members or clusters are mixed. " + Self.advice
         case .snapshotOfOthers(let name):
-            return "the file \(name) names other members than the log does: they are of different clusters. Check --data-dir and --wal-dir, "
-                + "or put the files back that belong together; nothing was changed."
+            return
+                "the file \(name) names other members than the log does: they belong to different clusters. Check --data-dir and --wal-dir, or put "
+                + "the files back that belong together; nothing was changed."
         case .entryGap(let expected, let found):
             return "wal: slice bounds out of range: entry \(found) follows, but the next can be at most \(expected); entries are missing "
                 + "(perhaps a newer .snap file that was damaged or removed held them). " + Self.advice
@@ -113,7 +114,7 @@ extension WALError.Problem: CustomStringConvertible {
             return "entries up to \(commit) are committed, but the log ends at \(last). " + Self.advice
         case .syncedRecordsMissing(let sequence, let offset):
             return "the log ends here, but it had been synced up to offset \(offset) of segment \(sequence): acknowledged entries are missing from "
-                + "the log. " + Self.advice + " To go on without those entries as the only member, start once with --force-new-cluster."
+                + "the log. " + Self.advice + " To continue without those entries as the only member, start once with --force-new-cluster."
         }
     }
 }
@@ -128,7 +129,7 @@ extension WALError.Damage: CustomStringConvertible {
         case .notARecord: return "the record cannot be decoded."
         case .unknownType(let type): return "unexpected block type \(type)."
         case .badContent(let type): return "the content of a record of type \(type.rawValue) (\(type)) is not valid for this type."
-        case .lengthField(let value): return "the length field 0x\(String(value, radix: 16)) does not fit the record behind it."
+        case .lengthField(let value): return "the length field 0x\(String(value, radix: 16)) does not fit the record that follows it."
         case .recordTooLong(let length): return "a record of \(length) bytes is longer than any valid one."
         case .zeroLengthBeforeData: return "a length field of zero is followed by data in the same disk sector."
         case .headerMissing(let type): return "the segment does not begin with a record of type \(type.rawValue) (\(type))."

@@ -59,7 +59,7 @@ final class AuditLog: Sendable {
                     if lines.count > 1 << 20 { write(&lines, &warnedAt) }
                 case .reopen:
                     if !lines.isEmpty { write(&lines, &warnedAt) }
-                    do throws(FileError) { try file.reopen() } catch { logger.warn("the audit log cannot be opened again", ["error": .error(error)]) }
+                    do throws(FileError) { try file.reopen() } catch { logger.warn("failed to reopen the audit log", ["error": .error(error)]) }
                 case .stop: isStopping = true
                 }
             }
@@ -74,7 +74,7 @@ final class AuditLog: Sendable {
     private func write(_ lines: inout ByteBuffer, _ warnedAt: inout Instant?) {
         do throws(FileError) { try file.append(lines.span) } catch {
             if warnedAt.map({ Clock.now - $0 >= .seconds(60) }) ?? true {
-                logger.error("the audit log cannot be written; calls go on and are missing in it", ["error": .error(error)])
+                logger.error("the audit log cannot be written; calls are still served, but are not recorded", ["error": .error(error)])
                 warnedAt = Clock.now
             }
         }

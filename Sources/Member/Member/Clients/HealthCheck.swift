@@ -18,9 +18,9 @@ enum HealthCheck {
         Usage:
           etcd healthcheck [--endpoint URL] [--quorum] [--wait DURATION] [--alarm-wait DURATION] [--path PATH]
 
-        Asks a member whether it is alive and exits with 0 if it is, with 1 if not. Without --endpoint it asks the member that
+        Checks whether a member is alive, and exits with 0 if it is or 1 if it is not. Without --endpoint, it checks the member that
         runs as process 1 of this container. With --quorum the member must also serve a linearizable read, and have no alarm.
-        With --wait, or ETCD_HEALTHCHECK_WAIT, it asks again for so long before it fails. --alarm-wait shortens that time
+        With --wait or ETCD_HEALTHCHECK_WAIT, it retries for the given duration before it fails. --alarm-wait shortens that time
         while the cluster has an alarm. --path requests another page, such as /faults of etcd-backup, etcd-confd and etcd-metad.
         """
 
@@ -28,9 +28,9 @@ enum HealthCheck {
         program: "etcd healthcheck", environmentPrefix: "ETCD_HEALTHCHECK",
         [
             FlagDefinition("endpoint", .urls, "", "General", "The member's client URL."),
-            FlagDefinition("quorum", .bool, "false", "General", "Fail unless the member serves."),
-            FlagDefinition("wait", .duration, "0s", "General", "How long to ask again."),
-            FlagDefinition("alarm-wait", .duration, "0s", "General", "How long to ask again while the cluster has an alarm."),
+            FlagDefinition("quorum", .bool, "false", "General", "Fail unless the member serves requests."),
+            FlagDefinition("wait", .duration, "0s", "General", "How long to keep retrying."),
+            FlagDefinition("alarm-wait", .duration, "0s", "General", "How long to keep retrying while the cluster has an alarm."),
             FlagDefinition("path", .string, "", "General", "The page to request."),
         ])
 

@@ -46,7 +46,7 @@ final class SnapshotDownloads: TimerHandler {
             longest = (stream, transfer.began)
         }
         guard let (stream, _) = longest else { return }
-        endSnapshot(stream, "too many snapshots are being read, and this one for the longest time: read it faster, or ask again later")
+        endSnapshot(stream, "too many snapshots are being read, and this download is the oldest: read it faster, or retry later")
     }
 
     private func endSnapshot(_ stream: StreamHandle, _ text: String) {
@@ -73,7 +73,7 @@ final class SnapshotDownloads: TimerHandler {
                 slowClients.insert(server.clientAddress(stream).string)
                 endSnapshot(
                     stream,
-                    "others need the room of this snapshot on the member's disk, and it was read too slowly: read it faster, or ask again later")
+                    "this snapshot was read too slowly, and other snapshots need its space on the member's disk: read it faster, or retry later")
             } else if transfer.idleTime(queuedBytes: server.queuedBytes(stream), now: loop.now) >= server.limits.writeStallTimeout {
                 endSnapshot(stream, "nothing was read of this snapshot for \(server.limits.writeStallTimeout.text): ask for it again")
             } else {
@@ -82,7 +82,7 @@ final class SnapshotDownloads: TimerHandler {
         }
         guard let client = slowClients.first else { return }
         logger.warn(
-            "ended a snapshot that was read slowly, since others need its room on the disk",
+            "ended a snapshot that was read slowly, because other snapshots need its disk space",
             ["remote-addr": .string(client), "further-clients-that-read-it": .int(slowClients.count - 1)])
     }
 

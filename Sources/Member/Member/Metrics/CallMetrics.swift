@@ -30,17 +30,18 @@ final class CallMetrics: Sendable {
                 for method in methods { add(method, counts(of: method), &lines) }
             }
         }
-        collect("started_total", "gRPC calls that clients have begun.") { $2.add($0.labels, Double($1.started)) }
+        collect("started_total", "gRPC calls started by clients.") { $2.add($0.labels, Double($1.started)) }
         collect("msg_received_total", "Messages received in gRPC calls.") { $2.add($0.labels, Double($1.received)) }
         collect("msg_sent_total", "Messages sent in gRPC calls.") { $2.add($0.labels, Double($1.sent)) }
         // Codes that have not occurred are there too: a rate needs the 0 before the first error.
         let codes = (0..<CallCounters.codes).map { MetricsRegistry.text([("grpc_code", GRPCCode.name($0))]) + "," }
-        collect("handled_total", "gRPC calls that have ended, by their status. Those begun and not ended are open.") { method, counts, lines in
+        collect("handled_total", "Completed gRPC calls, by status. Subtract them from the started calls to get the open calls.") {
+            method, counts, lines in
             for (code, count) in zip(codes, counts.handled) { lines.add(code + method.labels, Double(count)) }
         }
         if isTiming {
             let bounds = CallCounters.durationBounds.map(\.seconds)
-            collect("handling_seconds", "Time of gRPC calls from the request to the end of the answer.", .histogram) { method, counts, lines in
+            collect("handling_seconds", "Duration of gRPC calls, from the request to the end of the response.", .histogram) { method, counts, lines in
                 let total = counts.handled.reduce(0, +)
                 lines.add(method.labels, bounds: bounds, counts: counts.durations, total: total, sum: Double(counts.nanoseconds) / 1e9)
             }
@@ -64,7 +65,7 @@ final class CallMetrics: Sendable {
 
     private func registerClients(_ registry: MetricsRegistry) {
         registry.collected(
-            "etcd_server_client_requests_total", help: "gRPC calls by the API version that the client names on its connection.", .counter
+            "etcd_server_client_requests_total", help: "gRPC calls by the API version that the client reports on its connection.", .counter
         ) { [self] lines in
             var sums: [String: (unary: UInt64, streaming: UInt64)] = [:]
             for client in loops.withLock({ $0 }).flatMap(\.clients) {
@@ -86,7 +87,7 @@ final class CallMetrics: Sendable {
         }
         registry.collected(
             "etcd_network_server_stream_failures_total",
-            help: "Streams that broke: a message could not be read (receive), or the client did not take its messages (send).", .counter
+            help: "Failed streams: a message could not be read (receive), or the client did not read its messages (send).", .counter
         ) { [self] lines in
             for (method, name) in streams {
                 let handled = counts(of: method).handled

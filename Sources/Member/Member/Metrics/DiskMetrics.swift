@@ -27,9 +27,10 @@ final class DiskMetrics: Sendable {
     init(_ registry: MetricsRegistry) {
         let quick = Histogram.exponential(start: 0.001, factor: 2, count: 14)
         func seconds(_ name: String, _ help: String, _ bounds: [Double]) -> Histogram { registry.histogram(name, help: help, bounds: bounds) }
-        logWrite = seconds("etcd_disk_wal_write_duration_seconds", "Time of one write to the log, without the sync.", quick)
-        logSync = seconds("etcd_disk_wal_fsync_duration_seconds", "Time of one sync of the log. Every write of a client waits for one.", quick)
-        logBytes = registry.gauge("etcd_disk_wal_write_bytes_total", help: "Bytes written to the log since the start.")
+        logWrite = seconds("etcd_disk_wal_write_duration_seconds", "Duration of one write to the write-ahead log, excluding the sync.", quick)
+        logSync = seconds(
+            "etcd_disk_wal_fsync_duration_seconds", "Duration of one sync of the write-ahead log. Every client write waits for a sync.", quick)
+        logBytes = registry.gauge("etcd_disk_wal_write_bytes_total", help: "Bytes written to the write-ahead log since startup.")
         snapEncoding = seconds("etcd_debugging_snap_save_marshalling_duration_seconds", "Time to encode a .snap file.", quick)
         snapSync = seconds("etcd_snap_fsync_duration_seconds", "Time to sync a .snap file.", quick)
         snapTotal = seconds("etcd_debugging_snap_save_total_duration_seconds", "Time to save a .snap file, from its encoding to the sync.", quick)
@@ -43,20 +44,21 @@ final class DiskMetrics: Sendable {
             Histogram.exponential(start: 0.1, factor: 2, count: 13))
         defragmentationsRunning = registry.gauge("etcd_disk_defrag_inflight", help: "1 while the database is being defragmented, 0 otherwise.")
         let long = Histogram.exponential(start: 0.01, factor: 2, count: 15)
-        hash = seconds("etcd_mvcc_hash_duration_seconds", "Time to hash all that the database holds (Hash).", long)
+        hash = seconds("etcd_mvcc_hash_duration_seconds", "Time to hash the whole database (Hash).", long)
         hashThroughRevision = seconds("etcd_mvcc_hash_rev_duration_seconds", "Time to hash the keys up to one revision (HashKV).", long)
 
         let prefix = "etcd_debugging_mvcc_db_compaction_"
         compactionSlice = registry.histogram(
-            prefix + "pause_duration_milliseconds", help: "Time for which one slice of a compaction keeps other work from the database.",
+            prefix + "pause_duration_milliseconds", help: "Time for which one compaction batch blocks other database work.",
             bounds: Histogram.exponential(start: 1, factor: 2, count: 13))
         compaction = registry.histogram(
-            prefix + "total_duration_milliseconds", help: "Time of a compaction of the database, with the pauses between its slices.",
+            prefix + "total_duration_milliseconds", help: "Duration of a database compaction, including the pauses between batches.",
             bounds: Histogram.exponential(start: 100, factor: 2, count: 14))
         compactedRows = registry.counter(prefix + "keys_total", help: "Old versions of keys that compactions have removed from the database.")
-        lastCompaction = registry.gauge(prefix + "last", help: "When the last compaction of the database ended, in seconds since 1970; 0: none yet.")
+        lastCompaction = registry.gauge(
+            prefix + "last", help: "Unix time in seconds at which the last database compaction finished, or 0 if none has.")
         snapshotsBeingApplied = registry.gauge(
-            "etcd_server_snapshot_apply_in_progress_total", help: "1 while a database from the leader is being taken over, 0 otherwise.")
+            "etcd_server_snapshot_apply_in_progress_total", help: "1 while a database from the leader is being installed, 0 otherwise.")
     }
 
     func saved(_ times: WALSaveTimes) {

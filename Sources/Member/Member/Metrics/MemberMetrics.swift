@@ -42,11 +42,12 @@ final class MemberMetrics: Sendable {
         replica = ReplicaMetrics(registry)
         v2 = MetricsV2(registry)
         checkpointAge = registry.gauge(
-            "etcd_swift_bbolt_checkpoint_age_seconds", help: "By how much member/snap/db trails the database; -1 if the member keeps no such file.")
+            "etcd_swift_bbolt_checkpoint_age_seconds",
+            help: "Seconds by which member/snap/db lags behind the database, or -1 if the member does not keep that file.")
         checkpointAge.set(-1)
         ProcessMetrics.register(in: registry)
         registry.gauge(
-            "etcd_server_version", help: "Always 1. The label names the etcd release whose behaviour this member has.",
+            "etcd_server_version", help: "Always 1. The label is the etcd release whose behaviour this member implements.",
             labels: [("server_version", Release.etcdVersion.description)]
         ).set(1)
     }
@@ -64,7 +65,7 @@ final class MemberMetrics: Sendable {
 
     private func gauge(clusterVersion version: String) -> Gauge {
         registry.gauge(
-            "etcd_cluster_version", help: "1 for the version that the whole cluster works at, 0 for earlier ones.",
+            "etcd_cluster_version", help: "1 for the current cluster version, 0 for earlier versions.",
             labels: [("cluster_version", version)])
     }
 
@@ -74,7 +75,7 @@ final class MemberMetrics: Sendable {
     /// What is known from the start on.
     func register(_ id: MemberID, quotaBytes: Int64, features: FeatureGates) {
         ownID.store(id.rawValue, ordering: .relaxed)
-        registry.gauge("etcd_server_id", help: "Always 1. The label is this member's id.", labels: [("server_id", id.hex)]).set(1)
+        registry.gauge("etcd_server_id", help: "Always 1. The label is this member's ID.", labels: [("server_id", id.hex)]).set(1)
         show(quotaBytes: quotaBytes)
         for gate in FeatureGates.Gate.allCases {
             registry.gauge(
@@ -87,7 +88,7 @@ final class MemberMetrics: Sendable {
     /// How this process was started. `isForced`: with `--force-new-cluster`.
     func show(_ manager: ProcessManager, isForced: Bool) {
         registry.gauge(
-            "etcd_swift_process_manager", help: "Always 1. The label says what runs this member: systemd, container, kubernetes or unknown.",
+            "etcd_swift_process_manager", help: "Always 1. The label is this member's process manager: systemd, container, kubernetes or unknown.",
             labels: [("manager", manager.rawValue)]
         ).set(1)
         registry.gauge("etcd_swift_forced_new_cluster", help: "1 if this process was started with --force-new-cluster, 0 otherwise.")
@@ -98,7 +99,9 @@ final class MemberMetrics: Sendable {
     }
 
     func show(quotaBytes: Int64) {
-        registry.gauge("etcd_server_quota_backend_bytes", help: "Size at which the database takes no more writes, in bytes; negative: none.")
-            .set(Double(quotaBytes))
+        registry.gauge(
+            "etcd_server_quota_backend_bytes", help: "Database size in bytes at which writes are rejected. A negative value means no limit."
+        )
+        .set(Double(quotaBytes))
     }
 }

@@ -13,10 +13,10 @@ extension ReplicaMetrics {
             }
         }
         collect("used_keys", "Keys under each prefix that has a quota.") { $0.used.keys }
-        collect("used_bytes", "Bytes of the keys and values under each prefix that has a quota, without history.") { $0.used.bytes }
-        collect("limit_keys", "The most keys that the prefix may hold, if they are limited.") { $0.rule.keys }
-        collect("limit_bytes", "The most bytes that the prefix may hold, if they are limited.") { $0.rule.bytes }
+        collect("used_bytes", "Bytes of the keys and values under each prefix that has a quota, excluding revision history.") { $0.used.bytes }
+        collect("limit_keys", "Maximum number of keys under the prefix, if its quota limits keys.") { $0.rule.keys }
+        collect("limit_bytes", "Maximum number of bytes under the prefix, if its quota limits bytes.") { $0.rule.bytes }
         collect("exceeded", "1 while the prefix holds more than its quota allows, 0 otherwise.") { $0.isExceeded ? 1 : 0 }
-        collect("refused_total", "Writes that this member has refused because of the prefix's quota.", isCounter: true) { Int64($0.refusals) }
+        collect("refused_total", "Writes that this member has rejected because of the prefix's quota.", isCounter: true) { Int64($0.refusals) }
     }
 }

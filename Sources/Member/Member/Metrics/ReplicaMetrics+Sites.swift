@@ -13,9 +13,13 @@ extension ReplicaMetrics {
                 }
             }
         }
-        collect("connected", "On the leader, for each learner at another site: 1 while it answers, 0 otherwise.") { $0.silent || !$0.known ? 0 : 1 }
-        collect("lag_revisions", "On the leader: revisions that a learner at another site lacks.") { $0.known ? Double($0.revisions) : nil }
-        collect("lag_seconds", "On the leader: the age of the oldest write that a learner at another site lacks.") {
+        collect("connected", "1 while a standby (a learner at another site) responds, 0 otherwise. Reported by the leader.") {
+            $0.silent || !$0.known ? 0 : 1
+        }
+        collect("lag_revisions", "Number of revisions by which a standby is behind. Reported by the leader.") {
+            $0.known ? Double($0.revisions) : nil
+        }
+        collect("lag_seconds", "Age of the oldest write that a standby has not received. Reported by the leader.") {
             $0.known ? Double($0.milliseconds) / 1000 : nil
         }
     }

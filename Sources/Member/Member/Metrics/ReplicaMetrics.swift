@@ -30,26 +30,31 @@ final class ReplicaMetrics: Sendable {
             registry.sampled(row.name, help: row.help, isCounter: row.isCounter) { [self] in row.value(latest.withLock { $0.counters }) }
         }
         let roles: [(String, String, @Sendable (ReplicaStatus) -> Bool)] = [
-            ("etcd_server_has_leader", "1 if this member knows a leader, 0 if not.", { $0.leader != .zero }),
-            ("etcd_server_is_leader", "1 if this member leads, 0 if not.", { $0.isLeader }),
+            ("etcd_server_has_leader", "1 if this member has a leader, 0 if not.", { $0.leader != .zero }),
+            ("etcd_server_is_leader", "1 if this member is the leader, 0 if not.", { $0.isLeader }),
             ("etcd_server_is_learner", "1 if this member is a learner, 0 if not.", { $0.isLearner }),
-            ("etcd_swift_disk_stalled", "1 while the disk of the log or the database does not answer, 0 otherwise.", { $0.isDiskStalled }),
-            ("etcd_swift_disk_nearly_full", "1 while the disk of the log is nearly full, 0 otherwise.", { $0.isDiskLow }),
+            (
+                "etcd_swift_disk_stalled", "1 while the disk that holds the write-ahead log or the database is unresponsive, 0 otherwise.",
+                { $0.isDiskStalled }
+            ),
+            ("etcd_swift_disk_nearly_full", "1 while the disk that holds the write-ahead log is nearly full, 0 otherwise.", { $0.isDiskLow }),
             (
                 "etcd_swift_split_brain", "1 while this member and a peer serve different histories of the cluster, 0 otherwise.",
                 { $0.isInSplitBrain }
             ),
             (
-                "etcd_swift_shut_out", "1 while this member serves nothing because another site has taken over, 0 otherwise.",
+                "etcd_swift_shut_out", "1 while this member is fenced after a forced failover to another site, 0 otherwise.",
                 { $0.service == .shutOut }
             ),
         ]
-        registry.sampled("etcd_swift_members_of_other_origin", help: "Members that began with other data than this one, or contradict it.") {
+        registry.sampled(
+            "etcd_swift_members_of_other_origin", help: "Number of members that started from different data than this member, or that contradict it."
+        ) {
             [self] in
             Double(latest.withLock { $0.status.membersOfOtherOrigin })
         }
         for (name, help, isTrue) in roles { registry.sampled(name, help: help) { [self] in isTrue(latest.withLock { $0.status }) ? 1 : 0 } }
-        registry.collected("etcd_swift_status", help: "1 for the status that this member has, and 0 for the others.", .gauge) { [self] lines in
+        registry.collected("etcd_swift_status", help: "1 for this member's current status, 0 for every other status.", .gauge) { [self] lines in
             let present: ServiceStatus = latest.withLock { $0.status.service }
             for status in ServiceStatus.allCases { lines.add(MetricsRegistry.text([("status", status.rawValue)]), status == present ? 1.0 : 0.0) }
         }
@@ -58,13 +63,13 @@ final class ReplicaMetrics: Sendable {
         registerV2(registry)
         registerQuotas(registry)
         registerStandbys(registry)
-        registry.collected("etcd_debugging_server_alarms", help: "1 for each alarm that is raised.", .gauge) { [self] lines in
+        registry.collected("etcd_debugging_server_alarms", help: "1 for each active alarm.", .gauge) { [self] lines in
             for alarm in latest.withLock({ $0.status.alarms }) {
                 lines.add(MetricsRegistry.text([("alarm_type", alarm.name ?? "UNKNOWN"), ("server_id", alarm.member.hex)]), 1)
             }
         }
         registry.collected(
-            "etcd_server_learner_promote_failures", help: "Promotions of learners that this member has refused as leader, by the reason.", .counter
+            "etcd_server_learner_promote_failures", help: "Learner promotions that this member has rejected as leader, by reason.", .counter
         ) { [self] lines in
             for (reason, count) in latest.withLock({ $0.counters.refusedPromotions }).ordered(by: { $0.key < $1.key }) {
                 lines.add(MetricsRegistry.text([("Reason", reason)]), Double(count))
@@ -96,7 +101,7 @@ final class ReplicaMetrics: Sendable {
         }
         collect(
             "etcd_server_apply_duration_seconds",
-            "Time to apply a request of the log, by its kind. Requests about single keys share the time of those applied with them."
+            "Time to apply a request from the log, by type. Single-key requests that are applied together share the time of their batch."
         ) { counters in
             (counters.work?.rows ?? []).compactMap { row in
                 guard case .applied = row.kind else { return nil }
@@ -107,15 +112,15 @@ final class ReplicaMetrics: Sendable {
             (counters.work?.rows ?? []).filter { $0.kind == .range }.map { ([("success", "\($0.succeeded)")], $0.times) }
         }
         collect(
-            "etcd_server_request_duration_seconds", "Time that clients wait for an answer that needs the cluster, by the kind of request."
+            "etcd_server_request_duration_seconds", "Time that clients wait for requests that need the cluster's agreement, by request type."
         ) { counters in
             (counters.answers?.rows ?? []).map { ([("success", "\($0.succeeded)"), ("type", $0.kind.name)], $0.times) }
         }
         collect(
             "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
-            "Time for which one slice of a compaction stops all requests."
+            "Time for which one compaction batch blocks all requests."
         ) { $0.compactionPauses.map { [([], $0)] } ?? [] }
-        collect("etcd_debugging_lease_ttl_total", "Times to live of the leases granted, in seconds.") { [([], $0.leaseTTLs)] }
+        collect("etcd_debugging_lease_ttl_total", "TTLs of granted leases, in seconds.") { [([], $0.leaseTTLs)] }
     }
 
     /// Hosts without their ports, and only the first few: a client that connects anew must not make further series. Users are left out,
@@ -126,9 +131,11 @@ final class ReplicaMetrics: Sendable {
                 for (host, use) in latest.withLock({ $0.watchers }) { lines.add(MetricsRegistry.text([("client", host)]), Double(value(use))) }
             }
         }
-        collect("watches", "Open watches of the ten hosts that have the most. GET /debug/watches lists all, with their users.") { $0.watches }
-        collect("slow_watches", "Watches of these hosts that still get events of the past.") { $0.slowWatches }
-        collect("pending_events", "Events on their way to these hosts, about.") { $0.pendingEvents }
+        collect("watches", "Open watches per client host, for the ten hosts with the most. GET /debug/watches lists all hosts and their users.") {
+            $0.watches
+        }
+        collect("slow_watches", "Watches of the client host that are still catching up on past events.") { $0.slowWatches }
+        collect("pending_events", "Approximate number of watch events not yet delivered to the client host.") { $0.pendingEvents }
     }
 
     private func registerV2(_ registry: MetricsRegistry) {
@@ -146,30 +153,32 @@ final class ReplicaMetrics: Sendable {
             [("get", $0.reads), ("getRecursive", $0.recursiveReads)]
         }
         collect("reads_total", "Reads of v2 keys from this member.", reads, { $0.total })
-        collect("reads_failed_total", "Reads of v2 keys that have failed, such as those of missing keys.", reads, { $0.failed })
-        collect("writes_total", "Writes of v2 keys that this member has applied, with those of the members' own data.", { $0.writes }, { $0.total })
+        collect("reads_failed_total", "Failed reads of v2 keys, such as reads of missing keys.", reads, { $0.failed })
+        collect(
+            "writes_total", "Writes of v2 keys that this member has applied, including writes of the members' own data.", { $0.writes }, { $0.total })
         collect("writes_failed_total", "Writes of v2 keys that have changed nothing, such as failed comparisons.", { $0.writes }, { $0.failed })
     }
 
     // Some that are named `_total` only grow and are gauges all the same: so they are in etcd.
 
     private static let requests = [
-        Row(name: "etcd_server_leader_changes_seen_total", help: "Times that this member has learnt of a new leader.", isCounter: true) {
+        Row(name: "etcd_server_leader_changes_seen_total", help: "Leader changes that this member has seen.", isCounter: true) {
             Double($0.leaderChanges)
         },
         Row(name: "etcd_server_learner_promote_successes", help: "Learners that this member has promoted as leader.", isCounter: true) {
             Double($0.learnerPromotions)
         },
         Row(name: "etcd_server_proposals_committed_total", help: "Index of the last committed entry of the log.") { Double($0.committedIndex) },
-        Row(name: "etcd_server_proposals_applied_total", help: "Index of the last entry whose effect this member has.") {
+        Row(name: "etcd_server_proposals_applied_total", help: "Index of the last log entry that this member has applied.") {
             Double($0.appliedIndex)
         },
-        Row(name: "etcd_server_proposals_pending", help: "Writes that wait until the cluster has agreed on them.") { Double($0.pendingProposals) },
+        Row(name: "etcd_server_proposals_pending", help: "Writes that are waiting to be committed.") { Double($0.pendingProposals) },
         Row(name: "etcd_server_proposals_failed_total", help: "Writes that timed out, or that this member could not propose.", isCounter: true) {
             Double($0.failedProposals)
         },
         Row(
-            name: "etcd_swift_proposals_repeated_total", help: "Writes that were lost with a leader or a connection, and so were proposed again.",
+            name: "etcd_swift_proposals_repeated_total",
+            help: "Writes that were proposed again after being lost in a leader change or a connection failure.",
             isCounter: true
         ) { Double($0.repeatedProposals) },
         Row(name: "etcd_server_read_indexes_failed_total", help: "Rounds of linearizable reads that could not begin.", isCounter: true) {
@@ -184,7 +193,8 @@ final class ReplicaMetrics: Sendable {
             isCounter: true
         ) { Double($0.lateHeartbeats) },
         Row(
-            name: "etcd_swift_rollback_risk", help: "With --keep-bbolt: 1 if a rollback to upstream etcd is at risk, 2 if it is not possible; else 0."
+            name: "etcd_swift_rollback_risk",
+            help: "With --keep-bbolt: 1 if a rollback to upstream etcd is at risk, 2 if it is not possible; otherwise 0."
         ) {
             Double($0.rollbackRisk)
         },
@@ -203,11 +213,14 @@ final class ReplicaMetrics: Sendable {
         Row(name: "etcd_mvcc_db_total_size_in_use_in_bytes", help: "Part of the database that holds data; a defragmentation frees the rest.") {
             Double($0.databaseBytesInUse)
         },
-        Row(name: "etcd_swift_backend_quota_used_bytes", help: "What counts against --quota-backend-bytes.") { Double($0.quotaUsedBytes) },
-        Row(name: "etcd_swift_database_lost", help: "1 while this member waits for a copy of the database, because its own is lost; otherwise 0.") {
+        Row(name: "etcd_swift_backend_quota_used_bytes", help: "Bytes counted against --quota-backend-bytes.") { Double($0.quotaUsedBytes) },
+        Row(name: "etcd_swift_database_lost", help: "1 while this member has lost its database and is waiting for a copy, 0 otherwise.") {
             $0.isWithoutDatabase ? 1 : 0
         },
-        Row(name: "etcd_mvcc_db_open_read_transactions", help: "Views of the database that are open; old ones keep it from freeing space.") {
+        Row(
+            name: "etcd_mvcc_db_open_read_transactions",
+            help: "Open read transactions. Long-running transactions prevent the database from freeing space."
+        ) {
             Double($0.openReaders)
         },
         Row(name: "etcd_debugging_mvcc_total_put_size_in_bytes", help: "Bytes of the keys and values of all puts.") { Double($0.putBytes) },
@@ -216,40 +229,45 @@ final class ReplicaMetrics: Sendable {
         },
         Row(name: "etcd_debugging_mvcc_keys_total", help: "Keys that exist now.") { Double($0.keys) },
         Row(name: "etcd_debugging_mvcc_current_revision", help: "The newest revision.") { Double($0.currentRevision) },
-        Row(name: "etcd_debugging_mvcc_compact_revision", help: "The revision of the last compaction; older ones cannot be read; -1: none yet.") {
+        Row(
+            name: "etcd_debugging_mvcc_compact_revision",
+            help: "Revision of the last compaction, or -1 if there has been none. Older revisions cannot be read."
+        ) {
             Double($0.compactRevision)
         },
-        Row(name: "etcd_debugging_auth_revision", help: "Counts the changes of users and roles.") { Double($0.authRevision) },
+        Row(name: "etcd_debugging_auth_revision", help: "Number of changes to users and roles.") { Double($0.authRevision) },
     ]
 
     private static let watches = [
         Row(name: "etcd_debugging_mvcc_events_total", help: "Events sent to watches.", isCounter: true) { Double($0.sentEvents) },
-        Row(name: "etcd_debugging_mvcc_pending_events_total", help: "Events that clients have yet to take, about.") { Double($0.pendingEvents) },
+        Row(name: "etcd_debugging_mvcc_pending_events_total", help: "Approximate number of watch events not yet delivered to clients.") {
+            Double($0.pendingEvents)
+        },
         Row(name: "etcd_debugging_mvcc_watch_stream_total", help: "Open watch streams of clients.") { Double($0.watchStreams) },
         Row(name: "etcd_debugging_mvcc_watcher_total", help: "Open watches; one stream may have many.") { Double($0.watchers) },
-        Row(name: "etcd_debugging_mvcc_slow_watcher_total", help: "Watches that have yet to get events of the past.") { Double($0.slowWatchers) },
+        Row(name: "etcd_debugging_mvcc_slow_watcher_total", help: "Watches that are still catching up on past events.") { Double($0.slowWatchers) },
     ]
 
     private static let v2 = [
-        Row(name: "etcd_debugging_store_expires_total", help: "Keys of the v2 API that have ended with their time to live.", isCounter: true) {
+        Row(name: "etcd_debugging_store_expires_total", help: "Keys of the v2 API that have expired.", isCounter: true) {
             Double($0.v2.expired)
         },
-        Row(name: "etcd_debugging_store_watch_requests_total", help: "Requests of the v2 API that wait for events.", isCounter: true) {
+        Row(name: "etcd_debugging_store_watch_requests_total", help: "Watch requests received by the v2 API.", isCounter: true) {
             Double($0.v2.watches)
         },
-        Row(name: "etcd_debugging_store_watchers", help: "Clients of the v2 API that wait for events now.") { Double($0.v2Watchers) },
+        Row(name: "etcd_debugging_store_watchers", help: "Open watches of the v2 API.") { Double($0.v2Watchers) },
     ]
 
     private static let leases = [
         Row(
-            name: "etcd_debugging_server_lease_expired_total", help: "Leases that this member, as leader, has ended because their time was over.",
+            name: "etcd_debugging_server_lease_expired_total", help: "Expired leases that this member has revoked as leader.",
             isCounter: true
         ) { Double($0.leaseExpirations) },
         Row(name: "etcd_debugging_lease_granted_total", help: "Leases granted.", isCounter: true) { Double($0.leaseGrants) },
-        Row(name: "etcd_debugging_lease_revoked_total", help: "Leases ended, by a client or by their time.", isCounter: true) {
+        Row(name: "etcd_debugging_lease_revoked_total", help: "Leases that were revoked by a client or that expired.", isCounter: true) {
             Double($0.leaseRevocations)
         },
-        Row(name: "etcd_debugging_lease_renewed_total", help: "Renewals of leases that this member has granted as leader.", isCounter: true) {
+        Row(name: "etcd_debugging_lease_renewed_total", help: "Lease renewals that this member has handled as leader.", isCounter: true) {
             Double($0.leaseRenewals)
         },
     ]

@@ -78,10 +78,10 @@ struct AdditionWait {
         }
     }
 
-    private static let waitingText: String = "this member waits until it is added to the cluster, and then joins by itself"
+    private static let waitingText: String = "this member waits until it is added to the cluster, and then joins automatically"
 
     private static let leftoverText: String =
-        "the cluster does not list this member, which keeps its data and waits: it was removed, or the data is of an earlier cluster. "
+        "the cluster does not list this member, which keeps its data and waits: it was removed, or the data belongs to an earlier cluster. "
         + "etcd-admin restore-member moves the data aside, and adds the member"
 
     /// Asks all others at once, since some may be down or behind.

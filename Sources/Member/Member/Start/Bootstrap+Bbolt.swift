@@ -60,7 +60,9 @@ extension Bootstrap {
         let stored: Version = max((try? Membership(clusterID: .zero, from: database))?.version?.minorRelease ?? Version(3, 5), Version(3, 5))
         guard configuration.maxClusterVersion == nil else { return }
         guard flags.maxLearners <= 1 || stored > Version(3, 5) else {
-            return logger.warn("--max-learners needs cluster version 3.6, so the cluster may rise to it. Upstream etcd 3.5 cannot come back then")
+            return logger.warn(
+                "--max-learners needs cluster version 3.6, so the cluster may be upgraded to that version. A rollback to upstream etcd 3.5 is then "
+                    + "no longer possible")
         }
         configuration.maxClusterVersion = min(stored, ClusterVersions.newestJoined(by: configuration.version))
     }
@@ -95,7 +97,7 @@ extension Bootstrap {
         }
         throw StartError(
             "\(directory.goDatabase) is a snapshot, and this member has a database of its own beside it. To go back to that snapshot, use etcdutl "
-                + "snapshot restore with a new --data-dir. To go on with the member's data, move the snapshot away; nothing was changed")
+                + "snapshot restore with a new --data-dir. To continue with the member's data, move the snapshot away; nothing was changed")
     }
 
     /// Once the member has started on its own database, the Go member's is outdated.
@@ -105,8 +107,8 @@ extension Bootstrap {
         try Files.rename(directory.goDatabase, to: aside)
         try Files.syncDirectory(directory.snap)
         logger.warn(
-            "member/snap/db is not used, and was renamed so that nobody takes it for the present data. Back up with etcdctl snapshot save; "
-                + "a rollback to upstream etcd needs etcdutl migrate", ["renamed-to": .string(aside), "database": .string(directory.database)])
+            "member/snap/db is not used, and was renamed so that it is not mistaken for the current data. Back up with etcdctl snapshot save; a "
+                + "rollback to upstream etcd needs etcdutl migrate", ["renamed-to": .string(aside), "database": .string(directory.database)])
     }
 }
 

@@ -67,14 +67,16 @@ extension Bootstrap {
         let present = try origin(of: database, rewoundAt: stored.rewoundAt)
         guard present.differs(from: stored), present.forced.differs(from: stored) else { return stored }
         throw StartError(
-            "the log in \(walDirectory) continues \(stored) (\(directory.originFile)), but the database in \(directory.snap) is one with \(present): they are of different "
-                + "restores. Put the files back that belong together, or restore into a new directory; nothing was changed")
+            "the log in \(walDirectory) continues \(stored) (\(directory.originFile)), but the database in \(directory.snap) is one with "
+                + "\(present): they come from different restores. Put the files back that belong together, or restore into a new directory; "
+                + "nothing was changed")
     }
 
     func storedOrigin(_ directory: DataDirectory) throws(FileError) -> Origin? {
         guard let text = try directory.readOrigin() else { return nil }
         if let origin = Origin(text: text) { return origin }
-        logger.warn("the origin of the cluster's data is damaged, and is learnt anew", ["path": .string(directory.originFile)])
+        logger.warn(
+            "the record of the origin of the cluster's data is damaged, and the origin will be learnt again", ["path": .string(directory.originFile)])
         return nil
     }
 

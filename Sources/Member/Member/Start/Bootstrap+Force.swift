@@ -25,7 +25,7 @@ extension Bootstrap {
         // The start reports a log that cannot be read.
         guard let probe, let found = try? inspectLog(walDirectory, directory) else { return self }
         let check = ForceCheck(found, memory, origin: try storedOrigin(directory), flags, directory)
-        logger.info("before it forces a new cluster, this member checks whether a majority of the present one runs")
+        logger.info("before it forces a new cluster, this member checks whether a majority of the current cluster is running")
         var start: Bootstrap = self
         guard let obstacle = try check.obstacle(probe, isFlagLeftOver: wasForcedLast, patience: replicaConfiguration.patience) else {
             start.replicaConfiguration.listeningTime = .zero
@@ -105,7 +105,7 @@ extension Bootstrap {
             try wal.save(forced.added, forced.state, sync: true)
         } else {
             logger.warn(
-                "this member had been removed from its cluster, and founds the new one under another id",
+                "this member had been removed from its cluster, and bootstraps the new cluster with a different member ID",
                 ["former-member-id": .string(found.memberID.hex), "local-member-id": .string(forced.me.hex)])
             found.memberID = forced.me
             try wal.rewrite(

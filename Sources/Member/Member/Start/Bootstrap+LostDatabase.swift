@@ -36,7 +36,7 @@ extension Bootstrap {
         let fields: KeyValuePairs<String, LogValue> = ["database": .string(directory.database), "reason": .string(lost.reason)]
         let received = ReceivedDatabase.path(in: directory.snap, index: found.base.index)
         if let bytes = Files.stamp(received)?.bytes {
-            logger.warn("the database is lost; the one that the leader has sent takes its place", fields)
+            logger.warn("the database is lost; replacing it with the copy that the leader has sent", fields)
             try putAside(directory)
             if !Engine.isStore(at: received) { try makeRoom(for: bytes, directory) }
             do { return try resume(directory, walDirectory, now: now) } catch {
@@ -50,7 +50,8 @@ extension Bootstrap {
         let logBytes = try bytes(in: walDirectory)
         let isShort = logBytes <= MemoryLimit.ofProcess.bound(1 << 30, part: 4)
         if isAlone, !isShort {
-            logger.warn("the database is lost; reading the whole log, which may take as much memory as it has bytes", ["log-bytes": .int(logBytes)])
+            logger.warn(
+                "the database is lost; reading the whole log, which may need as much memory as the size of the log", ["log-bytes": .int(logBytes)])
         }
         if isAlone || isShort, try WALReader.holdsAllChanges(walDirectory) {
             logger.warn("the database is lost, and is made again from the log", fields)
@@ -70,7 +71,7 @@ extension Bootstrap {
             }
             throw StartError(adviceWithoutOthers(lost, found, directory, walDirectory))
         }
-        logger.warn("the database is lost; this member starts without, and gets a copy from the cluster's leader", fields)
+        logger.warn("the database is lost; this member starts without a database, and gets a copy from the cluster's leader", fields)
         let recovered = try readLog(walDirectory, directory)
         let log = FoundLog(recovered).withoutDatabase()
         let wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
@@ -103,7 +104,7 @@ extension Bootstrap {
             if let batch = database.seal() { try database.makeWriter().commit(batch) }
             try database.makeWriter().sync()
             logger.warn(
-                "the database is damaged, and is made again from its intact rows; no present value is lost",
+                "the database is damaged, and is made again from its intact rows; no current value is lost",
                 [
                     "from": .string(source), "lost-revisions": .strings(report.damaged.compactMap { $0.revision?.description }),
                     "compacted-to": .int(revision),
@@ -126,7 +127,7 @@ extension Bootstrap {
     private func putAside(_ directory: DataDirectory) throws(FileError) {
         for path in [directory.snap + "/db", directory.database] {
             guard let aside = try LostDatabaseFiles.putAside(path) else { continue }
-            logger.info("the lost database is kept until another needs its room, and may be removed", ["path": .string(aside)])
+            logger.info("the lost database is kept until another database needs its disk space, and may be removed", ["path": .string(aside)])
         }
         try? Files.remove(directory.database + "-lock")
     }

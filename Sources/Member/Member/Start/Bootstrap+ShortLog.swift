@@ -37,7 +37,7 @@ extension Bootstrap {
         try wal.save(
             snapshot.record, HardState(term: max(term, log.state.term), vote: term > log.state.term ? .zero : log.state.vote, commit: index))
         logger.warn(
-            "the log ends before the database, from which this member goes on; later writes are lost",
+            "the log ends before the database does, so this member continues from the database; later writes are lost",
             ["log-index": .uint(log.lastIndex.rawValue), "database-index": .uint(index.rawValue)])
     }
 }

@@ -13,8 +13,8 @@ extension Bootstrap {
     func siteMemory(_ directory: DataDirectory) throws -> Sitepb.Memory {
         guard let memory = try directory.readSiteMemory() else {
             throw StartError(
-                "\(directory.siteMemoryFile) is damaged. It says whether another site has taken over. Remove it only while this member can reach "
-                    + "the site that runs the cluster, which tells it again")
+                "\(directory.siteMemoryFile) is damaged. It records whether another site has taken over. Remove it only while this member can "
+                    + "reach the site that runs the cluster, from which it gets that information again")
         }
         return memory
     }

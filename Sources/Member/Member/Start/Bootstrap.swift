@@ -344,7 +344,9 @@ struct Bootstrap<Peers: RemotePeers> {
         do throws(FileError) { try wal.keepSyncedEnd() } catch {
             // A member must start on a full disk, and on a file system that cannot map files.
             guard error.code != EIO else { throw error }
-            logger.warn("the end of the log cannot be noted, so that a start may not notice if its last second is lost", ["error": .error(error)])
+            logger.warn(
+                "failed to record the end of the log; if the last second of the log is lost, the next start may not detect it",
+                ["error": .error(error)])
         }
         let writer = recovered.writer
         let parts: ThreadParts = ThreadParts(replica: recovered.takeReplica(), wal: wal, walDirectory: walDirectory, writer: writer)

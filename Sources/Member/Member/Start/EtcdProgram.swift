@@ -119,7 +119,7 @@ package enum EtcdProgram {
         logger.flush()
         let path: String = (try? Files.kind(ownPath)) == .file ? ownPath : "/proc/self/exe"
         _ = unsafe execv(path, Swift.CommandLine.unsafeArgv)
-        logger.error("the member cannot start again by itself; start it, and it rejoins", ["error": .error(SystemError.last("exec"))])
+        logger.error("the member cannot restart automatically; start it manually, and it will rejoin", ["error": .error(SystemError.last("exec"))])
         exit(1)
     }
 

@@ -120,8 +120,8 @@ struct JoinDecision<Peers: RemotePeers> {
         }
         guard good > 0 else {
             throw StartError(
-                "incompatible with current running cluster: no member told a usable cluster version\(RemoteCluster.explanation(failures)); are "
-                    + "the peers reachable, and has the cluster a leader?")
+                "incompatible with current running cluster: no member reported a usable cluster version\(RemoteCluster.explanation(failures)); are "
+                    + "the peers reachable, and does the cluster have a leader?")
         }
     }
 

@@ -21,9 +21,9 @@ final class KnownDirectories {
         do throws(FileError) {
             guard try Files.kind(path) != nil else { return Incarnations() }
             if let known = Incarnations(text: try Files.read(path, bytesMax: 1 << 20).string) { return known }
-            logger.warn("the numbers of the other members' data directories are damaged and are learnt anew", ["path": .string(path)])
+            logger.warn("the stored IDs of the other members' data directories are damaged and will be learnt again", ["path": .string(path)])
         } catch {
-            logger.warn("the numbers of the other members' data directories cannot be read", ["error": .error(error)])
+            logger.warn("the stored IDs of the other members' data directories cannot be read", ["error": .error(error)])
         }
         return Incarnations()
     }

@@ -87,7 +87,7 @@ struct MemberSecurity {
         let directory = "\(flags.dataDirectory)/fixtures/\(kind)"
         let (identity, isNew) = try SelfSignedCertificate.use(in: directory, hosts: urls.map(\.host), years: flags.selfSignedYears)
         logger.warn(
-            isNew ? "made a certificate; others cannot verify it" : "using a certificate that this member has made; others cannot verify it",
+            isNew ? "generated a self-signed certificate; others cannot verify it" : "using a self-signed certificate; others cannot verify it",
             ["file": .string(identity.certificateFile), "years": .uint(flags.selfSignedYears)])
         return identity
     }
@@ -98,12 +98,12 @@ struct MemberSecurity {
         for (name, credentials) in all {
             guard let credentials, credentials.hasIdentity else { continue }
             registry.sampled(
-                "etcd_swift_tls_certificate_expiry_seconds", help: "Seconds until the certificate in use expires; negative afterwards.",
+                "etcd_swift_tls_certificate_expiry_seconds", help: "Seconds until the certificate in use expires; negative once it has expired.",
                 labels: [("certificate", name)]
             ) { (credentials.daysUntilExpiry ?? 0) * 86_400 }
             registry.sampled(
                 "etcd_swift_tls_files_rejected",
-                help: "1 while changed TLS files cannot be used and the earlier ones are still in force, 0 otherwise.",
+                help: "1 while changed TLS files cannot be used and the previous files remain in use, 0 otherwise.",
                 labels: [("certificate", name)]
             ) { credentials.isOutdated ? 1 : 0 }
         }

@@ -8,7 +8,7 @@ enum OwnListing {
     private static let state = Mutex<(settings: ListedSettings, listing: ProcessListing)?>(nil)
     /// For the flags that a reload adds.
     private static let spareBytes = 1024
-    private static let outdated = "the process list does not show the TLS settings in force, so a security scanner may report wrong results"
+    private static let outdated = "the process list does not show the TLS settings in use, so a security scanner may report wrong results"
 
     /// To be called before a second thread is started. Returns a warning if the system does not allow it.
     static func begin(_ settings: FlagSettings) -> String? {

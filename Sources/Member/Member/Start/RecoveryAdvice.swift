@@ -30,7 +30,8 @@ struct RecoveryAdvice {
         let source: String = "\(Self.word(flags.dataDirectory))\(log("from-wal-dir")) --with-uncommitted"
         return StartError(
             error.description + (error.description.hasSuffix(".") ? "" : ".")
-                + " Without other members and without a backup, go on from this member's database and what is left of its log: \(restore(source))")
+                + " Without other members and without a backup, recover from this member's database and what is left of its log: "
+                + "\(restore(source))")
     }
 
     /// In a cluster of our Compose files, adds the command that replaces this member to a refusal that advises a replacement.

@@ -36,7 +36,7 @@ struct HTTPRemotePeers: RemotePeers {
         switch PooledHTTPClient.sendNow(request, to: [address], dialer: dialer) {
         case .failure(let failure):
             let isClosed: Bool = failure.kind == .closed && url.hasPrefix("https")
-            let hint: String = isClosed ? "; it may have refused this member's TLS certificate, and then its log says why" : ""
+            let hint: String = isClosed ? "; it may have refused this member's TLS certificate, in which case its log says why" : ""
             let isOfTLS: Bool = isClosed || ["tls: ", "x509: "].contains { failure.reason.contains($0) }
             return .failure(RemoteFailure(description: "\(failure)\(hint)", isOfTLS: isOfTLS))
         case .success(let response):

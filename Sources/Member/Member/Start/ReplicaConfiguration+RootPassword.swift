@@ -23,7 +23,7 @@ extension RootPassword {
         }
         // Logins compare no more either, so that a longer password which an older release has accepted keeps working.
         if bytes.count > PasswordHash.passwordBytesMax {
-            logger.warn("only the first \(PasswordHash.passwordBytesMax) bytes of the password in \(origin) count")
+            logger.warn("only the first \(PasswordHash.passwordBytesMax) bytes of the password in \(origin) are used")
         }
         do throws(PasswordError) { return try PasswordHash.make(Array(bytes.prefix(PasswordHash.passwordBytesMax)), cost: cost) } catch {
             throw StartError("the password in \(origin) cannot be used: \(error)")

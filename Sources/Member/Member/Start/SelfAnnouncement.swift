@@ -60,7 +60,7 @@ struct SelfAnnouncement<Peers: RemotePeers> {
                 if error.text != reported?.reason || reported.map({ $0.at + Self.reportInterval <= Clock.now }) ?? true {
                     reported = (error.text, Clock.now)
                     logger.warn(
-                        "this member does not belong to a cluster yet; it tries again every second",
+                        "this member does not belong to a cluster yet; retrying every second",
                         ["reason": .string(error.text), "join": .strings(cluster.peerURLs.map(\.text))])
                 }
             }
@@ -120,17 +120,20 @@ struct SelfAnnouncement<Peers: RemotePeers> {
         let advice = "no member answers\(RemoteCluster.explanation(failures)). If there has never been a cluster, "
         guard let file = cluster.foundingFile else { throw Obstacle(advice + "found one with a member that is started without --join") }
         guard let first = cluster.peerURLs.first, ownURLs.contains(first.text) else {
-            throw Obstacle(advice + "the member with the first address of --join has to found it")
+            throw Obstacle(advice + "the member with the first address of --join has to bootstrap it")
         }
         let text = cluster.foundingText
         guard text.split(whereSeparator: \.isWhitespace).first == "new" else { throw Obstacle(advice + "write the word new to \(file)") }
         guard text != earlier else {
             throw Obstacle(
-                advice + "write \"new again\" to \(file): the word new has been there since before this member started, and may be a forgotten one")
+                advice
+                    + "write \"new again\" to \(file): the word new has been there since before this member started, and may have been left there by "
+                    + "mistake")
         }
         // Members that still have data of an earlier cluster with these addresses must not take this one for theirs.
         let founding: EtcdConfiguration = flags.foundingAlone(token: flags.initialClusterToken + "-" + Incarnations.hex16(Entropy.number()))
-        logger.info("founding a cluster, as the founding file says", ["file": .string(file), "token": .string(founding.initialClusterToken)])
+        logger.info(
+            "bootstrapping a cluster, as requested in the founding file", ["file": .string(file), "token": .string(founding.initialClusterToken)])
         return founding
     }
 

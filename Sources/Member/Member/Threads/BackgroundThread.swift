@@ -156,7 +156,7 @@ struct BackgroundThread: ~Copyable {
             logger.info("enlarged the map of the database", ["bytes": .int(writer.mapBytes)])
         } else {
             logger.warn(
-                "the map of the database is nearly full and cannot be enlarged; raise ulimit -v, or LimitAS= of the unit",
+                "the database's memory map is nearly full and cannot be enlarged; raise ulimit -v, or LimitAS= of the unit",
                 ["bytes": .int(writer.mapBytes)])
         }
         return isDone

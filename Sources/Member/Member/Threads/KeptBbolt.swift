@@ -215,7 +215,7 @@ final class KeptBbolt {
             try Files.syncDirectory(directory)
         } catch { throw .system(path: path, operation: "removing", reason: error.reason) }
         logger.error(
-            "the bbolt checkpoint is given up and removed, so a rollback to upstream etcd needs etcdutl migrate. To get it back, remove the cause, and "
-                + "restart the member", ["reason": .string(endedBecause ?? ""), "path": .string(path)])
+            "the bbolt checkpoint is no longer maintained and was removed, so a rollback to upstream etcd needs etcdutl migrate. To get it back, "
+                + "fix the cause, and restart the member", ["reason": .string(endedBecause ?? ""), "path": .string(path)])
     }
 }

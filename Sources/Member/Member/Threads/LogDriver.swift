@@ -267,8 +267,8 @@ struct LogDriver: ~Copyable {
         if isLow {
             purge()
             logger.warn(
-                "the disk is nearly full: writes are refused until there is space again, unless a quorum of other voters has room. Then this "
-                    + "member ends when its disk is full",
+                "the disk is nearly full: writes are refused until there is space again, unless a quorum of other voters has free space. In that "
+                    + "case, this member exits when its disk is full",
                 ["data-dir": .string(space.lowDirectory ?? walDirectory)])
         } else {
             logger.info("the disk has room again", ["data-dir": .string(walDirectory)])

@@ -118,7 +118,7 @@ final class PasswordService: Sendable {
             return isUnchanged(password, stored) ? .unchanged : result(of: .hash(password: password))
         case .compare(let password, let hash):
             if let found = PasswordHash.cost(of: hash), found > max(cost, Self.costMax) {
-                return .failed("etcdserver: the user's password is stored with cost \(found) and would take minutes to check; set it anew")
+                return .failed("etcdserver: the user's password is stored with cost \(found) and would take minutes to check; set it again")
             }
             guard acceptsPasswords, PasswordHash.matches(password, hash) else { return .differs }
             verified.withLock { $0.remember(password, hash) }

@@ -14,7 +14,7 @@ final class RetriedFiles {
         do throws(FileError) { try Files.replace(path, with: Bytes(text)) } catch {
             (unsaved[path], nextTry) = (text, Clock.now + .seconds(1))
             if !hasFailed {
-                logger.warn("a file cannot be saved; this is tried again every second", ["path": .string(path), "error": .error(error)])
+                logger.warn("failed to save a file; retrying every second", ["path": .string(path), "error": .error(error)])
             }
         }
     }

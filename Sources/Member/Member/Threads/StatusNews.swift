@@ -83,7 +83,7 @@ struct StatusNews {
     private static func disk(_ new: ReplicaStatus, _ me: MemberID) -> StatusNews {
         let fields: KeyValuePairs<String, LogValue> = ["local-member-id": .hex(me.rawValue)]
         guard new.isDiskStalled else { return StatusNews(.info, "the disk answers again", fields) }
-        return StatusNews(.warn, "the disk of the database or the write-ahead log stalls: this member is not ready until it answers", fields)
+        return StatusNews(.warn, "the disk of the database or the write-ahead log stalls: this member is not ready until the disk responds", fields)
     }
 
     // MARK: Members
@@ -127,11 +127,12 @@ struct StatusNews {
     private static func advice(_ alarm: Alarms.Alarm) -> String {
         switch alarm.kind {
         case Alarms.noSpace:
-            "writes are refused until there is room; etcdctl doctor says what takes it. Free disk space or raise --quota-backend-bytes; otherwise compact; "
-                + "delete keys last. The alarm ends by itself, but one of an operator or of a Go member needs etcdctl alarm disarm"
+            "writes are refused until there is room; etcdctl doctor shows what uses the space. Free disk space or raise --quota-backend-bytes; "
+                + "otherwise compact; delete keys last. The alarm clears automatically, but if an operator or an upstream member set it, it needs "
+                + "etcdctl alarm disarm"
         case Alarms.corrupt:
-            "the members' data differ: compare etcdctl endpoint hashkv --cluster, replace the member that is wrong "
-                + "(etcdctl member remove, member add, an empty --data-dir and --wal-dir); the alarm then ends, or else etcdctl alarm disarm. "
+            "the members' data differ: compare etcdctl endpoint hashkv --cluster, replace the member that is wrong (etcdctl member remove, member "
+                + "add, an empty --data-dir and --wal-dir); the alarm should then clear; if it does not, run etcdctl alarm disarm. "
                 + Advice.keepData
         default: "etcdctl alarm list"
         }

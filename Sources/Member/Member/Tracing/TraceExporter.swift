@@ -25,7 +25,7 @@ final class TraceExporter: Sendable {
         self.settings = settings
         self.logger = logger
         metrics.sampled(
-            "etcd_swift_tracing_dropped_spans_total", help: "Traced calls that no collector has got.", isCounter: true
+            "etcd_swift_tracing_dropped_spans_total", help: "Traced calls that were not delivered to a collector.", isCounter: true
         ) { [queue] in Double(queue.dropped) }
         logger.info(
             "distributed tracing enabled",
@@ -64,11 +64,11 @@ final class TraceExporter: Sendable {
                     link?.send(request) { min(patience, Instant(nanoseconds: end.load(ordering: .sequentiallyConsistent))) }
                     ?? .refused("no descriptors left")
                 if case .none = failure {
-                    if isAway { logger.info("the collector of traces answers again", ["dropped-spans": .uint(queue.dropped)]) }
+                    if isAway { logger.info("the trace collector answers again", ["dropped-spans": .uint(queue.dropped)]) }
                     isAway = false
                     break
                 }
-                if !isAway { logger.warn("the collector of traces does not answer; calls are dropped meanwhile", ["error": .string(failure.text)]) }
+                if !isAway { logger.warn("the trace collector does not answer; traces are dropped until it does", ["error": .string(failure.text)]) }
                 isAway = true
                 // What it has refused it would refuse again.
                 let isOver = if case .refused = failure { true } else { false }

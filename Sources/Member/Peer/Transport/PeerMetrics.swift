@@ -47,32 +47,32 @@ final class PeerMetrics {
         receivedBytes = registry.counter(
             prefix + "peer_received_bytes_total", help: "Bytes received from the other member.", labels: from)
         receivedFailures = registry.counter(
-            prefix + "peer_received_failures_total", help: "Messages of the other member that could not be read.", labels: from)
+            prefix + "peer_received_failures_total", help: "Messages from the other member that could not be read.", labels: from)
         roundTrip = registry.histogram(
-            prefix + "peer_round_trip_time_seconds", help: "Time for a question to the other member and its answer.",
+            prefix + "peer_round_trip_time_seconds", help: "Round-trip time to the other member.",
             bounds: Histogram.exponential(start: 0.0001, factor: 2, count: 16), labels: to)
         active = registry.gauge(prefix + "active_peers", help: "1 while the other member is connected, 0 otherwise.", labels: pair)
         disconnected = registry.counter(
             prefix + "disconnected_peers_total", help: "Times that the connection to the other member was lost.", labels: pair)
         snapshotsSent = registry.counter(
-            prefix + "snapshot_send_success", help: "Databases that the other member has received from this one.", labels: to)
+            prefix + "snapshot_send_success", help: "Database snapshots sent successfully to the other member.", labels: to)
         snapshotSendFailures = registry.counter(
-            prefix + "snapshot_send_failures", help: "Databases that could not be sent to the other member.", labels: to)
+            prefix + "snapshot_send_failures", help: "Database snapshots that could not be sent to the other member.", labels: to)
         snapshotsInFlight = registry.gauge(
-            prefix + "snapshot_send_inflights_total", help: "Databases on their way to the other member.", labels: to)
+            prefix + "snapshot_send_inflights_total", help: "Database snapshots being sent to the other member.", labels: to)
         snapshotSendSeconds = registry.histogram(
             prefix + "snapshot_send_total_duration_seconds", help: "Time to send a database to the other member.", bounds: seconds,
             labels: to)
         snapshotsReceived = registry.counter(
-            prefix + "snapshot_receive_success", help: "Databases received from the other member.", labels: from)
+            prefix + "snapshot_receive_success", help: "Database snapshots received from the other member.", labels: from)
         snapshotReceiveFailures = registry.counter(
-            prefix + "snapshot_receive_failures", help: "Databases of the other member that could not be received.", labels: from)
+            prefix + "snapshot_receive_failures", help: "Database snapshots that could not be received from the other member.", labels: from)
         snapshotsComing = registry.gauge(
-            prefix + "snapshot_receive_inflights_total", help: "Databases on their way from the other member.", labels: from)
+            prefix + "snapshot_receive_inflights_total", help: "Database snapshots being received from the other member.", labels: from)
         snapshotReceiveSeconds = registry.histogram(
             prefix + "snapshot_receive_total_duration_seconds", help: "Time to receive a database from the other member.",
             bounds: seconds, labels: from)
-        known = registry.gauge(prefix + "known_peers", help: "Always 1: the label names another member of the cluster.", labels: pair)
+        known = registry.gauge(prefix + "known_peers", help: "Always 1. The label identifies another member of the cluster.", labels: pair)
         known.set(1)
     }
 }

@@ -12,7 +12,7 @@ enum CommandCompletion {
         }
         return Command(
             "completion", "Print a script that completes commands and flags in a shell",
-            text: "Load it in the start-up file of the shell to have it in every session.",
+            text: "Load it in your shell's startup file to enable completion in every session.",
             examples: """
                 source <(\(root.name) completion bash)
                 source <(\(root.name) completion zsh)

@@ -30,7 +30,7 @@ package struct CommandTool: Sendable {
         EndingSignals.handleInFirstProcess()
         let status = select(ByteText.exact(arguments))
         guard let failure = StandardStreams.outputFailure else { return status }
-        printError("Error: \(failure) The output is not complete; what the command has changed stays changed.\n")
+        printError("Error: \(failure) The output is not complete; any changes that the command made remain in effect.\n")
         return status == 0 ? ExitError.Status.error : status
     }
 

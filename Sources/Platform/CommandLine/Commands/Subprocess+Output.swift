@@ -41,7 +41,7 @@ extension Subprocess {
             }
             if isTooLong || Clock.now > deadline {
                 if !hasEnded, kill(process, SIGKILL) == 0 { _ = wait(for: process) }
-                return Outcome(problem: isTooLong ? "it wrote more than \(bytesMax) bytes" : "it did not end within \(timeout.text)")
+                return Outcome(problem: isTooLong ? "it wrote more than \(bytesMax) bytes" : "it did not finish within \(timeout.text)")
             }
             var watched = readers.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
             _ = unsafe poll(&watched, 2, 20)

@@ -23,7 +23,7 @@ extension FlagSet {
         }
         var settings = makeSettings()
         settings.isFromFile = true
-        for source in ignored { settings.warn("\(source) is ignored: --config-file is given, and then only the file counts") }
+        for source in ignored { settings.warn("\(source) is ignored: --config-file is given, so only the settings in the file apply") }
         for warning in document.warnings { settings.warn("\(path), \(warning)") }
         settings.isFileEmpty = true
         if document.root.isNull { return settings }
@@ -102,11 +102,11 @@ extension FlagSet {
                 throw bad(key, path, value.line, "one value is expected, not a list")
             }
             for item in items where !item.isNull {
-                guard case .scalar(let text, _) = item.content else { throw bad(key, path, item.line, "a list of texts is expected") }
+                guard case .scalar(let text, _) = item.content else { throw bad(key, path, item.line, "a list of strings is expected") }
                 texts.append(text)
             }
         case .mapping(let pairs):
-            guard definition.name == "feature-gates" else { throw bad(key, path, value.line, "one value is expected, not further keys") }
+            guard definition.name == "feature-gates" else { throw bad(key, path, value.line, "one value is expected, not nested keys") }
             for pair in pairs {
                 guard case .scalar(let text, _) = pair.value.content else { throw bad(key, path, pair.line, "a text is expected") }
                 texts.append("\(pair.key)=\(Self.converted(pair.value, written: text, to: .bool))")

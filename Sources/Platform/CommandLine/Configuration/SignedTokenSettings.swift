@@ -16,7 +16,7 @@ extension SignedTokenSettings {
         for option in options {
             let pair = option.split(separator: "=", omittingEmptySubsequences: false).map(String.init)
             guard pair.count == 2, seen.insert(pair[0]).inserted else {
-                throw UsageError("\(origin): \"\(option)\" is not an option of its own; write name=value, each name once")
+                throw UsageError("\(origin): \"\(option)\" is malformed or repeated; write name=value, and use each name once")
             }
             switch pair[0] {
             case "sign-method": method = pair[1]
@@ -27,7 +27,7 @@ extension SignedTokenSettings {
                     throw UsageError("\(origin): ttl must be a duration such as 10m")
                 }
                 self.lifetime = lifetime
-            default: throw UsageError("\(origin): unknown option \(pair[0]); there are sign-method, pub-key, priv-key and ttl")
+            default: throw UsageError("\(origin): unknown option \(pair[0]); the valid options are sign-method, pub-key, priv-key and ttl")
             }
         }
         guard !method.isEmpty else { throw UsageError("\(origin): authentication with jwt needs sign-method, such as RS256") }

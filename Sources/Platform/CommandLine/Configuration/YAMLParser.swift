@@ -160,7 +160,7 @@ package struct YAMLParser: ~Copyable {
         while try advance(before: YAML_MAPPING_END_EVENT) {
             let key = try node(depth: depth + 1)
             let line = key.node.line
-            guard case .scalar(let name, let isPlain) = key.node.content else { throw YAMLError(line: line, reason: "a key must be a text") }
+            guard case .scalar(let name, let isPlain) = key.node.content else { throw YAMLError(line: line, reason: "a key must be a string") }
             try advance()
             let value = try node(depth: depth + 1)
             measured.count(key)
@@ -188,7 +188,7 @@ package struct YAMLParser: ~Copyable {
             bytes = decoded
         default: break
         }
-        guard !bytes.contains(0), let text = String(validating: bytes, as: UTF8.self) else { throw error("a text is not UTF-8, or has a NUL") }
+        guard !bytes.contains(0), let text = String(validating: bytes, as: UTF8.self) else { throw error("a string is not UTF-8, or has a NUL") }
         return .scalar(text, isPlain: isPlain)
     }
 

@@ -73,7 +73,7 @@ extension HTTP2Session {
         while let handle = waitingForMemory.popFirst() {
             guard let stream = server.stream(handle), !stream.ended, stream.reservation == .wanted else { continue }
             server.refuseForMemory(
-                stream, "\(connection.unfinishedBytes) bytes of incomplete requests on this connection, which do not go on; complete them first")
+                stream, "\(connection.unfinishedBytes) bytes of incomplete requests on this connection are making no progress; complete them first")
         }
     }
 }

@@ -38,7 +38,7 @@ final class Acceptor: EventHandler, TimerHandler {
                 place(descriptor)
             case .none: return
             case .exhausted:
-                let reason = "no descriptor is left for new connections; they wait until there is one: raise the limit of open files (ulimit -n)"
+                let reason = "no descriptor is left for new connections; they wait until one is free: raise the limit of open files (ulimit -n)"
                 server.delegate?.refused(RefusedConnection(address: "", reason: reason))
                 return pause()
             }

@@ -8,7 +8,7 @@ package struct RefusedConnection: Sendable {
 
     /// `Occupant` gives it no place.
     package static func withoutPlace(_ address: String) -> RefusedConnection {
-        let reason = "all connections are in use, and its host would have as many as any other: raise the limit of open files (ulimit -n)"
+        let reason = "all connections are in use, and the client's host would have as many as any other: raise the limit of open files (ulimit -n)"
         return RefusedConnection(address: address, reason: reason)
     }
 }

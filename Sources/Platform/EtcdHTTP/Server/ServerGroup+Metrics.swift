@@ -29,16 +29,18 @@ extension ServerGroup {
     package func register(in registry: MetricsRegistry, listener: String, _ limits: HTTPLimits) {
         for supply in SharedSupply.allCases {
             let labels = [(name: "listener", value: listener), (name: "supply", value: supply.name)]
-            registry.sampled("etcd_swift_supply_used", help: "What clients hold of what they share: a number, or bytes.", labels: labels) { [self] in
+            registry.sampled("etcd_swift_supply_used", help: "Current use of a resource that clients share, as a count or in bytes.", labels: labels)
+            { [self] in
                 Double(used(supply))
             }
             registry.gauge(
-                "etcd_swift_supply_bound", help: "Above this the client that holds the most of the supply is disconnected.", labels: labels
+                "etcd_swift_supply_bound", help: "Limit of a shared resource. When it is exceeded, the client that uses the most is disconnected.",
+                labels: labels
             ).set(Double(limits.bound(of: supply)))
         }
         for (reason, count) in turnedAway.all {
             registry.sampled(
-                "etcd_swift_turned_away_total", help: "Clients that were disconnected, and requests and connections that were refused.",
+                "etcd_swift_turned_away_total", help: "Clients that were disconnected, and requests and connections that were rejected.",
                 labels: [("listener", listener), ("reason", reason)], isCounter: true
             ) { Double(count.value) }
         }

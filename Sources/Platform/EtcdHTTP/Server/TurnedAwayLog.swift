@@ -48,27 +48,28 @@ extension DisconnectedClient {
         case .heldMost(.unreadBytes):
             (
                 "disconnected a client that does not read its answers", "unread-bytes",
-                "all clients together had too many unread answers, this one or its host the most"
+                "the shared limit on unread responses was exceeded, and this client or its host had the most"
             )
         case .heldMost(.unfinishedBytes):
             (
                 "disconnected a client that does not complete its requests", "unfinished-bytes",
-                "all clients together had sent too many parts of requests, this one or its host the most"
+                "the shared limit on incomplete requests was exceeded, and this client or its host had the most"
             )
         case .heldMost(.streams):
             (
                 "disconnected a client with very many open requests", "open-requests",
-                "all clients together had too many open requests, this one or its host the most"
+                "the shared limit on open requests was exceeded, and this client or its host had the most"
             )
         case .heldMost(.keptBytes):
             (
                 "disconnected a client whose open requests take much memory", "kept-bytes",
-                "all clients together had too much of them, this one or its host the most"
+                "the shared memory limit for open requests was exceeded, and this client or its host used the most"
             )
         case .heldMost(.connections):
             (
                 "disconnected a client to make room for another", "connections-of-its-host",
-                "no connection was left (ulimit -n): first those go that ask nothing, then those of the host that has the most"
+                "no connection was left (ulimit -n): connections without requests are closed first, then connections from the host that has the "
+                    + "most"
             )
         }
     }

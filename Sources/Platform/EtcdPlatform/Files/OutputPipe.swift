@@ -27,7 +27,7 @@ package final class OutputPipe {
             throw .refused("\(name) is a terminal, which would change the bytes; name a file or use a pipe (with Docker: without -t)")
         }
         guard !isSame(as: 2) || Self.status(of: descriptor).st_mode & S_IFMT == S_IFCHR else {
-            throw .refused("\(name) is also standard error, whose messages would be among the bytes; send that elsewhere")
+            throw .refused("\(name) is also standard error, so messages would be mixed into the data; redirect standard error")
         }
     }
 

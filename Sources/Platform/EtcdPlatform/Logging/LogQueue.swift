@@ -114,7 +114,7 @@ final class LogQueue: Sendable {
     private func tell(dropped: Int) {
         var text = ByteBuffer(capacity: 256)
         let line = LogLine(
-            level: .warn, message: "dropped log lines, because this output did not take them", fields: ["lines": .int(dropped)], file: #fileID,
+            level: .warn, message: "dropped log lines, because this output did not accept them", fields: ["lines": .int(dropped)], file: #fileID,
             line: #line)
         format.append(line, microseconds: Clock.wallNanoseconds / 1000, to: &text)
         output.write(text.span, .warn)

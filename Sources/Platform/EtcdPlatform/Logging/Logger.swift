@@ -46,7 +46,7 @@ package struct Logger: Sendable {
 
     /// Goes on in new files where the present ones have been renamed or removed.
     package func reopenFiles() {
-        let complain: @Sendable (FileError) -> Void = { warn("a log file cannot be opened again", ["error": .error($0)]) }
+        let complain: @Sendable (FileError) -> Void = { warn("failed to reopen a log file", ["error": .error($0)]) }
         let queues = queues.all
         for queue in queues { queue.reopen(onFailure: complain) }
         for case .file(let file) in outputs where queues.isEmpty {

@@ -6,16 +6,16 @@ import Synchronization
 package enum ProcessMetrics {
     package static func register(in registry: MetricsRegistry) {
         let started = Double(Clock.wallNanoseconds) / 1e9
-        registry.sampled("process_cpu_seconds_total", help: "Processor time that this process has used.", isCounter: true, cpuSeconds)
-        registry.sampled("etcd_swift_log_lines_dropped_total", help: "Log lines that an output did not take.", isCounter: true) {
+        registry.sampled("process_cpu_seconds_total", help: "CPU time used by this process.", isCounter: true, cpuSeconds)
+        registry.sampled("etcd_swift_log_lines_dropped_total", help: "Log lines dropped because an output did not accept them.", isCounter: true) {
             Double(LogQueue.droppedLines.load(ordering: .relaxed))
         }
         registry.sampled("process_open_fds", help: "Open files and connections.", openDescriptors)
-        registry.sampled("process_max_fds", help: "Files and connections that may be open at once.") { limit(RLIMIT_NOFILE.rawValue) }
+        registry.sampled("process_max_fds", help: "Maximum number of open files and connections.") { limit(RLIMIT_NOFILE.rawValue) }
         registry.sampled("os_fd_used", help: "The same as process_open_fds, under etcd's name.", openDescriptors)
         registry.sampled("os_fd_limit", help: "The same as process_max_fds, under etcd's name.") { limit(RLIMIT_NOFILE.rawValue) }
-        registry.sampled("process_resident_memory_bytes", help: "Memory that this process holds.") { memoryPages()[1] * pageBytes }
-        registry.sampled("process_virtual_memory_bytes", help: "Address space in use; most of it is the room that the database may grow into.") {
+        registry.sampled("process_resident_memory_bytes", help: "Resident memory of this process.") { memoryPages()[1] * pageBytes }
+        registry.sampled("process_virtual_memory_bytes", help: "Address space in use. Most of it is reserved for database growth.") {
             memoryPages()[0] * pageBytes
         }
         registry.sampled("process_virtual_memory_max_bytes", help: "Address space that this process may use.") { limit(RLIMIT_AS.rawValue) }

@@ -32,7 +32,8 @@ package struct CertificateAuthority {
             // Certificates of an authority whose key is lost are still in use, perhaps.
             if try identity.certificateExists() {
                 throw TLSError(
-                    "\(identity.certificateFile) is there without its key \(identity.keyFile): put the key there, or remove the certificate to begin with a new authority"
+                    "\(identity.certificateFile) is there without its key \(identity.keyFile): put the key there, or remove the certificate to "
+                        + "create a new CA"
                 )
             }
             try identity.write(
@@ -46,7 +47,7 @@ package struct CertificateAuthority {
         OpenSSL.start()
         let (certificate, key) = try identity.read()
         guard Self.fit(certificate, key) else {
-            throw TLSError("the key in \(identity.keyFile) is not that of the certificate in \(identity.certificateFile)")
+            throw TLSError("the key in \(identity.keyFile) does not match the certificate in \(identity.certificateFile)")
         }
         return (CertificateAuthority(certificate: certificate, key: key), isNew)
     }

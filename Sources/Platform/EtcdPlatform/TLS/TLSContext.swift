@@ -112,8 +112,7 @@ package final class TLSContext: @unchecked Sendable {
         guard unsafe SSL_CTX_use_PrivateKey(context, key.pointer) == 1, unsafe SSL_CTX_check_private_key(context) == 1 else {
             ERR_clear_error()
             throw TLSError(
-                "the private key in \(identity.keyFile) does not belong to the certificate in \(identity.certificateFile); name the two that "
-                    + "were made together")
+                "the private key in \(identity.keyFile) does not belong to the certificate in \(identity.certificateFile); specify a matching pair")
         }
         for (position, intermediate) in certificates.enumerated().dropFirst() {
             guard unsafe copenssl_add_chain_certificate(context, intermediate.pointer) == 1 else {

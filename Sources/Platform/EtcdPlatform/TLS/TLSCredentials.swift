@@ -71,7 +71,7 @@ package final class TLSCredentials: Sendable {
                 state.fault = error
                 guard isNews else { return context }
                 logger.error(
-                    "changed TLS files cannot be used; those loaded before stay in force",
+                    "changed TLS files cannot be used; keeping the previously loaded files",
                     ["purpose": .string(purpose), "error": .string(error.description)])
                 return context
             }
@@ -89,7 +89,7 @@ package final class TLSCredentials: Sendable {
             guard try SelfSignedCertificate.renewIfDue(identity) else { return }
             logger.info("renewed the self-signed certificate", ["file": .string(identity.certificateFile)])
         } catch {
-            logger.warn("the self-signed certificate cannot be renewed now; this is tried again", ["error": .string(error.description)])
+            logger.warn("the self-signed certificate cannot be renewed now; renewal will be retried", ["error": .string(error.description)])
         }
     }
 
@@ -103,7 +103,7 @@ package final class TLSCredentials: Sendable {
         ]
         if isFirst || isChanged { logger.info(isFirst ? "loaded TLS files" : "loaded changed TLS files; new connections use them", fields) }
         if days < TLSCredentials.warningDays {
-            logger.warn(days < 0 ? "the TLS certificate has expired" : "the TLS certificate expires soon; put a new one in its place", fields)
+            logger.warn(days < 0 ? "the TLS certificate has expired" : "the TLS certificate expires soon; replace it", fields)
         }
     }
 

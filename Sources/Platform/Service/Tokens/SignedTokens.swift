@@ -73,7 +73,7 @@ package final class SignedTokens: Sendable {
             state.generation += 1
             logger.info("loaded changed keys for tokens")
         } catch {
-            logger.error("changed keys for tokens cannot be used; those loaded before stay in force", ["error": .string("\(error)")])
+            logger.error("changed keys for tokens cannot be used; keeping the previously loaded keys", ["error": .string("\(error)")])
         }
     }
 

@@ -84,7 +84,7 @@ struct ChainSearch {
         guard issuer.extensions.isAuthority ?? (isTrusted && issuer.version < 3) else { return "the issuer lacks the basic constraint CA:TRUE" }
         guard issuer.extensions.maySignCertificates else { return "the issuer lacks the key usage keyCertSign" }
         if let reason = issuer.keyKind.refusal ?? certificate.signatureAlgorithm.refusal { return reason }
-        return certificate.isSigned(by: issuer) ? nil : "the signature is of another key"
+        return certificate.isSigned(by: issuer) ? nil : "the signature was made with a different key"
     }
 
     /// What holds for each certificate of a chain, the trusted one included.

@@ -38,8 +38,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }} can't write any more if one more member fails"
-          action: Restart and upgrade nothing. Start or replace the missing member, which `etcdctl cluster status` names.
+          summary: "{{ $labels.job }} will stop accepting writes if one more member fails"
+          action: Do not restart or upgrade any running member. Find the missing member with `etcdctl cluster status`, and start or replace it.
 
   - name: etcd
     rules:
@@ -52,7 +52,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} member(s) of {{ $labels.job }} are down, or the others cannot reach them"
-          action: Read its log, and start it. If its disk is lost, see docs/recover/recovery.md#replace-a-member.
+          action: Read the log of the member that is down, and start the member. If its disk is lost, see docs/recover/recovery.md#replace-a-member.
 
       # A target that is down keeps its last role for a day. Where members list their peers, a majority of voters with a leader overrules the targets.
       - alert: etcdInsufficientMembers
@@ -63,16 +63,18 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: "only {{ $value }} voter(s) of {{ $labels.job }} are up: the cluster can't write"
-          action: Start the missing members. Restore a snapshot only if most are lost for good. See docs/recover/recovery.md#no-leader.
+          summary: "only {{ $value }} voter(s) of {{ $labels.job }} are up: the cluster cannot accept writes"
+          action: Start the missing members. Restore a snapshot only if a majority of the members is permanently lost. See docs/recover/recovery.md#no-leader.
 
       - alert: etcdNoLeader
         expr: etcd_server_has_leader{job=~".*etcd.*"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.job }} knows no leader"
-          action: If the others have one, check port 2380 and the certificates between them. Otherwise see docs/recover/recovery.md#no-leader.
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has no leader"
+          action: >-
+            If the other members have a leader, check the peer certificates and this member's connections to them on port 2380. Otherwise see
+            docs/recover/recovery.md#no-leader.
 
       - alert: etcdHighNumberOfLeaderChanges
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m])) >= 4
@@ -90,10 +92,10 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value | humanize }}% of the calls of {{ $labels.grpc_method }} fail on {{ $labels.instance }}"
+          summary: "{{ $value | humanize }}% of {{ $labels.grpc_method }} calls fail on {{ $labels.instance }}"
           action: >-
-            Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means a full database or another limit
-            (docs/operate/resources.md), and `FailedPrecondition` often a quota on a prefix.
+            Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means that the database is
+            full or another limit was reached (docs/operate/resources.md). `FailedPrecondition` often means that a prefix quota was reached.
 
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
@@ -103,10 +105,10 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value | humanize }}% of the calls of {{ $labels.grpc_method }} fail on {{ $labels.instance }}"
+          summary: "{{ $value | humanize }}% of {{ $labels.grpc_method }} calls fail on {{ $labels.instance }}"
           action: >-
-            Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means a full database or another limit
-            (docs/operate/resources.md), and `FailedPrecondition` often a quota on a prefix.
+            Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means that the database is
+            full or another limit was reached (docs/operate/resources.md). `FailedPrecondition` often means that a prefix quota was reached.
 
       # Needs --metrics=extensive. Lock and Campaign wait for others by design.
       - alert: etcdGRPCRequestsSlow
@@ -117,25 +119,25 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "one in a hundred calls of {{ $labels.grpc_method }} takes {{ $value | humanizeDuration }} or more on {{ $labels.instance }}"
+          summary: "1% of {{ $labels.grpc_method }} calls take {{ $value | humanizeDuration }} or more on {{ $labels.instance }}"
           action: >-
-            Search the log for `apply request took too long` and `request stats`, which name the keys. `etcdctl top` names the client. This rule needs
-            `--metrics=extensive`.
+            Search the log for `apply request took too long` and `request stats`, which show the keys involved. `etcdctl top` identifies the client.
+            This rule needs `--metrics=extensive`.
 
       - alert: etcdMemberCommunicationSlow
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.15
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for member {{ $labels.To }}"
-          action: Check the network and the CPU of both. If they are far apart, see docs/operate/failover.md#choose-the-election-timeout.
+          summary: "the round-trip time from {{ $labels.instance }} to member {{ $labels.To }} is {{ $value | humanizeDuration }}"
+          action: Check the network and the CPU load of both members. If they are far apart, see docs/operate/failover.md#choose-the-election-timeout.
 
       - alert: etcdHighNumberOfFailedProposals
         expr: rate(etcd_server_proposals_failed_total{job=~".*etcd.*"}[15m]) > 5
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "the cluster does not agree in time on {{ $value | humanize }} writes a second of {{ $labels.instance }}"
+          summary: "{{ $value | humanize }} writes per second on {{ $labels.instance }} are not committed in time"
           action: Look for elections and slow disks, and see docs/operate/failover.md#when-a-member-works-only-in-part.
 
       - alert: etcdHighFsyncDurations
@@ -144,7 +146,7 @@ groups:
         labels: {severity: warning}
         annotations: &sync
           summary: "the disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a sync"
-          action: Find what else uses the disk, or give the log its own with `--wal-dir`.
+          action: Find what else uses the disk, or put the write-ahead log on a dedicated disk with `--wal-dir`.
 
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 1
@@ -158,7 +160,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to commit to its database"
-          action: Find what else uses the disk of the data directory, or move it to a faster one.
+          action: Find what else uses the disk of the data directory, or move the directory to a faster disk.
 
       # In our members, which alone have etcd_swift_disk_stalled, the space in use counts towards the quota. In Go members the whole file does.
       - alert: etcdDatabaseQuotaLowSpace
@@ -173,10 +175,10 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "the database of {{ $labels.instance }} has {{ $value | humanize }}% of the size at which writes are refused"
+          summary: "the database of {{ $labels.instance }} has reached {{ $value | humanize }}% of its quota; at 100%, writes are rejected"
           action: >-
-            `etcdctl doctor` says what takes the space; in an upstream member the whole file counts. Raise the quota or compact, and delete keys last. See
-            docs/recover/recovery.md#no-space.
+            `etcdctl doctor` shows what uses the space. On an upstream member, the quota applies to the whole file, including free space. Raise the
+            quota or compact, and delete keys only as a last resort. See docs/recover/recovery.md#no-space.
 
       - alert: etcdExcessiveDatabaseGrowth
         expr: |
@@ -190,8 +192,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "the database of {{ $labels.instance }} grows so fast that writes will be refused within four hours"
-          action: Check that compactions run. `etcdctl du` and `top` show who writes. To stop that client, see docs/operate/quotas.md.
+          summary: "the database of {{ $labels.instance }} is growing so fast that writes will be rejected within four hours"
+          action: Check that compactions run. `etcdctl du` and `etcdctl top` show which client is writing. To limit that client, see docs/operate/quotas.md.
 
       - alert: etcdDatabaseHighFragmentationRatio
         expr: |
@@ -201,8 +203,10 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "only {{ $value | humanizePercentage }} of the database of {{ $labels.instance }} hold data"
-          action: This is not urgent, because the space is reused. etcd-swift shrinks the file by itself, or logs why not. Upstream etcd needs `etcdctl defrag`.
+          summary: "only {{ $value | humanizePercentage }} of the database of {{ $labels.instance }} is in use"
+          action: >-
+            This is not urgent, because the space is reused. etcd-swift shrinks the file automatically, or logs why it cannot. Upstream etcd needs
+            `etcdctl defrag`.
 
   # What only this suite measures.
   - name: etcd-swift
@@ -212,8 +216,10 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "the proxy {{ $labels.instance }} finds no member that takes calls"
-          action: Its log gives the reason for each member. If the cluster is healthy, check the proxy's endpoints and certificates (docs/operate/proxy.md).
+          summary: "the proxy {{ $labels.instance }} cannot find a member that accepts requests"
+          action: >-
+            The proxy's log gives the reason for each member. If the cluster is healthy, check the proxy's endpoints and certificates
+            (docs/operate/proxy.md).
 
       # Without any backup the age is infinite.
       - alert: etcdBackupTooOld
@@ -223,7 +229,7 @@ groups:
         annotations:
           summary: "the newest verified backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
           action: >-
-            `/health` and the log of `etcd-backup` give the cause, and it retries by itself. Meanwhile, run `etcdctl snapshot save`.
+            Find the cause in the log or the `/health` endpoint of `etcd-backup`. The service retries automatically. Meanwhile, run `etcdctl snapshot save`.
 
       # A service that has exited has no age. By job: a container that is replaced may have another address.
       - alert: etcdBackupServiceMissing
@@ -231,8 +237,8 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "nobody makes backups: the service etcd-backup of job {{ $labels.job }} has exited, or cannot be reached"
-          action: Read its last log lines, and start it again.
+          summary: "no backups are being made: the etcd-backup service of job {{ $labels.job }} has exited, or cannot be reached"
+          action: Read the last log lines of `etcd-backup`, and restart the service.
 
       - alert: etcdBackupHistoryBroken
         expr: etcd_backup_history_break_timestamp_seconds > 0 and time() - etcd_backup_history_break_timestamp_seconds < 86400
@@ -240,7 +246,7 @@ groups:
         annotations:
           summary: "the cluster that {{ $labels.instance }} backs up has lost data or was restored"
           action: >-
-            After a planned restore, nothing. Otherwise `etcd-backup fetch` names the last state before the loss: restore that. See
+            After a planned restore, no action is needed. Otherwise restore the last state before the loss, which `etcd-backup fetch` reports. See
             docs/recover/backups.md#when-the-cluster-has-lost-data.
 
       - alert: etcdBackupChangesBehind
@@ -248,8 +254,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "the changes that {{ $labels.instance }} has stored are {{ $value | humanizeDuration }} behind the cluster"
-          action: Its `/health` says whether the cluster or the storage fails. Repair that before the next compaction, which would cause a gap.
+          summary: "the continuous backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind the cluster"
+          action: >-
+            The `/health` endpoint of `etcd-backup` shows whether the cluster or the storage is failing. Fix the problem before the next compaction,
+            or the backup will have a gap.
 
       # A service that has just started may find a gap before its first scrape.
       - alert: etcdBackupChangesGap
@@ -258,8 +266,10 @@ groups:
             or (etcd_backup_changes_gaps_total > 0 unless etcd_backup_changes_gaps_total offset 1h)
         labels: {severity: warning}
         annotations:
-          summary: "the changes that {{ $labels.instance }} records have a gap, whose revisions cannot be restored"
-          action: The log gives the reason. Check with `etcd-backup list --periods` that a new period has begun; see docs/recover/continuous-backups.md#gaps.
+          summary: "the continuous backup of {{ $labels.instance }} has a gap; revisions in the gap cannot be restored"
+          action: >-
+            The log of `etcd-backup` gives the reason. Check with `etcd-backup list --periods` that a new period has begun; see
+            docs/recover/continuous-backups.md#gaps.
 
       # A resource that fails is tried again within seconds, so its failures keep coming.
       - alert: etcdConfdResourceFailing
@@ -269,39 +279,41 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} can't bring {{ $labels.dest }} up to date"
-          action: The log of `etcd-confd` and `/ready` name the step that fails, and `--show-command-output` shows why a command does.
+          summary: "{{ $labels.instance }} cannot update {{ $labels.dest }}"
+          action: The log and the `/ready` endpoint of `etcd-confd` show which step fails. If a command fails, use `--show-command-output` to see why.
 
       - alert: etcdMetadDataOld
         expr: etcd_metad_age_seconds > 60 or etcd_metad_loaded == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} serves old metadata, or has none yet"
-          action: Its log says why it cannot read the cluster. It catches up by itself; a restart would lose the data that it still serves.
+          summary: "{{ $labels.instance }} is serving stale metadata, or has not loaded any yet"
+          action: >-
+            The log of `etcd-metad` shows why it cannot read from the cluster. The service catches up automatically. A restart would discard the data
+            that it is still serving.
 
       - alert: etcdDatabaseLost
         expr: etcd_swift_database_lost{job=~".*etcd.*"} == 1
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has lost its database, and gets no copy from the leader"
-          action: Check that the cluster has a leader, and the member free disk space. See docs/recover/recovery.md#the-database-file-is-damaged.
+          summary: "{{ $labels.instance }} has lost its database, and has not received a copy from the leader"
+          action: Check that the cluster has a leader and that the member has free disk space. See docs/recover/recovery.md#the-database-file-is-damaged.
 
       - alert: etcdDiskStalled
         expr: etcd_swift_disk_stalled{job=~".*etcd.*"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "the disk of the write-ahead log of {{ $labels.instance }} does not answer"
+          summary: "the write-ahead log disk of {{ $labels.instance }} is not responding"
           action: Check the disk; a restart does not help. See docs/recover/recovery.md#a-disk-stalls-or-is-slow.
 
       - alert: etcdDiskNearlyFull
         expr: etcd_swift_disk_nearly_full{job=~".*etcd.*"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "the disk of the write-ahead log of {{ $labels.instance }} is nearly full"
-          action: Free space before the member exits, but delete no file of the write-ahead log. See docs/recover/recovery.md#no-space.
+          summary: "the write-ahead log disk of {{ $labels.instance }} is nearly full"
+          action: Free disk space before the member exits, but do not delete any write-ahead log files. See docs/recover/recovery.md#no-space.
 
       - alert: etcdSplitBrain
         expr: etcd_swift_split_brain{job=~".*etcd.*"} == 1
@@ -315,9 +327,11 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} rejects {{ $value }} member(s) that began with other data, or that call it removed or foreign"
+          summary: >-
+            {{ $labels.instance }} rejects {{ $value }} member(s) that started from different data, or that report it as removed or as part of another
+            cluster
           action: >-
-            Delete nothing. If the log has `this member began with`, see docs/recover/recovery.md#members-were-restored-differently. Otherwise see
+            Do not delete any data. If the log contains `this member began with`, see docs/recover/recovery.md#members-were-restored-differently. Otherwise see
             docs/recover/recovery.md#a-process-is-left-from-an-earlier-cluster.
 
       # Only the leader has these series. Without its name, the alert outlasts an election.
@@ -334,31 +348,34 @@ groups:
             {{- range printf "max(etcd_swift_standby_lag_revisions{job=%q, To=%q})" $labels.job $labels.To | query }}
             and {{ .Value | printf "%.0f" }} revisions{{ end }} behind{{ end }}
           action: >-
-            A forced failover may lose the writes that it lacks. `etcdctl cluster status` says whether it is down, slow or fenced. Check its link and its disk.
+            A forced failover may lose the writes that the standby has not received. `etcdctl cluster status` shows whether the standby is down, slow
+            or fenced. Check its network link and its disk.
 
       - alert: etcdMemberFenced
         expr: etcd_swift_status{job=~".*etcd.*", status="fenced"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another history of its cluster goes on"
-          action: Keep its data, and see docs/recover/histories.md#a-member-is-fenced.
+          summary: "{{ $labels.instance }} of {{ $labels.job }} is fenced and not serving, because another history of its cluster has taken precedence"
+          action: Keep the member's data, and see docs/recover/histories.md#a-member-is-fenced.
 
       - alert: etcdMemberShutOut
         expr: etcd_swift_shut_out{job=~".*etcd.*"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because another site has taken over"
-          action: Keep its data, which may have the last writes. Start all members of its site, and let them rejoin (docs/operate/sites.md#the-way-back).
+          summary: "{{ $labels.instance }} of {{ $labels.job }} is fenced and not serving after a forced failover to another site"
+          action: >-
+            Keep the member's data, which may contain the last writes before the failover. Start all members of its site, and let them rejoin
+            (docs/operate/sites.md#the-way-back).
 
       # The proxy and the other services count them too, whatever their job is called.
       - alert: etcdLogLinesDropped
         expr: increase(etcd_swift_log_lines_dropped_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} drops log lines"
-          action: Its log output is blocked, but it still serves. Check the log collector, or the disk of the log file.
+          summary: "{{ $labels.instance }} is dropping log lines"
+          action: The log output is blocked, but the process is still serving requests. Check the log collector, or the disk of the log file.
 
       - alert: etcdCertificateExpires
         expr: etcd_swift_tls_certificate_expiry_seconds{job=~".*etcd.*"} < 14 * 86400
@@ -366,15 +383,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          action: Replace the files; no restart is needed. See docs/operate/security.md#renew-certificates.
+          action: Replace the certificate files; no restart is needed. See docs/operate/security.md#renew-certificates.
 
       - alert: etcdCertificateFilesRejected
         expr: etcd_swift_tls_files_rejected{job=~".*etcd.*"} == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} can't use its changed {{ $labels.certificate }} certificate files and goes on with the earlier ones"
-          action: The log says what is wrong. Correct the files before the next restart, which would fail.
+          summary: "{{ $labels.instance }} cannot load its changed {{ $labels.certificate }} certificate files and is still using the previous files"
+          action: The log says what is wrong. Correct the files before the next restart, or the member will fail to start.
 
       - alert: etcdRollbackAtRisk
         expr: etcd_swift_rollback_risk{job=~".*etcd.*"} > 0
@@ -382,7 +399,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "a rollback of {{ $labels.instance }} to upstream etcd is at risk, or not possible"
-          action: Run `etcdctl cluster status`, which names the cause. See docs/operate/upgrades.md#roll-back-a-trial.
+          action: Run `etcdctl cluster status`, which shows the cause. See docs/operate/upgrades.md#roll-back-a-trial.
 
       - alert: etcdClientWithManyWatches
         expr: etcd_swift_client_watches{job=~".*etcd.*"} > 50000
@@ -390,4 +407,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.client }} has {{ $value }} watches open on {{ $labels.instance }}"
-          action: It probably never cancels them. Restart that client; `/debug/watches` names its user.
+          action: The client probably never cancels its watches. Restart the client; `/debug/watches` shows its user name.

@@ -226,7 +226,7 @@ def tool_blocks(program: str, texts: dict[tuple[str, ...], str], sections: dict[
         else:
             plain.append(f"{call}: {summary(text)}")
     if upstream:
-        blocks += ["These commands and their flags are those of upstream etcd:", bullets(upstream)]
+        blocks += ["These commands and their flags are the same as in upstream etcd:", bullets(upstream)]
     if plain:
         blocks += ["These commands have no flags of their own:", bullets(plain)]
     return [block for block in blocks + detailed if block]
@@ -237,13 +237,13 @@ def flags_page() -> str:
     blocks = [
         "# Flags", NOTICE,
         paragraph(
-            f"The commands and flags of every program. {link('Configuration')} says how "
-            "a member takes its flags from variables and files. `etcd grpc-proxy start` and `etcd gateway start` have the flags of `etcd-proxy grpc` "
-            "and `etcd-proxy gateway`."),
+            f"This page lists the commands and flags of every program. {link('Configuration')} explains how "
+            "a member reads flags from environment variables and files. `etcd grpc-proxy start` and `etcd gateway start` accept the same flags "
+            "as `etcd-proxy grpc` and `etcd-proxy gateway`."),
         paragraph(
-            "A flag without a description is that of upstream etcd, apart from [the known differences](../../COMPATIBILITY.md). `etcd --help` and "
-            "`PROGRAM help COMMAND` describe every flag. A default is in parentheses, unless it is empty, zero or false. The commands `version` "
-            "and `completion` are not listed."),
+            "A flag without a description works as in upstream etcd, apart from [the known differences](../../COMPATIBILITY.md). "
+            "`etcd --help` and `PROGRAM help COMMAND` describe every flag. Defaults are shown in parentheses, unless they are empty, zero or "
+            "false. The commands `version` and `completion` are not listed."),
         contents(names.PROGRAMS),
     ]
     sections: dict[Row, str] = {}
@@ -279,9 +279,10 @@ def metrics_page() -> str:
     blocks = [
         "# Metrics", NOTICE,
         paragraph(
-            f"What the programs export to Prometheus; {link('Monitoring')} says where. The type and the labels are in parentheses. Upstream etcd has "
-            "no metrics that begin with `etcd_swift_`. A metric with labels may be absent until there is something to count. Those of "
-            "upstream etcd are only named here; the `# HELP` lines of `/metrics` describe them."),
+            f"This page lists the Prometheus metrics of each program, with their types and labels in parentheses. {link('Monitoring')} explains "
+            "where to scrape them. Metrics that begin with `etcd_swift_` do not exist in upstream etcd. A metric with labels may be absent "
+            "until it has a value to report. Metrics that upstream etcd also exports are listed without a description; "
+            "the `# HELP` lines of `/metrics` describe them."),
         contents(sections),
     ]
     for title, rows in sections.items():
@@ -308,15 +309,17 @@ def alerts_page() -> str:
     rows = {(code(rule["alert"]), with_links(rule["annotations"]["action"])) for rule in rules}
     blocks = [
         "# Alerts", NOTICE,
-        paragraph(f"When an alert about members fires, run `etcdctl doctor` first: it often names the cause and the commands ({link('Doctor')})."),
         paragraph(
-            "Each alert's summary says what is wrong, and names the member or service that the advice below is about. "
+            "This page lists what to do for each Prometheus alert. When an alert about members fires, run `etcdctl doctor` first: it often "
+            f"reports the cause and the commands that fix it ({link('Doctor')})."),
+        paragraph(
+            "Each alert's summary says what is wrong, and identifies the affected member or service. "
             f"[{RULES.name}](../../{RULES.relative_to(paths.ROOT)}) has the thresholds, and {link('Monitoring')} says how to load it."),
         table(("alert", "what to do"), sorted(rows)),
         paragraph(
-            "Learners do not count towards the quorum. The rules remember the role of a learner that is down, but take one that Prometheus has never "
-            "scraped for a voter, unless it is a standby. Upstream etcd 3.5 does not export its list of peers, so there the role is remembered for a "
-            "day, and `etcdNextFailureStopsWrites` never fires."),
+            "Learners do not count towards the quorum. The rules remember the role of a learner that is down, but only if Prometheus has "
+            "scraped it before. Otherwise they treat it as a voter, unless it is a standby. Upstream etcd 3.5 does not export its list of peers. "
+            "With that version, the rules remember the role for one day, and `etcdNextFailureStopsWrites` never fires."),
     ]
     return "\n\n".join(blocks) + "\n"
 

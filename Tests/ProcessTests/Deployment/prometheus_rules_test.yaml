@@ -544,8 +544,8 @@ tests:
             exp_annotations:
               summary: the standby silent of etcd does not follow the leader
               action: &behind >-
-                A forced failover may lose the writes that it lacks. `etcdctl cluster status` says whether it is down, slow or fenced. Check its link
-                and its disk.
+                A forced failover may lose the writes that the standby has not received. `etcdctl cluster status` shows whether the standby is down,
+                slow or fenced. Check its network link and its disk.
           - exp_labels: {job: etcd, To: slow, severity: warning}
             exp_annotations: {summary: the standby slow of etcd is 45s and 1200000 revisions behind, action: *behind}
     promql_expr_test:
